@@ -13,16 +13,9 @@ namespace {
 
 using hub_pointer = hub_actor::stateful_pointer<hub_state>;
 
-/// Ends the run because a process cannot be set up.
+/// Ends a run that has not started.
 void fail(hub_pointer self, const std::string& text) {
-  const auto& st = self->state;
-  if (st.started)
-    caf::anon_send(st.config.coordinator,
-                   node_failed{{no_node, 0, 0, 0},
-                               static_cast<uint8_t>(error_code::node_lost),
-                               text});
-  else
-    st.config.observer->notify(run_end{exit_code::lost, text});
+  self->state.config.observer->notify(run_end{exit_code::lost, text});
 }
 
 std::string name_of(const hub_state& st, uint32_t process) {
@@ -30,11 +23,6 @@ std::string name_of(const hub_state& st, uint32_t process) {
   auto i = st.joined.find(process);
   return i == st.joined.end() ? name
                               : fmt::format("{} (pid {})", name, i->second);
-}
-
-/// Whether the process has not taken part in training yet.
-bool is_in_setup(const hub_state& st, uint32_t process) {
-  return !st.started || !st.wired.contains(process);
 }
 
 /// Whether the process's nodes enter the run through a view change.
@@ -76,7 +64,7 @@ void admit_process(hub_pointer self, const process_joined& x) {
   if (!problem.empty()) {
     auto text = fmt::format("{} {}", name_of(st, x.process), problem);
     st.joined.erase(x.process);
-    if (is_in_setup(st, x.process))
+    if (!st.started)
       fail(self, text);
     else
       caf::anon_send(all[x.process].host,
@@ -120,13 +108,17 @@ void lose(hub_pointer self, const process_lost& x) {
   if (x.process >= st.config.processes.size())
     return;
   auto text = fmt::format("{} {}", st.config.processes[x.process].name, x.text);
-  if (is_in_setup(st, x.process) && (!st.config.membership || x.failed)) {
+  if (!st.started && (!st.config.membership || x.failed)) {
     fail(self, text);
     return;
   }
   const auto& ids = st.config.processes[x.process].nodes;
   if (st.config.membership) {
-    st.joined.erase(x.process);
+    // The nodes are already outside the view, so no new one reports this.
+    if (st.joined.erase(x.process) == 0 && st.started
+        && st.join_failures.insert(text).second)
+      st.config.observer->notify(
+        node_event{{}, 0, "cannot join: " + text, event_severity::warning});
     self->send(st.config.membership, nodes_lost{ids, text, x.silent});
     if (!st.started) {
       st.late.insert(x.process);

@@ -56,6 +56,8 @@ struct hub_state {
   std::set<uint32_t> wired;
   /// Processes that were lost before the start. The run starts without them.
   std::set<uint32_t> late;
+  /// The reported reasons why a process could not join the running training.
+  std::set<std::string> join_failures;
   /// Whether the processes that start the run have been sent `all_joined`.
   bool wiring = false;
   /// Whether the coordinator has taken over.
@@ -75,7 +77,7 @@ struct hub_state {
 /// membership, a process may be lost at any time, even before it has joined:
 /// the run starts or continues without it, and its next incarnation rejoins.
 /// Only a setup error ends such a run: the identity of a process differs, or it
-/// exits with an error of its own, before it has first taken part in training.
+/// exits with an error of its own, before training has started.
 hub_actor::behavior_type hub(hub_actor::stateful_pointer<hub_state> self,
                              hub_config config);
 

@@ -297,6 +297,8 @@ void membership_state::handle_process_change(const process_change& x) {
     early_changes.push_back(x);
   else if (auto lost = std::get_if<nodes_lost>(&x))
     lose(*lost);
+  else if (auto leaving = std::get_if<drain_request>(&x))
+    drain(*leaving);
   else
     readmit(std::get<process_rejoined>(x));
 }
@@ -912,7 +914,7 @@ membership(membership_actor::stateful_pointer<membership_state> self,
     },
     [self](const nodes_lost& x) { self->state.handle_process_change(x); },
     [self](const process_rejoined& x) { self->state.handle_process_change(x); },
-    [self](const drain_request& x) { self->state.drain(x); },
+    [self](const drain_request& x) { self->state.handle_process_change(x); },
     [self](const progress& x) {
       auto& step = self->state.steps[x.stamp.source];
       step = std::max(step, x.stamp.step);

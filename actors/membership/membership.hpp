@@ -76,7 +76,8 @@ struct membership_state : membership_record {
   explicit membership_state(membership_actor::pointer itself) : self(itself) {}
 
   using duration = std::chrono::nanoseconds;
-  using process_change = std::variant<nodes_lost, process_rejoined>;
+  using process_change
+    = std::variant<nodes_lost, process_rejoined, drain_request>;
 
   void initialize(membership_config settings);
   /// Called when the coordinator starts the run, or resumes it `elapsed` after
@@ -110,7 +111,8 @@ struct membership_state : membership_record {
 
   void lose(node_id id, member_status to, const std::string& why,
             duration silent = {});
-  /// Applies a process's loss or return, or defers it until the run starts.
+  /// Applies a process's loss, return or leave, or defers it until the run
+  /// starts.
   void handle_process_change(const process_change& x);
   /// Removes all nodes of a failed process; their state is lost.
   void lose(const nodes_lost& x);
@@ -200,7 +202,7 @@ struct membership_state : membership_record {
   /// Processes that have asked to leave, with their nodes.
   std::map<uint32_t, std::vector<node_id>> draining;
 
-  /// Processes that were lost or returned before the run started, in order.
+  /// What happened to processes before the run started, in order.
   std::vector<process_change> early_changes;
 
   /// Changes since the latest view, and when the first was detected and
