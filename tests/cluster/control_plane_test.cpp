@@ -5,6 +5,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/cluster/control/agent.hpp"
 #include "runtime/cluster/control/host_monitor.hpp"
+#include "runtime/cluster/pki/identity.hpp"
 #include "tests/support/files.hpp"
 
 #include <caf/binary_serializer.hpp>
@@ -31,6 +32,12 @@ T await(std::promise<T>& x) {
   return result.get();
 }
 
+std::shared_ptr<X509> any_certificate() {
+  test::temporary_folder folder;
+  make_cluster(folder.path() + "/cluster", "head");
+  return load_identity(folder.path() + "/cluster").certificate;
+}
+
 /// A host monitor, and the host's end of its connection.
 struct monitored_host {
   monitored_host(control_plane& head, const std::string& name,
@@ -39,8 +46,8 @@ struct monitored_host {
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     stream.emplace(ends[0]);
     host_monitor_config config;
-    config.session
-      = {name, std::make_shared<plain_stream>(ends[1]), {}, {}, 1h};
+    config.session = {
+      name, std::make_shared<plain_stream>(ends[1]), any_certificate(), {}, 1h};
     config.shard = shard;
     config.on_process_exited = [this](const auto& x) { exited.set_value(x); };
     config.on_closed

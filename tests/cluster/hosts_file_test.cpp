@@ -48,6 +48,19 @@ nodes = [4, 0]
   CHECK(got.head);
 }
 
+TEST_CASE("a server is not placed on a late host", "[hosts_file]") {
+  using list = std::vector<uint32_t>;
+  auto placed_without_c = [](const std::string& keys_of_c) {
+    auto all
+      = read(listen + "host = [{name = 'b'}, {name = 'c'" + keys_of_c + "}]")
+          .all();
+    all.back().is_late = true;
+    return place_nodes(all, 3, {2}).processes_of_nodes();
+  };
+  CHECK(placed_without_c("") == list{2, 1, 0});
+  CHECK(placed_without_c(", nodes = [2]") == list{0, 1, 2});
+}
+
 TEST_CASE("nodes are distributed over the hosts", "[hosts_file]") {
   using list = std::vector<uint32_t>;
   auto two = listen + "[[host]]\nname = \"b\"\n[[host]]\nname = \"c\"\n";

@@ -20,11 +20,25 @@ void write_hosts_file(const host_cluster& hosts, const std::string& keys) {
                + keys);
 }
 
+process_result ask_head(const host_cluster& hosts, const std::string& command,
+                        const std::string& host) {
+  return cli_sandbox{}.caps({command,
+                             "127.0.0.1:" + std::to_string(hosts.port()),
+                             "--identity", (hosts / host).string()});
+}
+
+/// Lets the nodes train for longer than the interval between run snapshots.
+void train_on(const host_cluster& hosts) {
+  auto rows = [&] { return read_csv(hosts / "out/metrics.csv").rows.size(); };
+  REQUIRE(wait_until([&] { return exists(hosts / "out/metrics.csv"); }));
+  REQUIRE(wait_until([&, then = rows()] { return rows() > then + 30; }));
+}
+
 std::unique_ptr<process> start_endless_run(host_cluster& hosts,
                                            const std::string& protocol) {
   return hosts.start(
     {"--set", "training.epochs=1000000", "--set", "compute.delay=20ms", "--set",
-     "protocol.name=" + protocol, "--set", "evaluation.mean_model=false"});
+     "protocol.name=" + protocol, "--set", "recording.snapshot_every_steps=5"});
 }
 
 void check_recording(const host_cluster& hosts) {
@@ -42,7 +56,6 @@ nlohmann::json late_summary_of(const host_cluster& hosts) {
 } // namespace
 
 TEST_CASE("a late host joins the running training", "[late_hosts]") {
-  // With three hosts, the server of async_sgd would be placed on the last one.
   auto protocol = GENERATE("dsgd", "async_sgd");
   auto keys = GENERATE("min_hosts = 1\nhost = [{name = 'b'}, {name = 'c'}]",
                        "max_hosts = 2\nhost = [{name = 'b'}]");
@@ -52,6 +65,8 @@ TEST_CASE("a late host joins the running training", "[late_hosts]") {
   hosts.add("b");
   auto run = start_endless_run(hosts, protocol);
   REQUIRE(wait_for_log(hosts / "out", "has not joined yet: node 2 lost"));
+  CHECK_THAT(ask_head(hosts, "status", "b").out,
+             contains("not connected  nodes [2") && contains("offline"));
   hosts.add("c");
   CHECK(wait_for_log(hosts / "out", "node 2 begins in view"));
   run->send_signal(SIGINT);
@@ -80,17 +95,48 @@ TEST_CASE("an unlisted host replaces one that was lost", "[late_hosts]") {
   hosts.add("b");
   auto run = start_endless_run(hosts, "dsgd");
   REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
-  hosts.add("c");
+  std::filesystem::create_directory(hosts / "disk of c");
+  hosts.add("c", {}, {"--recordings", "disk of c"});
   CHECK(wait_until([&] {
     return hosts.output_of("c").find("max_hosts = 1 leaves no room")
            != std::string::npos;
   }));
-  hosts.leave("b", SIGKILL);
+  train_on(hosts);
+  auto is_graceful = GENERATE(true, false);
+  if (is_graceful)
+    REQUIRE(ask_head(hosts, "leave", "b").code == 0);
+  else
+    hosts.leave("b", SIGKILL);
   CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
+  train_on(hosts);
   run->send_signal(SIGINT);
   auto got = run->wait();
   CHECK(got.code == 130);
   CHECK_THAT(got.err, contains("host c joins as process 1"));
+  CHECK(exists(hosts / "out/part-1.caps.earlier-1") == is_graceful);
+  check_recording(hosts);
+}
+
+TEST_CASE("a late host that cannot start does not end the run",
+          "[late_hosts]") {
+  host_cluster hosts;
+  write_hosts_file(hosts, "max_hosts = 2\nhost = [{name = 'b'}]");
+  hosts.add("b");
+  auto run = start_endless_run(hosts, "dsgd");
+  REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
+  hosts.add("c", {"/usr/bin/env", "TMPDIR=" + (hosts / "tmp").string()});
+  CHECK(wait_for_log(hosts / "out", "cannot join: process 2 cannot start"));
+  std::filesystem::create_directory(hosts / "tmp");
+  CHECK(wait_for_log(hosts / "out", "node 2 begins in view"));
+}
+
+TEST_CASE("the host of a parameter server cannot leave", "[late_hosts]") {
+  host_cluster hosts;
+  hosts.add("b");
+  auto run = start_endless_run(hosts, "async_sgd");
+  REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
+  CHECK_THAT(ask_head(hosts, "leave", "b").err,
+             contains("it runs a parameter server"));
 }
 
 TEST_CASE("invalid host counts are rejected", "[late_hosts]") {
@@ -106,7 +152,7 @@ TEST_CASE("invalid host counts are rejected", "[late_hosts]") {
         "hosts.toml:2:13: min_hosts: expected an integer from 1 to 1");
   check("max_hosts = 1\nhost = [{name = 'b'}, {name = 'c'}]", 2,
         "max_hosts: expected an integer from 2");
-  check("max_hosts = 3", 2, "max_hosts: no node is left for every host");
+  check("max_hosts = 3", 2, "max_hosts: 3 nodes are too few for 4 hosts");
   check("min_hosts = 1\nmax_hosts = 2", 2,
         "min_hosts: starting without a host requires membership.elastic = true",
         "false");

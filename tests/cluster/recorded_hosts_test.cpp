@@ -181,14 +181,14 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   if (rejoins) {
     hosts.join("b");
     CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
-    CHECK(fs::exists(hosts / "out" / "part-1.caps.earlier"));
+    CHECK(fs::exists(hosts / "out" / "part-1.caps.earlier-1"));
   }
   run->send_signal(SIGINT);
   auto got = run->wait();
   INFO(got.err << hosts.output_of("b"));
   CHECK(got.code == 130);
   CHECK(shards_in(hosts / "out").empty());
-  CHECK_FALSE(fs::exists(hosts / "out" / "part-1.caps.earlier"));
+  CHECK_FALSE(fs::exists(hosts / "out" / "part-1.caps.earlier-1"));
   auto again = command(hosts, {"replay", "out/run.caps", "--verify"});
   INFO(again.out << again.err);
   CHECK(again.code == 0);

@@ -142,8 +142,9 @@ public:
                                 hosts_.listen.text()),
                     exit_code::lost);
     }
-    rendezvous_.mark_started();
-    return place();
+    auto result = place();
+    rendezvous_.mark_started(result, servers_of(plan_));
+    return result;
   }
 
 private:

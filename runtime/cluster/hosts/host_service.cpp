@@ -133,7 +133,8 @@ public:
       log("left the run; use `caps_runtime join` to rejoin");
     if (close_shard())
       log(fmt::format(
-        "recording shard kept in {}; merge it with `caps_runtime merge`",
+        "recording shard kept in {}; if the head lacks it, copy it into the "
+        "head's output directory before `resume`, or use `merge`",
         shard_.string()));
     return outcome_;
   }
@@ -215,6 +216,9 @@ public:
         // The run that this service was started for is unlikely to start now.
         if (once)
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
+      } catch (const postponed_error& e) {
+        if (last_error != e.what())
+          log_host_message(last_error = e.what());
       } catch (const retryable_error&) {
         // Retry silently.
       } catch (const revoked_error&) {

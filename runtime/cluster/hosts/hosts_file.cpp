@@ -244,8 +244,6 @@ void move_servers_off_late_hosts(const std::vector<host_entry>& hosts,
 }
 
 std::string description_of(const host_entry& x) {
-  if (x.is_unlisted)
-    return "every host; lower it or add nodes";
   return x.name.empty() ? "the head; set nodes = 0 to place none there"
                         : "host " + x.name;
 }
@@ -308,7 +306,6 @@ std::vector<host_entry> hosts_file::all() const {
   if (head)
     result.insert(result.begin(), *head);
   host_entry vacant;
-  vacant.place = "max_hosts";
   vacant.is_unlisted = true;
   result.insert(result.end(), unlisted, vacant);
   return result;
@@ -346,7 +343,12 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
   move_servers_off_late_hosts(hosts, servers, result);
   placement where{std::move(result), hosts.size()};
   for (size_t i = 0; i < hosts.size(); ++i)
-    if (where.nodes_of(i).empty())
+    if (where.nodes_of(i).empty() && hosts[i].is_unlisted)
+      throw input_error(
+        fmt::format("max_hosts: {} nodes are too few for {} hosts, counting "
+                    "the head if it runs nodes; lower max_hosts or add nodes",
+                    nodes, hosts.size()));
+    else if (where.nodes_of(i).empty())
       throw input_error(fmt::format("{}: no node is left for {}",
                                     hosts[i].place, description_of(hosts[i])));
   return where;

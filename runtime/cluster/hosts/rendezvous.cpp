@@ -50,9 +50,14 @@ rendezvous::rendezvous(const hosts_file& hosts, std::string run,
     table_->slots.push_back({x.name, x.is_unlisted});
 }
 
-void rendezvous::mark_started() {
+void rendezvous::mark_started(const placement& where,
+                              const std::set<node_id>& servers) {
   std::lock_guard lock{table_->mutex};
   table_->started = true;
+  for (size_t i = 0; i < where.processes(); ++i)
+    table_->slots[i].nodes = where.nodes_of(i);
+  for (auto id : servers)
+    table_->slots[where.process_of(id)].has_server = true;
 }
 
 connection_decision rendezvous::decide(const connection_request& x) {
@@ -93,10 +98,13 @@ connection_decision rendezvous::admit_agent(const connection_request& x) {
       "host '{}' is not listed in the hosts file, and max_hosts = {} leaves no "
       "room for it",
       name, hosts_.all().size() - (hosts_.head ? 1 : 0)));
-  if (table_->started && (place->is_connected || !group_.is_elastic()))
-    return refused_temporarily("a run is in progress without this host");
   if (place->is_connected)
-    return refused(fmt::format("a host named '{}' is already connected", name));
+    return refused_temporarily(
+      fmt::format("a host named '{}' is already connected, or its loss has not "
+                  "been detected yet",
+                  name));
+  if (table_->started && !group_.is_elastic())
+    return refused_temporarily("a run is in progress without this host");
   return {{{"welcome", true}},
           std::bind_front(&rendezvous::connect_agent, this, x, host)};
 }
@@ -134,6 +142,11 @@ connection_decision rendezvous::release_host(const std::string& host) {
   if (!group_.is_elastic())
     return refused(
       "hosts cannot leave this run, because membership.elastic is disabled");
+  if (!table_->started || !place->is_connected)
+    return refused(fmt::format("host {} is not running any nodes", host));
+  if (place->has_server)
+    return refused(fmt::format(
+      "host {} cannot leave, because it runs a parameter server", host));
   group_.request_leave(static_cast<size_t>(place - table_->slots.data()));
   return {{{"welcome", true}}, {}};
 }
@@ -144,9 +157,10 @@ connection_decision rendezvous::report_status() const {
   std::lock_guard lock{table_->mutex};
   auto connected = table_->started ? "running" : "waiting";
   for (const auto& x : table_->slots)
-    if (!x.host.empty())
+    if (!x.host.empty() || x.is_unlisted)
       hosts.push_back(
-        {{"name", x.host},
+        {{"name", x.host.empty() ? "(vacant)" : x.host},
+         {"nodes", x.nodes},
          {"state", x.is_connected ? connected : "not connected"}});
   return {result, {}};
 }

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,8 +32,9 @@ public:
 
   connection_decision decide(const connection_request& x);
 
-  /// Records that the processes have been launched.
-  void mark_started();
+  /// Records that the processes are being launched.
+  /// @param servers the IDs of the parameter servers
+  void mark_started(const placement& where, const std::set<node_id>& servers);
 
 private:
   /// The place of one process.
@@ -41,6 +43,9 @@ private:
     std::string host;
     bool is_unlisted = false;
     bool is_connected = false;
+    /// Known once the run has started.
+    std::vector<node_id> nodes{};
+    bool has_server = false;
   };
 
   /// Shared with the host monitors, which may outlive this object.

@@ -82,8 +82,9 @@ void check_secret(const fs::path& file) {
   struct stat facts{};
   if (::stat(file.c_str(), &facts) != 0)
     throw input_error(
-      fmt::format("{}: {}; create a head identity with `caps_runtime cluster "
-                  "init`, or enroll a host with `cluster add`",
+      fmt::format("{}: {}; check --identity, create a head identity with "
+                  "`caps_runtime cluster init`, or enroll this host with `join "
+                  "--token-file`",
                   file.string(), std::strerror(errno)));
   if ((facts.st_mode & 077) != 0)
     throw input_error(

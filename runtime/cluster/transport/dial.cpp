@@ -37,7 +37,7 @@ nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
     return *reply;
   auto text = prefix + "request refused: " + reply->value("refused", "?");
   if (reply->value("later", false))
-    throw retryable_error(text);
+    throw postponed_error(text);
   if (reply->value("revoked", false))
     throw revoked_error(text);
   throw error(text);

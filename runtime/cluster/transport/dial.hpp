@@ -12,6 +12,12 @@
 
 namespace caps {
 
+/// The peer has refused a request, but may accept it later.
+class postponed_error : public retryable_error {
+public:
+  using retryable_error::retryable_error;
+};
+
 /// An outgoing TLS connection that the peer has accepted.
 struct dialed_connection {
   /// A `session_stream`; null if the peer only replied.

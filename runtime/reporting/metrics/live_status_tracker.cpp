@@ -31,13 +31,14 @@ live_status live_status_tracker::current_status() const {
   auto least = std::numeric_limits<int64_t>::max();
   for (const auto& x : result.nodes) {
     steps += x.step;
-    if (!x.finished)
+    if (!x.finished && !x.offline)
       least = std::min(least, x.step);
   }
   if (result.seconds > 0)
     result.steps_per_second = static_cast<double>(steps) / result.seconds;
   for (size_t i = 0; i < result.nodes.size(); ++i)
-    if (!result.nodes[i].finished && result.nodes[i].step == least)
+    if (const auto& x = result.nodes[i];
+        !x.finished && !x.offline && x.step == least)
       result.behind.push_back(static_cast<node_id>(i));
   return result;
 }
@@ -56,6 +57,13 @@ void live_status_tracker::update(const run_event& event) {
         status->step = std::max(status->step, x.step);
     },
     [&](const link_report& x) { status_.links.take(x); },
+    [&](const view_row& x) {
+      for (auto& status : status_.nodes)
+        status.offline = true;
+      for (auto id : x.live_nodes)
+        if (auto status = find(id))
+          status->offline = false;
+    },
     [&](const node_done& x) {
       if (auto status = find(x.node))
         status->finished = true;

@@ -19,6 +19,8 @@ struct node_status {
   int64_t step = 0;
   /// The node has finished training.
   bool finished = false;
+  /// The node is outside the current membership view.
+  bool offline = false;
   /// The latest epoch or step that all nodes completed, and its metrics.
   int64_t position = 0;
   metric_set train;
@@ -37,7 +39,7 @@ struct live_status {
   /// Total throughput of all nodes since then.
   double steps_per_second = 0;
   std::vector<node_status> nodes;
-  /// The unfinished nodes with the fewest steps.
+  /// The training nodes with the fewest steps.
   std::vector<node_id> behind;
   /// Statistics of inter-process edges, at most one second old.
   link_table links;

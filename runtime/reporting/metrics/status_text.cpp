@@ -82,6 +82,7 @@ nlohmann::json to_json(const live_status& x) {
     nodes.push_back({{"node", i},
                      {"step", node.step},
                      {"finished", node.finished},
+                     {"offline", node.offline},
                      {position_key(x.unit), node.position},
                      {"train_loss", json_of(node.train.get(loss_metric))},
                      {"bytes_sent", node.bytes_sent},
@@ -101,10 +102,14 @@ std::string status_text(const nlohmann::json& status) {
                             status.at("steps_per_second").get<double>());
   if (auto hosts = status.find("hosts"); hosts != status.end())
     for (const auto& x : *hosts)
-      result += fmt::format("{:>8}  {}\n", x.at("name").get<std::string>(),
-                            x.at("state").get<std::string>());
+      result += fmt::format("{:>8}  {:<13}  nodes {}\n",
+                            x.at("name").get<std::string>(),
+                            x.at("state").get<std::string>(),
+                            x.value("nodes", nlohmann::json::array()).dump());
   const auto& behind = status.at("behind");
   const auto& nodes = status.at("nodes");
+  auto online = std::ranges::count_if(
+    nodes, [](const auto& x) { return !x.value("offline", false); });
   metric_text_columns train{"train", {loss_metric}, 11}, test{"test", {}, 11};
   for (const auto& x : nodes)
     test.names.merge(parse_status_metrics(x).test.names());
@@ -113,7 +118,7 @@ std::string status_text(const nlohmann::json& status) {
   for (const auto& x : nodes) {
     const auto& id = x.at("node");
     auto is_behind = std::find(behind.begin(), behind.end(), id) != behind.end()
-                     && behind.size() < nodes.size();
+                     && std::ssize(behind) < online;
     auto metrics = parse_status_metrics(x);
     result += fmt::format(
       "{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
@@ -121,6 +126,7 @@ std::string status_text(const nlohmann::json& status) {
       x.contains("epoch") ? std::to_string(x.at("epoch").get<int64_t>()) : "-",
       train.row(metrics.train), test.row(metrics.test),
       x.at("finished").get<bool>() ? "finished"
+      : x.value("offline", false)  ? "offline"
       : is_behind                  ? "slowest"
                                    : "");
   }

@@ -42,6 +42,10 @@ foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
 endforeach()
+# This one needs the real OpenCV.
+get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)
+list(FILTER changes EXCLUDE REGEX ^LD_LIBRARY_PATH=)
+set_tests_properties(python.private_data PROPERTIES ENVIRONMENT_MODIFICATION "${changes}")
 
 if(NOT CAPS_SANITIZE)
   add_subdirectory(third_party)
