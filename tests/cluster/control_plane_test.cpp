@@ -107,7 +107,8 @@ struct forging_host : monitored_host {
   void await_heartbeat() {
     std::string received;
     for (char x = 0; !received.ends_with("head/heartbeat"); received += x)
-      REQUIRE(::recv(stream->handle(), &x, 1, 0) == 1);
+      if (::recv(stream->handle(), &x, 1, 0) != 1)
+        FAIL("the head closed the connection");
   }
 
   static constexpr caf::actor_id agent_id = 7;
@@ -158,6 +159,7 @@ TEST_CASE("an agent reports a failed launch and uploads its shard",
   CHECK(exit.reason == "cannot start: no room for ring");
   caf::anon_send(b.monitor, stop_request{}, release_request{});
   CHECK(await(*b.closed).empty());
+  caf::anon_send_exit(agent, caf::exit_reason::user_shutdown);
   CHECK((test::read_text(here) == content));
   CHECK(test::read_text(here.string() + "-wal") == "log");
 }

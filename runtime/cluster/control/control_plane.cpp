@@ -81,6 +81,8 @@ public:
 
   bool consume(caf::execution_unit* unit, const void* data,
                size_t size) override {
+    if (detached())
+      return false;
     caf::binary_deserializer in{unit, static_cast<const char*>(data), size};
     try {
       in_payload_ ? check_payload(in) : check_header(in);

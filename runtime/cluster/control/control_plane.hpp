@@ -25,14 +25,14 @@ class control_plane {
 public:
   /// One end of a BASP connection.
   struct connection {
-    /// Must be a socket that carries the plaintext. Destroying the stream
+    /// Its socket must carry the plaintext. Destroying a `session_stream`
     /// closes the connection.
     const byte_stream& stream;
     /// The host name in the peer's certificate.
     std::string peer;
     /// The only local actor that the peer may address.
     caf::strong_actor_ptr receiver;
-    /// Called on the middleman's thread before it closes the connection.
+    /// Called once, on the middleman's thread, before it closes the connection.
     std::function<void(const std::string& text)> on_violation;
   };
 

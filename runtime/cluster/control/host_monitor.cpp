@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <future>
 #include <map>
 #include <optional>
 
@@ -40,7 +41,10 @@ struct host_monitor_state {
   void close(std::string reason) {
     if (std::exchange(closed, true))
       return;
-    close_reason = std::move(reason);
+    auto found = violation->get_future();
+    auto is_violation
+      = found.wait_for(caf::timespan{0}) == std::future_status::ready;
+    close_reason = is_violation ? found.get() : std::move(reason);
     if (!close_reason.empty() && !offered_path.empty())
       close_reason += "; it remains on the host in " + offered_path;
     self->quit();
@@ -69,11 +73,8 @@ struct host_monitor_state {
   // -- connection -------------------------------------------------------------
 
   void connect(control_plane& plane) {
-    auto report = [weak = self->address()](const std::string& text) {
-      caf::anon_send(
-        caf::actor_cast<caf::actor>(weak),
-        caf::exit_msg{{}, caf::make_error(caf::sec::runtime_error, text)});
-    };
+    auto report
+      = [x = violation](const std::string& text) { x->set_value(text); };
     config.agent = plane.connect_to_agent(
       {*config.session.stream, config.session.host,
        caf::actor_cast<caf::strong_actor_ptr>(self), report});
@@ -169,6 +170,9 @@ struct host_monitor_state {
   release_request last_request;
   std::string offered_path;
   std::optional<shard_download> download;
+  /// Set on the middleman's thread if it closes the connection.
+  std::shared_ptr<std::promise<std::string>> violation
+    = std::make_shared<std::promise<std::string>>();
   bool closed = false;
   std::string close_reason = "closed the connection";
 };
@@ -181,11 +185,6 @@ host_monitor(host_monitor_actor::stateful_pointer<host_monitor_state> self,
   st.config = std::exchange(config, {});
   self->set_down_handler(
     [&st](const caf::down_msg&) { st.close("closed the connection"); });
-  self->set_exit_handler([&st](const caf::exit_msg& x) {
-    const auto& text = x.reason.context();
-    st.close(text.match_elements<std::string>() ? text.get_as<std::string>(0)
-                                                : "was not released in time");
-  });
   try {
     if (!st.config.agent)
       st.connect(*plane);
