@@ -78,11 +78,10 @@ struct forging_host : monitored_host {
     ::send(stream->handle(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   }
 
-  void send(message_type type, caf::actor_id to, std::vector<char> payload,
-            uint8_t flags = 0) {
+  void send(message_type type, caf::actor_id to, std::vector<char> payload) {
     write(serialize(caf::io::basp::header{
-      type, flags, static_cast<uint32_t>(payload.size()), 0,
-      type == message_type::server_handshake ? 0 : agent_id, to}));
+      type, 0, static_cast<uint32_t>(payload.size()), 0,
+      type == message_type::client_handshake ? 0 : agent_id, to}));
     write(payload);
   }
 
