@@ -206,6 +206,9 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
   warn("checkpoint.every_steps", no_checkpoint, never_reached);
   warn("recording.snapshot_every_steps",
        x.recording_every_steps > e.steps_total(), never_reached);
+  warn("link.duplicate", x.clock == "real" && x.link.duplicate > 0,
+       "disables run snapshots on the real clock, so `resume` would restart "
+       "from the beginning");
   auto round = e.servers.empty() ? 1 : x.protocol.factory()->local_steps();
   auto within_round
     = fmt::format("the server's model changes only once per round; use a "
