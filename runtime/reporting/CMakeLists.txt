@@ -19,6 +19,7 @@ caps_sources(reporting GROUP outputs
   outputs/run_log.cpp
   outputs/sample.cpp
   outputs/status_tracker.cpp
+  outputs/straggler_bias.cpp
   outputs/summary.cpp
   outputs/weights_files.cpp
   tensorboard/event_file.cpp

@@ -222,6 +222,15 @@ recorder_options recording_options(const run_plan& plan) {
   return result;
 }
 
+/// On the virtual clock, the scenario itself specifies every straggler.
+void watch_stragglers(const run_plan& plan, status_tracker& status) {
+  const auto& x = plan.content;
+  auto needs = x.protocol.factory()->servers();
+  auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty();
+  if (x.clock == "real" && needs.servers > 0 && !needs.shared_steps && !is_iid)
+    status.watch_stragglers(static_cast<node_id>(x.nodes));
+}
+
 /// Adds the recorder that the scenario requests; returns null if recording is
 /// off.
 recorder* record(run_plan& plan, const run_settings& settings,
@@ -339,6 +348,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       && x.protocol.factory()->uses(plan.environment->communication).mixing)
     all.warn("the mixing weights are not doubly stochastic: " + why);
   watch_faults(plan, all);
+  watch_stragglers(plan, all);
   auto& earlier
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);

@@ -86,7 +86,8 @@ run_end status_tracker::assess(run_end end) const {
     end = {exit_code::diverged, divergence_};
   end.degraded = degraded_;
   end.warnings = warnings_;
-  for (const auto& text : {loss_warning(), consensus_warning()})
+  for (const auto& text : {loss_warning(), consensus_warning(),
+                           stragglers_ ? stragglers_->warning() : std::nullopt})
     if (text) {
       end.degraded = true;
       end.warnings.insert(end.warnings.begin(), *text);
@@ -106,6 +107,8 @@ void status_tracker::notify(const run_event& event) {
     [&](const metrics_row& x) {
       time_ = std::max(time_, x.time);
       check_row(x);
+      if (stragglers_)
+        stragglers_->add(x);
     },
     [&](const view_row& view) {
       if (view.after_failure)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/reporting/outputs/observers.hpp"
+#include "runtime/reporting/outputs/straggler_bias.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -26,6 +27,9 @@ public:
   /// Adds the warning only if the run succeeds before `seconds` on its clock.
   /// Of several such warnings, only the earliest is reported.
   void warn_unless_reached(double seconds, std::string text);
+
+  /// Makes a `straggler_bias` among this many workers degrade the run.
+  void watch_stragglers(node_id workers) { stragglers_.emplace(workers); }
 
   /// Adds status and warnings to `end`. A successful run becomes a diverged one
   /// if any evaluation loss was not finite.
@@ -53,6 +57,7 @@ private:
   /// The latest time of any node, in seconds.
   double time_ = 0;
   std::multimap<double, std::string> timed_warnings_;
+  std::optional<straggler_bias> stragglers_;
   bool messages_replaced_ = false;
   bool degraded_ = false;
   std::vector<std::string> warnings_;
