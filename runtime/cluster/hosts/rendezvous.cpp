@@ -142,8 +142,8 @@ connection_decision rendezvous::release_host(const std::string& host) {
   if (!group_.is_elastic())
     return refused(
       "hosts cannot leave this run, because membership.elastic is disabled");
-  if (!table_->started || !place->is_connected)
-    return refused(fmt::format("host {} is not running any nodes", host));
+  if (!table_->started)
+    return refused("the run has not started yet; stop `join` instead");
   if (place->has_server)
     return refused(fmt::format(
       "host {} cannot leave, because it runs a parameter server", host));
