@@ -63,7 +63,8 @@ struct hub_handle {
 };
 
 data_plane::settings
-head_data_plane_settings(const run_plan& plan, const process_group& all, std::vector<std::unique_ptr<byte_stream>> streams,
+head_data_plane_settings(const run_plan& plan, const process_group& all,
+                         std::vector<std::unique_ptr<byte_stream>> streams,
                          const std::shared_ptr<hub_handle>& hub,
                          run_observer& observer) {
   data_plane::settings result;
@@ -71,7 +72,7 @@ head_data_plane_settings(const run_plan& plan, const process_group& all, std::ve
   result.limits = limits_of(plan, all.where(), all.where().processes());
   result.process_of_node = all.where().processes_of_nodes();
   result.authorize = [where = all.where()](size_t process, node_id from,
-                                         node_id to, const caf::message& x) {
+                                           node_id to, const caf::message& x) {
     return where.has(to) // relayed
              ? authorization_error_at_worker(where, process, from, to, x)
              : authorization_error_at_head(where, process, to, x);
@@ -286,8 +287,8 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   return leaving.bound([&] {
     auto hub = std::make_shared<hub_handle>();
     released_processes released;
-    data_plane plane{
-      system, head_data_plane_settings(plan, all, std::move(streams), hub, watch)};
+    data_plane plane{system, head_data_plane_settings(
+                               plan, all, std::move(streams), hub, watch)};
     auto own = spawn_actors(
       system, plan, all, plane,
       {&compute, &watch, true, states ? &*states : nullptr,
