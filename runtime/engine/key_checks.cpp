@@ -3,6 +3,7 @@
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/plan.hpp"
 
 #include <fmt/format.h>
@@ -313,7 +314,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        "all shards already have the same weight");
   idle("data.fit_on_validation", plan.validation.empty(),
        "there is no validation split");
-  idle("partition", x.task.python.empty() && !x.node_path.empty(),
+  idle("partition", reads_node_files(x),
        "data.node_path provides the data of each node");
   idle("data.path", !x.data.factory()->reads_files(),
        "the dataset is synthetic");

@@ -11,13 +11,9 @@
 
 namespace caps {
 
-namespace {
-
 bool reads_node_files(const scenario& x) {
   return x.task.python.empty() && !x.node_path.empty();
 }
-
-} // namespace
 
 void check_private_data_keys(const scenario& x, const source_map& places) {
   auto reject = [&](const std::string& key, bool is_wrong,

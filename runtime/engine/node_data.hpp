@@ -12,6 +12,9 @@
 
 namespace caps {
 
+/// Whether the built-in reader loads the files of `data.node_path`.
+bool reads_node_files(const scenario& x);
+
 /// Rejects keys that are inconsistent with private data or that would move
 /// samples between hosts.
 /// @throws input_error with the source location of the key
