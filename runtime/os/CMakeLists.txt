@@ -14,6 +14,7 @@ caps_sources(os GROUP os
   scratch_directory.cpp
   setup_phase.cpp
   shutdown_watchdog.cpp
+  socket_pair.cpp
   standard_streams.cpp
   subprocess.cpp
   suspend_forwarder.cpp

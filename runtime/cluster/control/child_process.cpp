@@ -1,6 +1,7 @@
 #include "runtime/cluster/control/child_process.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>
 
@@ -58,23 +59,17 @@ child_process::child_process(const std::vector<std::string>& arguments,
   for (const auto& x : arguments)
     raw.push_back(const_cast<char*>(x.c_str()));
   raw.push_back(nullptr);
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    fail_to_start();
+  auto [here, there] = make_socket_pair(SOCK_STREAM, "start a process");
   auto parent = getpid();
   pid_ = fork();
   if (pid_ == 0)
-    exec_child(raw.data(), parent, ends[1], output, files);
-  auto problem = errno;
-  close(ends[1]);
-  if (pid_ < 0) {
-    close(ends[0]);
-    errno = problem;
+    exec_child(raw.data(), parent, there.get(), output, files);
+  if (pid_ < 0)
     fail_to_start();
-  }
+  there = {};
   pause_ = suspend_forwarder{pid_};
-  heartbeat_ = std::make_unique<heartbeat>(ends[0], std::function<void()>{},
-                                           std::move(detector));
+  heartbeat_ = std::make_unique<heartbeat>(
+    here.release(), std::function<void()>{}, std::move(detector));
 }
 
 child_process::child_process(pid_t pid, int heartbeat_fd,

@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/transport/fd_passing.hpp"
 #include "runtime/os/program_exit.hpp"
+#include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -117,11 +118,8 @@ void await_parent(pid_t parent, pid_t between) {
 } // namespace
 
 fork_server::fork_server(const task& what) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-    throw_fork_server_error("connect to a process");
-  channel_ = unique_fd{ends[0]};
-  unique_fd there{ends[1]};
+  auto [here, there] = make_socket_pair(SOCK_SEQPACKET, "connect to a process");
+  channel_ = std::move(here);
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
     throw_fork_server_error("become a subreaper");
   std::fflush(nullptr); // children must not repeat buffered output
@@ -143,10 +141,8 @@ fork_server::~fork_server() {
 child_process fork_server::start(const std::filesystem::path& scenario_file,
                                  size_t threads, const launch_spec& order,
                                  failure_detector detector) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    throw_fork_server_error("connect to a process");
-  unique_fd here{ends[0]}, there{ends[1]}, text{write_launch_spec(order)};
+  auto [here, there] = make_socket_pair(SOCK_STREAM, "connect to a process");
+  unique_fd text{write_launch_spec(order)};
   auto files = files_of(order);
   auto fork_request = nlohmann::json{
     {"threads", threads},

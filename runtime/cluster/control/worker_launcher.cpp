@@ -3,11 +3,8 @@
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
+#include "runtime/os/socket_pair.hpp"
 
-#include <fmt/format.h>
-
-#include <cerrno>
-#include <cstring>
 #include <utility>
 
 #include <sys/socket.h>
@@ -16,18 +13,7 @@ namespace caps {
 
 namespace {
 
-struct socket_pair {
-  unique_fd here;
-  unique_fd there;
-};
-
-socket_pair make_socket_pair(int type) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0)
-    throw error(
-      fmt::format("cannot connect processes: {}", std::strerror(errno)));
-  return {unique_fd{ends[0]}, unique_fd{ends[1]}};
-}
+constexpr auto socket_purpose = "connect processes";
 
 } // namespace
 
@@ -38,7 +24,7 @@ failure_detector make_failure_detector(caf::timespan timeout) {
 unique_fd worker_launcher::connect(const launch_spec& x, uint32_t peer) {
   if (x.incarnation == 0 && peer < x.process)
     return std::move(reserved_[{x.process, peer}]);
-  auto pair = make_socket_pair(SOCK_STREAM);
+  auto pair = make_socket_pair(SOCK_STREAM, socket_purpose);
   if (x.incarnation == 0) {
     reserved_[{peer, x.process}] = std::move(pair.there);
     return std::move(pair.here);
@@ -71,15 +57,16 @@ void worker_launcher::launch(launch_request x,
   auto& spec = x.spec;
   workers_.erase(spec.process);
   std::vector<unique_fd> sockets(spec.where.processes());
-  socket_pair streams;
+  unix_socket_pair streams;
   if (!spec.network) {
     for (uint32_t peer = 0; peer < sockets.size(); ++peer)
       if (peer != spec.process)
         sockets[peer] = connect(spec, peer);
     // Each passed descriptor is a separate message.
-    streams = make_socket_pair(SOCK_SEQPACKET);
+    streams = make_socket_pair(SOCK_SEQPACKET, socket_purpose);
   }
-  auto head = settings_.attach ? make_socket_pair(SOCK_STREAM) : socket_pair{};
+  auto head = settings_.attach ? make_socket_pair(SOCK_STREAM, socket_purpose)
+                               : unix_socket_pair{};
   sockets.push_back(std::move(head.there));
   spec.streams = streams.there.get();
   spec.sockets.clear();

@@ -2,6 +2,7 @@
 
 #include "models/base/options.hpp"
 #include "runtime/engine/python/worker_archive.hpp"
+#include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>
 
@@ -41,12 +42,9 @@ at::Tensor worker_message::tensor(std::string_view name) const {
 
 worker_channel::worker_channel(int memory)
   : interpreter_(python_interpreter()) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    throw error(fmt::format("cannot connect to a Python worker: {}",
-                            std::strerror(errno)));
-  socket_ = unique_fd{ends[0]};
-  unique_fd remote{ends[1]};
+  auto [here, remote]
+    = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
+  socket_ = std::move(here);
   auto archive = make_memory_file(python_worker_archive());
   subprocess_options options{
     .files = {remote.get(), memory, archive.get()},
