@@ -81,6 +81,7 @@ struct snapshot_chunk;
 struct update_rejected;
 struct running_sum;
 struct skip_steps;
+struct generic_message;
 
 template <class Message>
 struct with_buffers;

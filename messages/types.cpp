@@ -4,6 +4,7 @@
 #include "messages/compressed.hpp"
 #include "messages/error_code.hpp"
 #include "messages/exchange.hpp"
+#include "messages/generic_message.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 

@@ -2,6 +2,7 @@
 
 #include "messages/compressed.hpp"
 #include "messages/exchange.hpp"
+#include "messages/generic_message.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
 #include "messages/run_control.hpp"
@@ -206,6 +207,23 @@ inline partial_parameters sample(of<partial_parameters>,
 inline auto fields(const partial_parameters& x) {
   const auto& [stamp, base, content] = x;
   return std::tuple{fields(stamp), base, fields(content)};
+}
+
+inline generic_message sample(of<generic_message>,
+                              const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors),
+          "upload",
+          {{"weights", sample(of<tensor_payload>{}, actors)}},
+          {{"count", std::numeric_limits<double>::infinity()}},
+          {{"momentum", sample(of<compressed_payload>{}, actors)}}};
+}
+
+inline auto fields(const generic_message& x) {
+  const auto& [stamp, kind, tensors, scalars, compressed] = x;
+  return std::tuple{fields(stamp),         kind,
+                    tensors.at(0).name,    tensors.at(0).value,
+                    scalars.at(0).name,    scalars.at(0).value,
+                    compressed.at(0).name, fields(compressed.at(0).value)};
 }
 
 inline pair_request sample(of<pair_request>, const sample_actors& actors) {

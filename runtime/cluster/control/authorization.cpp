@@ -2,6 +2,7 @@
 
 #include "messages/compressed.hpp"
 #include "messages/exchange.hpp"
+#include "messages/generic_message.hpp"
 #include "messages/has_any_type.hpp"
 #include "messages/membership.hpp"
 #include "messages/pairing.hpp"
@@ -62,7 +63,7 @@ std::optional<node_id> sender_of(const caf::message& x) {
     state_transfer, node_finished, with_buffers<parameters>, with_buffers<dual>,
     with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
     with_buffers<compressed_difference>, with_buffers<partial_parameters>,
-    running_sum, skip_steps>(x);
+    running_sum, skip_steps, generic_message, with_buffers<generic_message>>(x);
 }
 
 /// Returns the message inside an envelope; null if `x` is not an envelope.
