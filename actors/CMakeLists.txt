@@ -4,7 +4,6 @@ caps_library(actors OPTIMIZE -O1
 
 caps_sources(actors GROUP protocols
   protocols/base/adaptive_timeout.cpp
-  protocols/base/bias_correction.cpp
   protocols/base/compressed_payload.cpp
   protocols/base/compression_metrics.cpp
   protocols/base/neighbor_average.cpp
@@ -16,10 +15,7 @@ caps_sources(actors GROUP protocols
   protocols/built_in_protocols.cpp
   protocols/gossip/ad_psgd.cpp
   protocols/gossip/choco.cpp
-  protocols/gossip/d_squared.cpp
-  protocols/gossip/dsgd.cpp
   protocols/gossip/gossip.cpp
-  protocols/gossip/gradient_tracking.cpp
   protocols/gossip/push_sum.cpp
   protocols/gossip/push_sum_account.cpp
   protocols/gossip/sparta.cpp
@@ -33,16 +29,32 @@ caps_sources(actors GROUP protocols
   protocols/local_update/round_worker.cpp
   protocols/local_update/slowmo.cpp
   protocols/local_update/streaming_diloco.cpp
-  protocols/primal_dual/c_admm.cpp
-  protocols/primal_dual/isvr.cpp
-  protocols/primal_dual/pdmm_sgd.cpp
-  protocols/primal_dual/primal_dual_protocol.cpp
   protocols/server/async_sgd.cpp
   protocols/server/gradient_worker.cpp
   protocols/server/parameter_server.cpp
   protocols/server/parameter_server_options.cpp
   protocols/server/sync_server.cpp
   protocols/server/sync_sgd.cpp)
+
+caps_sources(actors GROUP algorithms
+  protocols/gossip/d_squared.cpp
+  protocols/gossip/dsgd.cpp
+  protocols/gossip/gradient_tracking.cpp
+  protocols/interface/attributed.cpp
+  protocols/interface/compressed_channel.cpp
+  protocols/interface/declared_state.cpp
+  protocols/interface/flow_repair.cpp
+  protocols/interface/in_place_guard.cpp
+  protocols/interface/named_values.cpp
+  protocols/interface/peer_algorithm.cpp
+  protocols/interface/peer_node.cpp
+  protocols/interface/peer_runner.cpp
+  protocols/interface/state_table.cpp
+  protocols/interface/typed_messages.cpp
+  protocols/primal_dual/c_admm.cpp
+  protocols/primal_dual/isvr.cpp
+  protocols/primal_dual/pdmm_sgd.cpp
+  protocols/primal_dual/primal_dual_algorithm.cpp)
 
 caps_sources(actors GROUP node
   clock/virtual_clock.cpp

@@ -198,6 +198,12 @@ public:
   virtual void check(const node_setting&) const {}
 };
 
+/// `protocol_factory::modes` of a protocol that supports every mode.
+inline std::vector<communication_mode> all_communication_modes() {
+  return {communication_mode::sync, communication_mode::async,
+          communication_mode::overlap};
+}
+
 /// The built-in protocols.
 registry<protocol_factory> built_in_protocols();
 

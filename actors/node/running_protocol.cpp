@@ -31,7 +31,7 @@ private:
 } // namespace
 
 void running_protocol::make(factory_ptr factory, node_context& node) {
-  factory_ = std::move(factory);
+  auto old_factory = std::exchange(factory_, std::move(factory));
   try {
     protocol_ = factory_->make(node);
     handlers_ = protocol_->behavior();
@@ -60,7 +60,8 @@ void running_protocol::change(const factory_ptr& factory, node_context& node,
                               c10::Device device) {
   if (factory == factory_)
     return;
-  factory_ = factory;
+  // The old protocol may refer to its factory.
+  auto old_factory = std::exchange(factory_, factory);
   state_writer memory;
   if (!protocol_->visit_state(memory))
     throw error("cannot change the protocol's options mid-run: it does not "

@@ -118,9 +118,4 @@ void visit_map(state_visitor& visitor, std::string_view name, Map& map,
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::vector<at::Tensor>& value);
 
-/// Visits a list of buffers. Buffers added during a restore get the length,
-/// dtype and device of `like`.
-void visit_buffers(state_visitor& visitor, std::string_view name,
-                   std::vector<flat_buffer>& value, const at::Tensor& like);
-
 } // namespace caps

@@ -1,20 +1,21 @@
 #include "actors/protocols/base/peer_protocol.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/base/local_buffers.hpp"
 #include "models/consensus/averaging.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 
-#include "actors/protocols/base/local_buffers.hpp"
 #include <algorithm>
 #include <limits>
 
 namespace caps {
 
-peer_protocol::peer_protocol(node_context& context, exchange_order order)
-  : context_(context), order_(order),
+peer_protocol::peer_protocol(node_context& context, exchange_order order,
+                             std::vector<state_field> state)
+  : context_(context), order_(order), declared_(context, std::move(state)),
     deadline_(context, context.communication().timeout) {
   for (const auto& x : context.in_neighbors()) {
     inboxes_.push_back({partner{x.id},
@@ -67,10 +68,16 @@ bool peer_protocol::neighbors_changed(const edge_changes& x) {
   // resumes from the timer, after the node has entered the view.
   if (awaiting_messages_ && !must_wait())
     deadline_.arm(node_context::duration::zero());
+  declared_.enter_view(x);
   return edges_changed(x);
 }
 
+void peer_protocol::share_state(state_visitor& visitor) {
+  declared_.of_node().share_state(visitor);
+}
+
 bool peer_protocol::visit_state(state_visitor& visitor) {
+  declared_.visit_state(visitor);
   visit_nested(visitor, "deadline", deadline_);
   visit_value(visitor, "swapping", awaiting_messages_);
   for (auto& x : inboxes_) {
@@ -150,19 +157,6 @@ caf::behavior peer_protocol::handlers() {
   };
 }
 
-caf::behavior
-peer_protocol::handlers_for_parameters(std::vector<at::Tensor>& received) {
-  return handlers_for<parameters>(
-    [this, &received](const parameters& x) { store_parameters(x, received); });
-}
-
-void peer_protocol::store_parameters(const parameters& x,
-                                     std::vector<at::Tensor>& received) {
-  auto weights = context_.accept(x.stamp, x.weights);
-  if (weights.defined())
-    received.at(index_of(x.stamp.source)) = std::move(weights);
-}
-
 double peer_protocol::active_self_weight() const {
   auto result = context_.self_weight();
   for (size_t i = 0; i < mixing_.size(); ++i)
@@ -223,6 +217,7 @@ void peer_protocol::start() {
   if (context_.averages_buffers())
     incoming_.last.assign(inboxes_.size(),
                           context_.parameters().buffers().read());
+  declared_.initialize();
   begin();
   // Send the initial state unless all nodes start together from the same
   // weights.
@@ -558,11 +553,6 @@ void peer_protocol::on_closed(const exchange_closed& notice) {
 }
 
 // -- configuration ------------------------------------------------------------
-
-std::vector<communication_mode> all_communication_modes() {
-  return {communication_mode::sync, communication_mode::async,
-          communication_mode::overlap};
-}
 
 round_cost exchange_cost(const node_setting& node, double vectors) {
   const auto& schedule = *node.communication->schedule;

@@ -3,9 +3,11 @@
 #include "actors/node/protocol.hpp"
 #include "actors/protocols/base/adaptive_timeout.hpp"
 #include "actors/protocols/base/deadline.hpp"
+#include "actors/protocols/base/exchange_order.hpp"
 #include "actors/protocols/base/partner.hpp"
 #include "actors/protocols/base/silence_detector.hpp"
 #include "actors/protocols/base/stall_detector.hpp"
+#include "actors/protocols/interface/declared_state.hpp"
 #include "messages/exchange.hpp"
 #include "messages/with_buffers.hpp"
 
@@ -22,15 +24,6 @@
 
 namespace caps {
 
-/// When an exchange takes place relative to its update.
-enum class exchange_order : uint8_t {
-  /// Update k uses the messages sent after update k - 1, so communication
-  /// overlaps with the next gradient computation (as published).
-  update_then_exchange,
-  /// Update k uses the messages of step k: `prepare`, exchange, `update`.
-  exchange_within_update,
-};
-
 /// Model buffers received from the in-neighbors, if buffers are averaged.
 struct received_buffers {
   /// Latest buffers of each neighbor; initially this node's own.
@@ -40,7 +33,10 @@ struct received_buffers {
 };
 
 /// Base class of protocols in which peers exchange messages along edges
-/// according to the exchange schedule. In the order `update_then_exchange`:
+/// according to the exchange schedule, with their own message types. Most
+/// algorithms are shorter as a `peer_algorithm`.
+///
+/// In the order `update_then_exchange`:
 ///
 ///   compute(k) ──gradient_ready──┐
 ///                                ├─> update(k), send what is due, compute(k+1)
@@ -83,12 +79,20 @@ public:
   /// Installs the new neighbors and mixing weights, then calls `edges_changed`.
   bool neighbors_changed(const edge_changes& x) override;
 
-  /// Visits the common peer state. Overrides must call this implementation
-  /// first.
+  /// Visits the common peer state and the declared state. Overrides must call
+  /// this implementation first.
   bool visit_state(state_visitor& visitor) override;
 
+  /// Visits the state declared with `copied_on_join`.
+  void share_state(state_visitor& visitor) override;
+
 protected:
-  peer_protocol(node_context& context, exchange_order order);
+  /// @param state is initialized before `begin` and remapped before
+  ///   `edges_changed`
+  peer_protocol(node_context& context, exchange_order order,
+                std::vector<state_field> state = {});
+
+  declared_state& declared() noexcept { return declared_; }
 
   node_context& context() noexcept { return context_; }
   const node_context& context() const noexcept { return context_; }
@@ -105,15 +109,8 @@ protected:
     return handlers();
   }
 
-  /// Like `handlers_for<parameters>`, but stores the parameters of in-neighbor
-  /// i in `received[i]`. `received` must outlive the behavior.
-  caf::behavior handlers_for_parameters(std::vector<at::Tensor>& received);
-
   /// Mixing weights, indexed by in-neighbor.
   const std::vector<double>& mixing() const noexcept { return mixing_; }
-
-  /// Stores the weights of `x` in its sender's element of `received`.
-  void store_parameters(const parameters& x, std::vector<at::Tensor>& received);
 
   /// Whether in-neighbor number `index` has been dropped for its silence.
   bool is_dropped(size_t index) const { return inboxes_[index].dropped; }
@@ -333,6 +330,7 @@ private:
 
   node_context& context_;
   exchange_order order_;
+  declared_state declared_;
   deadline deadline_;
   std::vector<double> mixing_;
   std::vector<message_type> types_;
@@ -349,9 +347,6 @@ private:
   /// Start times of recent waits by step, for adaptive timeouts.
   std::map<int64_t, node_context::duration> ready_;
 };
-
-/// `protocol_factory::modes` of a protocol that supports every mode.
-std::vector<communication_mode> all_communication_modes();
 
 /// Returns a node's communication cost per round if each message carries
 /// `vectors` parameter vectors.

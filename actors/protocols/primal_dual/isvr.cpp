@@ -1,40 +1,21 @@
 #include "actors/protocols/primal_dual/isvr.hpp"
 
-#include "actors/protocols/primal_dual/primal_dual_protocol.hpp"
+#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
 #include "models/consensus/isvr.hpp"
 
 namespace caps {
 
 namespace {
 
-class isvr_protocol final : public primal_dual_protocol {
+class isvr_algorithm final : public primal_dual_algorithm {
 public:
-  isvr_protocol(node_context& node, const isvr_options& options, bool averaging)
-    : primal_dual_protocol(node, {isvr_sign, false}), options_(options),
-      averaging_(averaging) {}
-
-private:
-  void apply_rule(const at::Tensor& weights, const at::Tensor& gradient,
-                  std::span<const dual_edge> edges,
-                  const at::Tensor& next) override {
-    auto rate = context().optimizer().learning_rate();
-    if (averaging_)
-      caps::admm_isvr(options_, rate, weights, gradient, edges, next);
-    else
-      caps::pdmm_isvr(options_, rate, weights, gradient, edges, next);
-  }
-
-  isvr_options options_;
-  bool averaging_;
-};
-
-class isvr_factory final : public protocol_factory {
-public:
-  explicit isvr_factory(bool averaging) : averaging_(averaging) {
+  explicit isvr_algorithm(bool averaging)
+    : primal_dual_algorithm(averaging ? "admm_isvr" : "pdmm_isvr"),
+      averaging_(averaging) {
     options_.piw = averaging ? 2 : 1;
   }
 
-  void describe(option_visitor& visitor) override {
+  void options(option_visitor& visitor) override {
     visitor.real("piw", options_.piw, positive(),
                  "weight p of the dual variables; must be below K (E + 1)/E "
                  "for K steps per round and E neighbors");
@@ -43,30 +24,27 @@ public:
                     "converge to the minimizer of the total loss");
   }
 
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<isvr_protocol>(
-      node, options_of(node.communication()), averaging_);
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .buffers = true, .duals = true};
-  }
-
-  std::vector<communication_mode> modes() const override {
-    return all_communication_modes();
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 1);
-  }
-
-  void check(const node_setting& node) const override {
-    require_undirected(node, averaging_ ? "admm_isvr" : "pdmm_isvr");
+  void validate(const node_setting& node) const override {
     isvr_eta(options_of(*node.communication), node.learning_rate,
              node.in_neighbors.size());
   }
 
 private:
+  double sign(node_id own, node_id other) const override {
+    return isvr_sign(own, other);
+  }
+
+  void apply_rule(peer_node& node, const at::Tensor& gradient,
+                  std::span<const dual_edge> edges,
+                  const at::Tensor& next) const override {
+    auto options = options_of(node.context().communication());
+    auto rate = node.learning_rate();
+    if (averaging_)
+      caps::admm_isvr(options, rate, node.weights(), gradient, edges, next);
+    else
+      caps::pdmm_isvr(options, rate, node.weights(), gradient, edges, next);
+  }
+
   isvr_options options_of(const exchange_plan& communication) const {
     auto result = options_;
     result.steps_per_round = communication.schedule->round();
@@ -80,11 +58,11 @@ private:
 } // namespace
 
 std::unique_ptr<protocol_factory> pdmm_isvr() {
-  return std::make_unique<isvr_factory>(false);
+  return std::make_unique<isvr_algorithm>(false);
 }
 
 std::unique_ptr<protocol_factory> admm_isvr() {
-  return std::make_unique<isvr_factory>(true);
+  return std::make_unique<isvr_algorithm>(true);
 }
 
 } // namespace caps

@@ -1,40 +1,19 @@
 #include "actors/protocols/primal_dual/pdmm_sgd.hpp"
 
-#include "actors/protocols/primal_dual/primal_dual_protocol.hpp"
+#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
 #include "models/consensus/pdmm_sgd.hpp"
 
 namespace caps {
 
 namespace {
 
-class pdmm_sgd_protocol final : public primal_dual_protocol {
+class pdmm_sgd_algorithm final : public primal_dual_algorithm {
 public:
-  pdmm_sgd_protocol(node_context& node, const pdmm_sgd_options& options,
-                    bool averaging)
-    : primal_dual_protocol(node, {pdmm_sgd_sign, options.rho > 0}),
-      options_(options), averaging_(averaging) {}
+  explicit pdmm_sgd_algorithm(bool averaging)
+    : primal_dual_algorithm(averaging ? "admm_sgd" : "pdmm_sgd"),
+      averaging_(averaging) {}
 
-private:
-  void apply_rule(const at::Tensor& weights, const at::Tensor& gradient,
-                  std::span<const dual_edge> edges,
-                  const at::Tensor& next) override {
-    auto rate = context().optimizer().learning_rate();
-    const auto& layout = context().parameters().layout();
-    if (averaging_)
-      caps::admm_sgd(options_, rate, layout, weights, gradient, edges, next);
-    else
-      caps::pdmm_sgd(options_, rate, layout, weights, gradient, edges, next);
-  }
-
-  pdmm_sgd_options options_;
-  bool averaging_;
-};
-
-class pdmm_sgd_factory final : public protocol_factory {
-public:
-  explicit pdmm_sgd_factory(bool averaging) : averaging_(averaging) {}
-
-  void describe(option_visitor& visitor) override {
+  void options(option_visitor& visitor) override {
     visitor.real("mu", options_.mu, positive(),
                  "reference inverse learning rate mu_0 for eta");
     visitor.real("eta", options_.eta, positive(),
@@ -44,28 +23,30 @@ public:
                  "parameters; 0 disables it and halves the message size");
   }
 
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<pdmm_sgd_protocol>(node, options_, averaging_);
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .buffers = true, .duals = true};
-  }
-
-  std::vector<communication_mode> modes() const override {
-    return all_communication_modes();
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, options_.rho > 0 ? 2 : 1);
-  }
-
-  void check(const node_setting& node) const override {
-    require_undirected(node, averaging_ ? "admm_sgd" : "pdmm_sgd");
+  void validate(const node_setting& node) const override {
     caps::check(options_, node.learning_rate);
   }
 
 private:
+  double sign(node_id own, node_id other) const override {
+    return pdmm_sgd_sign(own, other);
+  }
+
+  bool sends_weights() const override { return options_.rho > 0; }
+
+  void apply_rule(peer_node& node, const at::Tensor& gradient,
+                  std::span<const dual_edge> edges,
+                  const at::Tensor& next) const override {
+    auto rate = node.learning_rate();
+    const auto& layout = node.context().parameters().layout();
+    if (averaging_)
+      caps::admm_sgd(options_, rate, layout, node.weights(), gradient, edges,
+                     next);
+    else
+      caps::pdmm_sgd(options_, rate, layout, node.weights(), gradient, edges,
+                     next);
+  }
+
   bool averaging_;
   pdmm_sgd_options options_;
 };
@@ -73,11 +54,11 @@ private:
 } // namespace
 
 std::unique_ptr<protocol_factory> pdmm_sgd() {
-  return std::make_unique<pdmm_sgd_factory>(false);
+  return std::make_unique<pdmm_sgd_algorithm>(false);
 }
 
 std::unique_ptr<protocol_factory> admm_sgd() {
-  return std::make_unique<pdmm_sgd_factory>(true);
+  return std::make_unique<pdmm_sgd_algorithm>(true);
 }
 
 } // namespace caps

@@ -13,9 +13,12 @@
 // flush any output earlier.
 
 #include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/interface/peer_algorithm.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/scenario/plugin/abi.hpp"
 #include "runtime/scenario/plugin/components.hpp"
+
+#include <ATen/TensorOperators.h>
 
 namespace caps {
 
@@ -52,3 +55,13 @@ struct plugin_entry {
     static const caps::plugin_entry entry{caps::plugin_abi, add_components};   \
     return &entry;                                                             \
   }
+
+/// Defines the entry point of a plugin with one protocol. `Algorithm` is a
+/// default-constructible `peer_algorithm` or `federated_algorithm`, and `doc`
+/// its one-line description.
+#define CAPS_PROTOCOL(Algorithm, doc)                                          \
+  static void caps_add_protocol(caps::plugin_registrar& to) {                  \
+    to.protocols.add({Algorithm{}.name(), doc,                                 \
+                      [] { return std::make_unique<Algorithm>(); }});          \
+  }                                                                            \
+  CAPS_PLUGIN(caps_add_protocol)

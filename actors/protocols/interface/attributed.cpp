@@ -1,0 +1,28 @@
+#include "actors/protocols/interface/attributed.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <c10/util/Exception.h>
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void rethrow_attributed(std::string_view protocol, std::string_view function) {
+  auto text = [&](std::string_view what) {
+    return fmt::format("protocol '{}', in {}: {}", protocol, function, what);
+  };
+  try {
+    throw;
+  } catch (const error& e) {
+    throw error(text(e.what()), e.code());
+  } catch (const c10::Error& e) {
+    throw error(text(e.what_without_backtrace()));
+  } catch (const std::exception& e) {
+    throw error(text(e.what()));
+  } catch (...) {
+    throw error(text("an exception of unknown type"));
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string_view>
+
+namespace caps {
+
+/// Rethrows the current exception as an `error` that names a protocol and one
+/// of its functions. Keeps the exit code.
+[[noreturn]] void rethrow_attributed(std::string_view protocol,
+                                     std::string_view function);
+
+/// Calls `f`, which runs a user's code, and attributes its exceptions.
+template <class F>
+decltype(auto) attributed(std::string_view protocol, std::string_view function,
+                          F f) {
+  try {
+    return f();
+  } catch (...) {
+    rethrow_attributed(protocol, function);
+  }
+}
+
+} // namespace caps

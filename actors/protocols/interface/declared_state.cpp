@@ -1,0 +1,59 @@
+#include "actors/protocols/interface/declared_state.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace caps {
+
+declared_state::declared_state(node_context& context,
+                               std::vector<state_field> fields)
+  : context_(context), fields_(std::move(fields)), node_(fields_, false) {
+  add_neighbors();
+}
+
+void declared_state::add_neighbors() {
+  for (const auto& x : context_.in_neighbors())
+    neighbors_.try_emplace(x.id, fields_, true);
+  for (auto id : context_.out_neighbors())
+    neighbors_.try_emplace(id, fields_, true);
+}
+
+std::vector<at::Tensor>
+declared_state::of_in_neighbors(std::string_view name) const {
+  std::vector<at::Tensor> result;
+  for (const auto& x : context_.in_neighbors())
+    result.push_back(neighbors_.at(x.id)[name]);
+  return result;
+}
+
+void declared_state::initialize() {
+  node_.initialize(context_.parameters());
+  for (auto& [id, table] : neighbors_)
+    table.initialize(context_.parameters());
+}
+
+void declared_state::enter_view(const edge_changes& x) {
+  auto old = std::exchange(neighbors_, {});
+  const auto& in = context_.in_neighbors();
+  const auto& out = context_.out_neighbors();
+  for (size_t i = 0; i < in.size(); ++i)
+    if (x.in[i])
+      neighbors_.insert(old.extract(in[i].id));
+  for (size_t i = 0; i < out.size(); ++i)
+    if (x.out[i] && !has_neighbor(in, out[i]))
+      neighbors_.insert(old.extract(out[i]));
+  node_.enter_view(context_.parameters());
+  for (auto& [id, table] : neighbors_)
+    table.enter_view(context_.parameters());
+  add_neighbors();
+  initialize();
+}
+
+void declared_state::visit_state(state_visitor& visitor) {
+  visit_nested(visitor, "state", node_);
+  for (auto& [id, table] : neighbors_)
+    visit_nested(visitor, fmt::format("state for {}", id), table);
+}
+
+} // namespace caps

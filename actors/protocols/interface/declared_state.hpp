@@ -1,0 +1,45 @@
+#pragma once
+
+#include "actors/node/edge_changes.hpp"
+#include "actors/node/node_context.hpp"
+#include "actors/protocols/interface/state_table.hpp"
+
+#include <map>
+#include <vector>
+
+namespace caps {
+
+/// A peer's declared state: one table for the node and one per neighbor,
+/// incoming or outgoing.
+class declared_state {
+public:
+  declared_state(node_context& context, std::vector<state_field> fields);
+
+  state_table& of_node() noexcept { return node_; }
+
+  /// The reference is valid until the next view.
+  /// @pre `id` is a neighbor in the current view
+  state_table& of_neighbor(node_id id) { return neighbors_.at(id); }
+
+  /// One field's values, indexed by in-neighbor.
+  std::vector<at::Tensor> of_in_neighbors(std::string_view name) const;
+
+  /// Sets the values that were not copied from another node.
+  void initialize();
+
+  /// Drops the state of removed edges and initializes that of new ones.
+  void enter_view(const edge_changes& x);
+
+  void visit_state(state_visitor& visitor);
+
+private:
+  /// Adds an uninitialized table for each neighbor that has none.
+  void add_neighbors();
+
+  node_context& context_;
+  std::vector<state_field> fields_;
+  state_table node_;
+  std::map<node_id, state_table> neighbors_;
+};
+
+} // namespace caps

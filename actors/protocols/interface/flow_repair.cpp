@@ -1,0 +1,111 @@
+#include "actors/protocols/interface/flow_repair.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "models/kernels/linear_sum.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/zeros_like.h>
+
+#include <array>
+#include <string>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr const char* repair_kind = "repair";
+
+} // namespace
+
+flow_repair::flow_repair(node_context& node,
+                         std::function<void(const at::Tensor&)> shift)
+  : node_(node), shift_(std::move(shift)), edges_(node.in_neighbors().size()) {}
+
+void flow_repair::record(size_t index, const at::Tensor& own,
+                         const at::Tensor& received, double factor) {
+  const auto& flow = flow_of(edges_[index]);
+  linear_sum(flow, std::array{linear_term{factor, received},
+                              linear_term{-factor, own}, linear_term{1, flow}});
+}
+
+std::optional<generic_message> flow_repair::repair_message(size_t index,
+                                                           bool dropped) {
+  auto& x = edges_[index];
+  if (!x.repairing && !dropped)
+    return std::nullopt;
+  generic_message result{.kind = repair_kind};
+  if (x.repairing)
+    result.tensors.push_back({"flow", to_payload(flow_of(x).clone())});
+  return result;
+}
+
+bool flow_repair::consume(size_t index, const generic_message& x) {
+  auto& from = edges_[index];
+  from.received_step = x.stamp.step;
+  from.received = x.kind != repair_kind ? content::regular
+                  : x.tensors.empty()   ? content::empty
+                                        : content::flow;
+  if (from.received == content::flow && x.stamp.step == node_.step())
+    from.remote_flow = node_.accept(x.stamp, x.tensors.front().value);
+  return from.received != content::regular;
+}
+
+bool flow_repair::is_usable(size_t index) const {
+  return edges_[index].received == content::regular && !edges_[index].repairing;
+}
+
+void flow_repair::end_update(size_t index, bool dropped, bool was_due) {
+  auto& x = edges_[index];
+  if (dropped || x.received == content::empty) {
+    if (x.flow.defined())
+      shift_(std::exchange(x.flow, {}).neg());
+    x.inconsistent = true;
+    x.repairing = false;
+  } else if (was_due) {
+    reconcile(x);
+  }
+  x.remote_flow.reset();
+}
+
+void flow_repair::reconcile(edge& x) {
+  auto sent_flow = std::exchange(x.repairing, false);
+  if (x.received_step != node_.step()) {
+    x.inconsistent = true;
+  } else if (x.remote_flow.defined()) {
+    // If both ends sent their flows, each removes half of the error.
+    auto change = flow_of(x).add(x.remote_flow).mul_(sent_flow ? -0.5 : -1.0);
+    x.flow.add_(change);
+    shift_(change);
+    x.inconsistent = false;
+  } else {
+    x.repairing = std::exchange(x.inconsistent, false);
+  }
+}
+
+const at::Tensor& flow_repair::flow_of(edge& x) {
+  if (!x.flow.defined())
+    x.flow = at::zeros_like(node_.parameters().weights().read());
+  return x.flow;
+}
+
+void flow_repair::edges_changed(const edge_changes& x) {
+  edge_changes::remap_or(edges_, x.in, edge{});
+  for (auto& kept : edges_)
+    kept = {.received = kept.received};
+}
+
+void flow_repair::visit_state(state_visitor& visitor) {
+  for (size_t i = 0; i < edges_.size(); ++i) {
+    auto& x = edges_[i];
+    visitor.enter(std::to_string(i));
+    visit_value(visitor, "flow", x.flow);
+    visit_value(visitor, "received", x.received);
+    visit_value(visitor, "received_step", x.received_step);
+    visit_value(visitor, "inconsistent", x.inconsistent);
+    visit_value(visitor, "repairing", x.repairing);
+    visitor.leave();
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "models/tensor/flat_buffer.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// Detects in-place operations on tensors that messages may share, such as
+/// `node.weights().add_(x)`. They would change other nodes' data in one process
+/// but not across processes. Holds no reference to the tensors, so unshared
+/// buffers stay reusable.
+class in_place_guard {
+public:
+  /// Watches a buffer, which must outlive the call of `check`. Updates through
+  /// the buffer's own functions are allowed.
+  void watch(const flat_buffer& x, std::string_view name);
+
+  /// Watches a received tensor.
+  void watch(const at::Tensor& x, std::string_view name);
+
+  /// Ends all watches.
+  /// @throws error naming a tensor that was modified in place
+  void check();
+
+private:
+  struct watched {
+    c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl> tensor;
+    int64_t tensor_version;
+    const flat_buffer* buffer;
+    uint64_t buffer_version;
+    std::string name;
+  };
+
+  std::vector<watched> watched_;
+};
+
+} // namespace caps

@@ -1,0 +1,157 @@
+#include "actors/protocols/interface/named_values.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "messages/generic_message.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/registry.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/scalar_tensor.h>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+std::string describe_shape(at::ScalarType type, at::IntArrayRef shape) {
+  if (shape.empty())
+    return "a scalar";
+  auto name = type == at::kFloat    ? "float32"
+              : type == at::kDouble ? "float64"
+              : type == at::kLong   ? "int64"
+                                    : toString(type);
+  return fmt::format("{} [{}]", name, fmt::join(shape, ", "));
+}
+
+void require_defined(const named_values::field& x) {
+  if (!x.value.defined())
+    throw error(
+      fmt::format("message field '{}' is an undefined tensor", x.name));
+}
+
+template <class List>
+std::string field_names(const List& fields) {
+  std::vector<std::string> names;
+  for (const auto& x : fields)
+    names.push_back(x.name);
+  return names.empty() ? "none" : join(names);
+}
+
+} // namespace
+
+named_values::field::field(std::string key, at::Tensor tensor)
+  : name(std::move(key)), value(std::move(tensor)) {
+  if (value.defined() && value.dim() == 0)
+    value = value.to(at::kCPU, at::kDouble);
+}
+
+named_values::field::field(std::string key, double number)
+  : name(std::move(key)), value(at::scalar_tensor(number, at::kDouble)) {}
+
+named_values::named_values(std::initializer_list<field> fields) {
+  for (const auto& x : fields) {
+    if (find(x.name) != nullptr)
+      throw error(fmt::format("message field '{}' is given twice", x.name));
+    fields_.push_back(x);
+  }
+}
+
+const at::Tensor* named_values::find(std::string_view name) const noexcept {
+  auto i = std::ranges::find(fields_, name, &field::name);
+  return i != fields_.end() ? &i->value : nullptr;
+}
+
+const at::Tensor& named_values::operator[](std::string_view name) const {
+  if (auto x = find(name))
+    return *x;
+  throw error(fmt::format("the message has no field '{}'; its fields: {}", name,
+                          field_names(fields_)));
+}
+
+double named_values::scalar(std::string_view name) const {
+  const auto& x = (*this)[name];
+  if (x.dim() != 0)
+    throw error(fmt::format("message field '{}' is {}, not a scalar", name,
+                            describe_tensor(x)));
+  return x.item<double>();
+}
+
+void named_values::set(field x) {
+  auto i = std::ranges::find(fields_, x.name, &field::name);
+  if (i != fields_.end())
+    *i = std::move(x);
+  else
+    fields_.push_back(std::move(x));
+}
+
+void named_values::visit_state(state_visitor& visitor) {
+  visit_list(visitor, "fields", fields_, {"", at::Tensor{}},
+             [&](const std::string& index, field& x) {
+               visitor.bytes(index, x.name);
+               visit_value(visitor, x.name, x.value);
+             });
+}
+
+message_schema::message_schema(const named_values& example) {
+  for (const auto& x : example.fields()) {
+    require_defined(x);
+    entries_.push_back({x.name, x.value.scalar_type(), x.value.sizes().vec()});
+  }
+}
+
+void message_schema::check(const named_values& x) const {
+  for (const auto& [name, type, shape] : entries_) {
+    const auto& value = x[name];
+    if (!value.defined() || value.scalar_type() != type
+        || value.sizes() != shape)
+      throw error(fmt::format("message field '{}' is {}, but was {} in the "
+                              "first message; it must not change",
+                              name, describe_tensor(value),
+                              describe_shape(type, shape)));
+  }
+  if (x.fields().size() != entries_.size())
+    throw error(fmt::format("the message has the fields {}, but the first had "
+                            "{}; they must not change",
+                            field_names(x.fields()), field_names(entries_)));
+}
+
+std::string describe_tensor(const at::Tensor& x) {
+  return x.defined() ? describe_shape(x.scalar_type(), x.sizes())
+                     : "an undefined tensor";
+}
+
+generic_message to_message(std::string kind, const named_values& x) {
+  generic_message result{.kind = std::move(kind)};
+  for (const auto& field : x.fields()) {
+    require_defined(field);
+    try {
+      if (field.value.dim() == 0)
+        result.scalars.push_back({field.name, field.value.item<double>()});
+      else
+        result.tensors.push_back({field.name, to_payload(field.value)});
+    } catch (const std::invalid_argument& e) {
+      throw error(fmt::format("cannot send message field '{}': {}", field.name,
+                              e.what()));
+    }
+  }
+  return result;
+}
+
+named_values to_values(const generic_message& x, c10::Device device) {
+  named_values result;
+  for (const auto& [name, payload] : x.tensors) {
+    auto tensor = to_tensor(payload);
+    result.set({name, tensor.device() == device ? tensor : tensor.to(device)});
+  }
+  for (const auto& [name, value] : x.scalars)
+    result.set({name, value});
+  return result;
+}
+
+} // namespace caps

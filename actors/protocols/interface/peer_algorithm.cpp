@@ -1,0 +1,89 @@
+#include "actors/protocols/interface/peer_algorithm.hpp"
+
+#include "actors/protocols/interface/peer_runner.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+peer_traits zero_sum_traits(std::string name) {
+  return {.modes = {communication_mode::sync},
+          .compressible = false,
+          .tolerates_drops = false,
+          .zero_sum = std::move(name)};
+}
+
+void peer_algorithm::describe(option_visitor& visitor) {
+  options(visitor);
+  if (traits().compressible)
+    compression_.describe(visitor);
+}
+
+std::unique_ptr<protocol> peer_algorithm::make(node_context& node) const {
+  return std::make_unique<peer_runner>(node, *this);
+}
+
+/// A compressor sends deltas, which each neighbor must apply exactly once.
+std::vector<communication_mode> peer_algorithm::modes() const {
+  auto result = traits().modes;
+  if (!compression_.none())
+    std::erase(result, communication_mode::async);
+  if (result.empty())
+    throw input_error(
+      fmt::format("{} supports no communication mode{}", name_,
+                  compression_.none() ? "" : " with a compressor"));
+  return result;
+}
+
+bool peer_algorithm::tolerates_drops() const {
+  return traits().tolerates_drops && compression_.none();
+}
+
+used_settings peer_algorithm::uses(const exchange_plan& communication) const {
+  auto own = traits();
+  // Group schedules define their own averaging weights.
+  return {.mixing
+          = own.uses_mixing && !communication.schedule->averages_in_groups(),
+          .optimizer = own.uses_optimizer,
+          .buffers = true,
+          .duals = own.uses_duals};
+}
+
+round_cost peer_algorithm::cost(const node_setting& node) const {
+  return exchange_cost(node, traits().message_vectors);
+}
+
+void peer_algorithm::check(const node_setting& node) const {
+  auto own = traits();
+  if (own.needs_undirected_graph || !own.zero_sum.empty())
+    require_undirected(node, name_);
+  if (own.needs_every_step || !own.zero_sum.empty())
+    require_every_step(node, name_);
+  check_compression(node);
+  validate(node);
+}
+
+void peer_algorithm::check_compression(const node_setting& node) const {
+  compression_.factory().check();
+  if (compression_.none())
+    return;
+  if (compression_.factory().sums_gradients())
+    throw input_error(fmt::format(
+      "ef21 applies to gradients, but {} sends parameters; remove ef21",
+      name_));
+  if (!traits().zero_sum.empty())
+    throw input_error(fmt::format("{} keeps a sum over all nodes at zero, "
+                                  "which needs exact messages; remove "
+                                  "protocol.compressor",
+                                  name_));
+  require_every_step(node, name_ + " with a compressor");
+  if (traits().same_message_to_all && !node.shared_init)
+    throw input_error(
+      fmt::format("{} with a compressor sends only deltas and requires "
+                  "identical initial weights; set model.shared_init = true",
+                  name_));
+}
+
+} // namespace caps

@@ -1,0 +1,81 @@
+#include "actors/protocols/interface/peer_node.hpp"
+
+#include "models/optim/update.hpp"
+
+#include <ATen/ops/empty_like.h>
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void peer_node::set_weights(const at::Tensor& value) {
+  require_like(value, weights(), "the argument of set_weights");
+  weights_buffer().adopt(value.contiguous());
+}
+
+void peer_node::optimizer_step(const at::Tensor& direction) {
+  require_like(direction, weights(), "the argument of optimizer_step");
+  update(optimizer(), weights_buffer(), direction.contiguous());
+}
+
+optimizer& peer_node::optimizer() {
+  used_optimizer_ = true;
+  return context_.optimizer();
+}
+
+double peer_node::self_weight() const {
+  auto result = context_.self_weight();
+  for (const auto& x : neighbors_)
+    if (!x.active)
+      result += x.weight;
+  return result;
+}
+
+std::vector<at::Tensor> peer_node::received(std::string_view field) const {
+  std::vector<at::Tensor> result;
+  for (const auto& x : neighbors_)
+    if (x.active)
+      result.push_back(x.message[field]);
+  return result;
+}
+
+void peer_node::average_into(const at::Tensor& own, std::string_view field,
+                             const at::Tensor& next) {
+  std::vector<at::Tensor> values;
+  std::vector<bool> fresh;
+  values.reserve(neighbors_.size());
+  for (const auto& x : neighbors_) {
+    const auto& value = x.message[field];
+    if (value.sizes() != own.sizes() || value.dtype() != own.dtype())
+      throw error(fmt::format("cannot average {} with message field '{}', "
+                              "which is {}",
+                              describe_tensor(own), field,
+                              describe_tensor(value)));
+    values.push_back(own.dim() == 1 ? value : value.reshape(-1));
+    fresh.push_back(x.fresh);
+  }
+  if (own.dim() == 1)
+    mix(own, values, fresh, next);
+  else
+    mix(own.view(-1), values, fresh, next.view(-1));
+}
+
+at::Tensor peer_node::average(const at::Tensor& own, std::string_view field) {
+  auto contiguous = own.contiguous();
+  auto result = at::empty_like(contiguous);
+  average_into(contiguous, field, result);
+  return result;
+}
+
+void peer_node::average_weights() {
+  weights_buffer().renew(
+    [&](const at::Tensor& next) { average_into(weights(), "weights", next); });
+}
+
+void peer_node::average_state(std::string_view name) {
+  auto& own = state_.buffer(name);
+  own.renew(
+    [&](const at::Tensor& next) { average_into(own.read(), name, next); });
+}
+
+} // namespace caps

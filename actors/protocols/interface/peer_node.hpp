@@ -1,0 +1,139 @@
+#pragma once
+
+#include "actors/node/node_context.hpp"
+#include "actors/protocols/interface/named_values.hpp"
+#include "actors/protocols/interface/state_table.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <ranges>
+#include <span>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// A neighbor, as a `peer_algorithm` sees it.
+struct peer_neighbor {
+  node_id id = no_node;
+  /// Mixing weight W_ij; 0 for a node that only receives from this one.
+  double weight = 0;
+  /// The state declared with `per_neighbor`.
+  state_table& state;
+  /// The neighbor's latest message. Until the first arrives, it is the message
+  /// that this node would have sent when the edge was created.
+  named_values message{};
+  /// Whether `message` arrived since the last update.
+  bool fresh = false;
+  /// False while the neighbor is excluded, for example after timeouts.
+  bool active = true;
+};
+
+/// A node, as a `peer_algorithm` sees it. Vectors of shape [P] hold all
+/// parameters of the model.
+class peer_node {
+public:
+  virtual ~peer_node() = default;
+
+  node_id id() const noexcept { return context_.id(); }
+
+  /// Number of nodes in the run.
+  node_id nodes() const noexcept { return context_.nodes(); }
+
+  /// Local updates completed so far.
+  int64_t step() const noexcept { return context_.step(); }
+
+  /// The learning rate of this step, after the schedule.
+  double learning_rate() const { return context_.optimizer().learning_rate(); }
+
+  /// The parameters, [P]. Messages may share them, so replace them with
+  /// `set_weights` instead of modifying them in place.
+  const at::Tensor& weights() const {
+    return context_.parameters().weights().read();
+  }
+
+  /// The mini-batch gradient of this step, [P].
+  const at::Tensor& gradient() const {
+    return context_.parameters().gradient().read();
+  }
+
+  /// Replaces the parameters, without copying.
+  /// @throws error if the dtype or shape changes
+  void set_weights(const at::Tensor& value);
+
+  /// Applies the scenario's optimizer to the parameters, with `direction`, [P],
+  /// in place of the gradient. For plain SGD: w = w - learning_rate direction.
+  void optimizer_step(const at::Tensor& direction);
+
+  /// The state declared per node.
+  state_table& state() noexcept { return state_; }
+  const state_table& state() const noexcept { return state_; }
+
+  /// The active in-neighbors by ascending id.
+  auto neighbors() {
+    return std::views::filter(neighbors_, &peer_neighbor::active);
+  }
+
+  /// The in-neighbors by ascending id, including the inactive ones.
+  std::span<peer_neighbor> all_neighbors() noexcept { return neighbors_; }
+  std::span<const peer_neighbor> all_neighbors() const noexcept {
+    return neighbors_;
+  }
+
+  /// W_ii plus the weights of the inactive neighbors, so that the weights of
+  /// the node and of `neighbors` sum to 1.
+  double self_weight() const;
+
+  /// One field of the messages of `neighbors`.
+  std::vector<at::Tensor> received(std::string_view field) const;
+
+  /// Returns `self_weight` own + sum_j W_ij message_j[field] over `neighbors`.
+  /// A schedule that averages in groups supplies its own weights.
+  /// @throws error unless `own` has the dtype and shape of the field
+  at::Tensor average(const at::Tensor& own, std::string_view field);
+
+  /// Replaces the parameters by their `average` with the field "weights".
+  void average_weights();
+
+  /// Replaces a state by its `average` with the field of the same name.
+  void average_state(std::string_view name);
+
+  // -- advanced ---------------------------------------------------------------
+
+  /// Records that this update adds `factor` (message_j[field] - own) to the
+  /// state named by `peer_traits::zero_sum`.
+  virtual void record_flow(const peer_neighbor& j, std::string_view field,
+                           const at::Tensor& own, double factor) = 0;
+
+  /// The scenario's optimizer, for rules that need more than `optimizer_step`.
+  caps::optimizer& optimizer();
+
+  /// The copy-on-write storage of the parameters, for fused update kernels.
+  flat_buffer& weights_buffer() { return context_.parameters().weights(); }
+
+  /// The parameter layout, random streams, exchange schedule and more.
+  node_context& context() noexcept { return context_; }
+  const node_context& context() const noexcept { return context_; }
+
+protected:
+  peer_node(node_context& context, state_table& state)
+    : context_(context), state_(state) {}
+
+  /// Writes the average to `next`, which may be `own`.
+  /// @param values one tensor like `own` per in-neighbor
+  /// @param fresh whether each arrived since the last update
+  virtual void mix(const at::Tensor& own, const std::vector<at::Tensor>& values,
+                   const std::vector<bool>& fresh, const at::Tensor& next) = 0;
+
+  std::vector<peer_neighbor> neighbors_;
+  bool used_optimizer_ = false;
+
+private:
+  void average_into(const at::Tensor& own, std::string_view field,
+                    const at::Tensor& next);
+
+  node_context& context_;
+  state_table& state_;
+};
+
+} // namespace caps

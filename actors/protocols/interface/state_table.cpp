@@ -1,0 +1,136 @@
+#include "actors/protocols/interface/state_table.hpp"
+
+#include "actors/protocols/interface/named_values.hpp"
+#include "models/base/errors.hpp"
+#include "models/base/registry.hpp"
+
+#include <ATen/ops/scalar_tensor.h>
+#include <ATen/ops/zeros_like.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+flat_buffer initial_value(const state_field& field,
+                          const parameter_vector& parameters) {
+  switch (field.start) {
+    case initial::zeros:
+      return flat_buffer{at::zeros_like(parameters.weights().read())};
+    case initial::weights:
+      return flat_buffer{parameters.weights().read()};
+    case initial::buffers:
+      return flat_buffer{parameters.buffers().read()};
+    case initial::scalar:
+      break;
+  }
+  return flat_buffer{at::scalar_tensor(field.value, at::kDouble)};
+}
+
+void visit_entry(state_visitor& visitor, state_table::entry& x) {
+  auto value = x.value.read();
+  visitor.tensor(x.field.name, value);
+  if (!value.is_same(x.value.read()))
+    x.value = flat_buffer{std::move(value)};
+}
+
+} // namespace
+
+state_table::state_table(std::span<const state_field> fields, bool per_neighbor)
+  : per_neighbor_(per_neighbor) {
+  for (const auto& x : fields) {
+    if (std::ranges::count(fields, x.name, &state_field::name) > 1)
+      throw error(fmt::format("state '{}' is declared twice", x.name));
+    if (x.per_neighbor && x.copied_on_join)
+      throw error(fmt::format(
+        "state '{}' is per neighbor, so it cannot be copied on a join",
+        x.name));
+    if (x.value != 0 && x.start != initial::scalar)
+      throw error(fmt::format(
+        "state '{}' has an initial number but is not a scalar", x.name));
+    if (x.per_neighbor == per_neighbor)
+      entries_.push_back({x, flat_buffer{at::Tensor{}}});
+  }
+}
+
+size_t state_table::index_of(std::string_view name) const {
+  for (size_t i = 0; i < entries_.size(); ++i)
+    if (entries_[i].field.name == name)
+      return i;
+  std::vector<std::string> names;
+  for (const auto& x : entries_)
+    names.push_back(x.field.name);
+  throw error(fmt::format("state '{}' is not declared per {}; declared: {}",
+                          name, per_neighbor_ ? "neighbor" : "node",
+                          names.empty() ? "none" : join(names)));
+}
+
+const at::Tensor& state_table::operator[](std::string_view name) const {
+  return entries_[index_of(name)].value.read();
+}
+
+flat_buffer& state_table::buffer(std::string_view name) {
+  return entries_[index_of(name)].value;
+}
+
+double state_table::scalar(std::string_view name) const {
+  const auto& x = (*this)[name];
+  if (x.dim() != 0)
+    throw error(
+      fmt::format("state '{}' is {}, not a scalar", name, describe_tensor(x)));
+  return x.item<double>();
+}
+
+void state_table::set(std::string_view name, at::Tensor value) {
+  auto& x = buffer(name);
+  if (value.defined() && value.dim() == 0 && x.read().dim() == 0) {
+    x.adopt(value.to(at::kCPU, at::kDouble));
+    return;
+  }
+  require_like(value, x.read(), fmt::format("state '{}'", name));
+  x.adopt(value.contiguous());
+}
+
+void state_table::set(std::string_view name, double value) {
+  set(name, at::scalar_tensor(value, at::kDouble));
+}
+
+void state_table::initialize(const parameter_vector& parameters) {
+  for (auto& x : entries_)
+    if (!x.value.read().defined())
+      x.value = initial_value(x.field, parameters);
+}
+
+void state_table::enter_view(const parameter_vector& parameters) {
+  for (auto& x : entries_)
+    if (x.field.reset_on_view_change)
+      x.value = initial_value(x.field, parameters);
+}
+
+void state_table::visit_state(state_visitor& visitor) {
+  for (auto& x : entries_)
+    visit_entry(visitor, x);
+}
+
+void state_table::share_state(state_visitor& visitor) {
+  for (auto& x : entries_)
+    if (x.field.copied_on_join)
+      visit_entry(visitor, x);
+}
+
+void require_like(const at::Tensor& value, const at::Tensor& like,
+                  std::string_view what) {
+  if (!value.defined() || value.scalar_type() != like.scalar_type()
+      || value.sizes() != like.sizes())
+    throw error(fmt::format("{} must be {}, not {}", what,
+                            describe_tensor(like), describe_tensor(value)));
+  if (value.device() != like.device())
+    throw error(fmt::format("{} must be on {}, not on {}", what,
+                            like.device().str(), value.device().str()));
+}
+
+} // namespace caps

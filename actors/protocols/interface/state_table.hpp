@@ -1,0 +1,103 @@
+#pragma once
+
+#include "models/tensor/flat_buffer.hpp"
+#include "models/tensor/parameter_vector.hpp"
+#include "models/tensor/state.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// The shape and initial value of a state field.
+enum class initial : uint8_t {
+  /// Zeros of the shape of the parameters, [P].
+  zeros,
+  /// The node's parameters at that time, [P].
+  weights,
+  /// The node's buffers at that time, [B].
+  buffers,
+  /// The number `state_field::value`.
+  scalar,
+};
+
+/// Declares one piece of a protocol's state. Snapshots, replay, forks and
+/// membership changes follow from the declaration.
+struct state_field {
+  std::string name;
+  initial start = initial::zeros;
+  /// Initial value of a scalar.
+  double value = 0;
+  /// Whether each neighbor has its own value. A new or reset edge starts with
+  /// the initial one.
+  bool per_neighbor = false;
+  /// Whether the value restarts in every membership view.
+  bool reset_on_view_change = false;
+  /// Whether a joining node copies the value from the node that gives it its
+  /// parameters. Not for per-neighbor state.
+  bool copied_on_join = false;
+};
+
+/// The values of the declared state of a node, or of one of its neighbors.
+class state_table {
+public:
+  state_table() = default;
+
+  /// Holds those of `fields` whose `per_neighbor` matches, still uninitialized.
+  /// @throws error if a name is declared twice
+  state_table(std::span<const state_field> fields, bool per_neighbor);
+
+  /// The current value. Messages may share it, so replace it with `set` instead
+  /// of modifying it in place.
+  /// @throws error if `name` is not declared, as do the functions below
+  const at::Tensor& operator[](std::string_view name) const;
+
+  /// The current value of an `initial::scalar` field.
+  double scalar(std::string_view name) const;
+
+  /// Replaces a value, without copying.
+  /// @throws error if the dtype or shape changes
+  void set(std::string_view name, at::Tensor value);
+  void set(std::string_view name, double value);
+
+  /// The copy-on-write storage of a value, for updates without allocation.
+  flat_buffer& buffer(std::string_view name);
+
+  // -- for the runtime --------------------------------------------------------
+
+  struct entry {
+    state_field field;
+    flat_buffer value;
+  };
+
+  const std::vector<entry>& entries() const noexcept { return entries_; }
+
+  /// Sets the values that are uninitialized.
+  void initialize(const parameter_vector& parameters);
+
+  /// Restarts the values declared with `reset_on_view_change`.
+  void enter_view(const parameter_vector& parameters);
+
+  void visit_state(state_visitor& visitor);
+
+  /// Visits the values declared with `copied_on_join`.
+  void share_state(state_visitor& visitor);
+
+private:
+  size_t index_of(std::string_view name) const;
+
+  std::vector<entry> entries_;
+  bool per_neighbor_ = false;
+};
+
+/// @throws error naming `what` unless `value` has the dtype, shape and device
+///   of `like`
+void require_like(const at::Tensor& value, const at::Tensor& like,
+                  std::string_view what);
+
+} // namespace caps

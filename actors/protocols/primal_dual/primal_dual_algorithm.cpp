@@ -1,0 +1,92 @@
+#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
+
+#include "models/consensus/averaging.hpp"
+#include "models/optim/direction.hpp"
+
+#include <ATen/ops/empty_like.h>
+
+namespace caps {
+
+namespace {
+
+/// Returns the gradient as transformed by the optimizer.
+at::Tensor optimizer_direction(peer_node& node) {
+  if (node.optimizer().is_plain())
+    return node.gradient();
+  auto result = at::empty_like(node.gradient());
+  step_direction(node.optimizer(), node.weights(), node.gradient(), result);
+  return result;
+}
+
+} // namespace
+
+peer_traits primal_dual_algorithm::traits() const {
+  return {.order = exchange_order::update_then_exchange,
+          .modes = all_communication_modes(),
+          .message_vectors = sends_weights() ? 2.0 : 1.0,
+          .compressible = false,
+          .needs_undirected_graph = true,
+          .uses_mixing = false,
+          .uses_duals = true};
+}
+
+std::vector<state_field> primal_dual_algorithm::state() const {
+  return {
+    {.name = "outgoing_dual", .per_neighbor = true},
+    {.name = "mean_dual", .start = initial::weights, .per_neighbor = true}};
+}
+
+named_values primal_dual_algorithm::message(const peer_node& node,
+                                            const peer_neighbor& to) const {
+  named_values result{{"dual", to.state["outgoing_dual"]}};
+  if (sends_weights())
+    result.set({"weights", node.weights()});
+  return result;
+}
+
+/// Relaxes the dual: z = (1 - theta) z + theta z_received.
+void primal_dual_algorithm::receive(peer_node& node, peer_neighbor& from,
+                                    named_values message) const {
+  if (auto theta = node.context().communication().dual_relaxation; theta < 1) {
+    auto relaxed = at::empty_like(message["dual"]);
+    average(from.message["dual"], 1 - theta, {&message["dual"], 1}, {&theta, 1},
+            relaxed);
+    message.set({"dual", relaxed});
+  }
+  from.message = std::move(message);
+}
+
+dual_edge primal_dual_algorithm::edge_to(const peer_node& node,
+                                         peer_neighbor& j) const {
+  auto a = sign(node.id(), j.id);
+  auto mean = j.state.buffer("mean_dual").writable();
+  // Replace a dropped neighbor's dual by z = a w, whose multiplier is zero. The
+  // dual prepared from it is neutral too, so the edge restarts smoothly.
+  // Removing the edge instead would change the node's degree, by which the
+  // rules weight its loss.
+  if (!j.active) {
+    j.message.set({"dual", node.weights().mul(a)});
+    if (sends_weights())
+      j.message.set({"weights", node.weights()});
+    mean.copy_(j.message["dual"]);
+  }
+  return {.sign = a,
+          .received = j.message["dual"],
+          .average = mean,
+          .parameters = sends_weights() ? j.message["weights"] : at::Tensor{},
+          .prepared = j.state.buffer("outgoing_dual").target()};
+}
+
+void primal_dual_algorithm::update(peer_node& node) const {
+  auto neighbors = node.all_neighbors();
+  std::vector<dual_edge> edges;
+  for (auto& j : neighbors)
+    edges.push_back(edge_to(node, j));
+  auto gradient = optimizer_direction(node);
+  node.weights_buffer().renew(
+    [&](const at::Tensor& next) { apply_rule(node, gradient, edges, next); });
+  for (size_t i = 0; i < edges.size(); ++i)
+    neighbors[i].state.buffer("outgoing_dual").commit(edges[i].prepared);
+}
+
+} // namespace caps

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "actors/protocols/interface/peer_algorithm.hpp"
+#include "models/consensus/dual_edge.hpp"
+
+#include <span>
+
+namespace caps {
+
+/// Base class of algorithms that reach consensus through one dual variable per
+/// edge (PDMM and ADMM, with SGD or ISVR). It stores and exchanges the duals of
+/// both directions; a subclass supplies the update rule. The dual of a new edge
+/// starts at zero at both ends.
+class primal_dual_algorithm : public peer_algorithm {
+public:
+  using peer_algorithm::peer_algorithm;
+
+  peer_traits traits() const final;
+  std::vector<state_field> state() const final;
+  named_values message(const peer_node& node,
+                       const peer_neighbor& to) const final;
+  void receive(peer_node& node, peer_neighbor& from,
+               named_values message) const final;
+  void update(peer_node& node) const final;
+
+private:
+  /// Returns the edge sign a_ij.
+  virtual double sign(node_id own, node_id other) const = 0;
+
+  /// Whether messages also carry the parameters, for a proximal term.
+  virtual bool sends_weights() const { return false; }
+
+  /// Writes the updated parameters to `next` and the outgoing duals to `edges`.
+  /// All tensors have shape [P].
+  virtual void apply_rule(peer_node& node, const at::Tensor& gradient,
+                          std::span<const dual_edge> edges,
+                          const at::Tensor& next) const = 0;
+
+  dual_edge edge_to(const peer_node& node, peer_neighbor& j) const;
+};
+
+} // namespace caps
