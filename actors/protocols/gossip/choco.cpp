@@ -8,10 +8,8 @@
 #include "models/consensus/choco.hpp"
 #include "models/kernels/difference.hpp"
 #include "models/optim/update.hpp"
-#include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/empty_like.h>
-#include <ATen/ops/zeros_like.h>
 
 #include <algorithm>
 
@@ -31,7 +29,9 @@ struct choco_options {
 class choco_protocol final : public peer_protocol {
 public:
   choco_protocol(node_context& node, const choco_options& options)
-    : peer_protocol(node, exchange_order::exchange_within_update),
+    : peer_protocol(
+        node, exchange_order::exchange_within_update,
+        {{.name = "public_copy"}, {.name = "replica", .per_neighbor = true}}),
       step_size_(options.step_size), compressor_(options.factory->make()),
       sync_(node) {
     // The iteration diverges if nodes move toward the public copies faster than
@@ -49,30 +49,33 @@ public:
 
   bool visit_state(state_visitor& visitor) override {
     peer_protocol::visit_state(visitor);
-    visit_value(visitor, "public_copy", public_copy_);
-    visit_value(visitor, "copies", copies_);
-    visit_value(visitor, "difference", difference_);
     sync_.visit_state(visitor);
     context().visit_serialized(visitor, "change", change_);
     return true;
   }
 
 private:
+  /// This node's parameters as replicated at its neighbors.
+  flat_buffer& public_copy() {
+    return declared().of_node().buffer("public_copy");
+  }
+
+  /// The public copy of an in-neighbor.
+  flat_buffer& replica_of(node_id id) {
+    return declared().of_neighbor(id).buffer("replica");
+  }
+
   void begin() override {
-    const auto& start = context().parameters().weights().read();
-    auto copy = [&] {
-      return context().shared_init() ? start.clone() : at::zeros_like(start);
-    };
-    public_copy_ = copy();
-    for (size_t i = 0; i < mixing().size(); ++i)
-      copies_.push_back(copy());
-    difference_ = at::empty_like(start);
     sync_.begin(0, is_late_joiner());
+    if (!context().shared_init())
+      return;
+    const auto& start = context().parameters().weights().read();
+    public_copy().adopt(start);
+    for (const auto& x : context().in_neighbors())
+      replica_of(x.id).adopt(start);
   }
 
   bool edges_changed(const edge_changes& x) override {
-    edge_changes::remap(copies_, x.in,
-                        [&](size_t) { return at::zeros_like(public_copy_); });
     sync_.edges_changed(x);
     return true;
   }
@@ -85,9 +88,9 @@ private:
     auto i = index_of(x.stamp.source);
     if (!sync_.receive(i, x.stamp.step, replica_sync::content::delta))
       return;
-    auto content = to_compressed(x.content, difference_.numel(),
-                                 difference_.scalar_type());
-    add_decompressed(content, 1, copies_[i]);
+    auto copy = replica_of(x.stamp.source).writable();
+    add_decompressed(to_compressed(x.content, copy.numel(), copy.scalar_type()),
+                     1, copy);
   }
 
   /// A neighbor's full public copy, or its request for this node's.
@@ -97,7 +100,7 @@ private:
       return;
     auto copy = context().accept(x.stamp, x.weights);
     if (copy.defined())
-      copies_[i] = copy.clone();
+      replica_of(x.stamp.source).adopt(copy);
   }
 
   /// Takes the local step and applies its compressed delta to the public copy.
@@ -105,12 +108,10 @@ private:
     auto& weights = context().parameters().weights();
     caps::update(context().optimizer(), weights,
                  context().parameters().gradient().read());
-    difference(weights.read(), public_copy_, difference_);
-    auto change = compressor_->compress(difference_, context().stream());
-    add_decompressed(change, 1, public_copy_);
-    // The output of a lossless compressor aliases its input.
-    if (compressor_->is_exact())
-      difference_ = at::empty_like(difference_);
+    auto delta = at::empty_like(weights.read());
+    difference(weights.read(), public_copy().read(), delta);
+    auto change = compressor_->compress(delta, context().stream());
+    add_decompressed(change, 1, public_copy().writable());
     change_ = to_payload(change);
   }
 
@@ -120,7 +121,7 @@ private:
         send(index, compressed_difference{{}, change_});
         break;
       case replica_sync::content::full_copy:
-        send(index, parameters{{}, to_payload(public_copy_.clone())});
+        send(index, parameters{{}, to_payload(public_copy().read())});
         break;
       case replica_sync::content::request:
         send(index, parameters{});
@@ -131,18 +132,14 @@ private:
   void update() override {
     auto& weights = context().parameters().weights();
     weights.renew([&](const at::Tensor& next) {
-      choco_average(weights.read(), public_copy_, active_of(copies_),
+      choco_average(weights.read(), public_copy().read(),
+                    active_of(declared().of_in_neighbors("replica")),
                     active_of(mixing()), step_size_, next);
     });
   }
 
   double step_size_;
   std::unique_ptr<compressor> compressor_;
-  /// This node's parameters as replicated at its neighbors.
-  at::Tensor public_copy_;
-  /// Public copies of the in-neighbors.
-  std::vector<at::Tensor> copies_;
-  at::Tensor difference_;
   compressed_payload change_;
   replica_sync sync_;
 };
