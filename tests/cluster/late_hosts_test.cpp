@@ -41,6 +41,16 @@ std::unique_ptr<process> start_endless_run(host_cluster& hosts,
      "protocol.name=" + protocol, "--set", "recording.snapshot_every_steps=5"});
 }
 
+/// Waits until training starts, and shows the logs if it does not.
+void require_start(const host_cluster& hosts, process& run) {
+  if (wait_for_log(hosts / "out", "all nodes start"))
+    return;
+  run.send_signal(SIGKILL);
+  FAIL("training did not start\nhead: "
+       << run.wait().err << "\nlog: " << read_text(hosts / "out/log.txt")
+       << "\nhost b: " << hosts.output_of("b"));
+}
+
 void check_recording(const host_cluster& hosts) {
   auto got = cli_sandbox{}.caps(
     {"replay", (hosts / "out/run.caps").string(), "--verify"});
@@ -94,7 +104,7 @@ TEST_CASE("an unlisted host replaces one that was lost", "[late_hosts]") {
   write_hosts_file(hosts, "max_hosts = 1");
   hosts.add("b");
   auto run = start_endless_run(hosts, "dsgd");
-  REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
+  require_start(hosts, *run);
   std::filesystem::create_directory(hosts / "disk of c");
   hosts.add("c", {}, {"--recordings", "disk of c"});
   CHECK(wait_until([&] {
@@ -123,7 +133,7 @@ TEST_CASE("a late host that cannot start does not end the run",
   write_hosts_file(hosts, "max_hosts = 2\nhost = [{name = 'b'}]");
   hosts.add("b");
   auto run = start_endless_run(hosts, "dsgd");
-  REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
+  require_start(hosts, *run);
   hosts.add("c", {"/usr/bin/env", "TMPDIR=" + (hosts / "tmp").string()});
   CHECK(wait_for_log(hosts / "out", "cannot join: process 2 cannot start"));
   std::filesystem::create_directory(hosts / "tmp");
@@ -134,7 +144,7 @@ TEST_CASE("the host of a parameter server cannot leave", "[late_hosts]") {
   host_cluster hosts;
   hosts.add("b");
   auto run = start_endless_run(hosts, "async_sgd");
-  REQUIRE(wait_for_log(hosts / "out", "all nodes start"));
+  require_start(hosts, *run);
   CHECK_THAT(ask_head(hosts, "leave", "b").err,
              contains("it runs a parameter server"));
 }
