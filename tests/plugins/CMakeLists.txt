@@ -8,6 +8,18 @@ foreach(fault ${faulty})
   target_compile_options(${fault} PRIVATE -O0)
 endforeach()
 
+caps_add_plugin(test_algorithms test_algorithms.cpp)
+target_link_libraries(test_algorithms PRIVATE caps_options)
+target_compile_options(test_algorithms PRIVATE -O0)
+foreach(protocol typed_dsgd scaled_dsgd)
+  add_test(NAME plugins.conformance_${protocol} COMMAND caps_runtime_program
+    test-protocol $<TARGET_FILE:test_algorithms> --protocol ${protocol} --timeout 60
+    --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol})
+  caps_test_timeout(plugins.conformance_${protocol} 120)
+  set_tests_properties(plugins.conformance_${protocol} PROPERTIES LABELS plugins)
+  caps_set_test_environment(plugins.conformance_${protocol})
+endforeach()
+
 # An emulated GPU for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
 target_link_libraries(far_device PRIVATE caps_options)

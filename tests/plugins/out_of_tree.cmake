@@ -1,5 +1,5 @@
 # Installs to an empty directory, builds the example plugin against it, and
-# runs it. (guides.plug_in does so with the commands of actors/protocols/README.md.)
+# runs it. (guides.plug_in does so with the commands of actors/protocols/tutorial.md.)
 cmake_minimum_required(VERSION 3.25)
 
 set(prefix ${SCRATCH}/installed)
@@ -32,8 +32,8 @@ endfunction()
 
 file(STRINGS ${EXAMPLE}/momentum_gossip.cpp lines)
 list(LENGTH lines length)
-if(length GREATER 85)
-  message(FATAL_ERROR "the example has ${length} lines, but the limit is 85")
+if(length GREATER 50)
+  message(FATAL_ERROR "the example has ${length} lines, but the limit is 50")
 endif()
 
 file(REMOVE_RECURSE ${SCRATCH})

@@ -7,23 +7,22 @@
 namespace caps {
 
 void in_place_guard::watch(const flat_buffer& x, std::string_view name) {
-  watch(x.read(), name);
-  watched_.back().buffer = &x;
-  watched_.back().buffer_version = x.version();
+  const auto& tensor = x.read();
+  auto is_shared = tensor.use_count() > 1 || tensor.storage().use_count() > 1;
+  watched_.push_back({is_shared ? tensor : at::Tensor{}, tensor._version(), &x,
+                      x.version(), std::string{name}});
 }
 
 void in_place_guard::watch(const at::Tensor& x, std::string_view name) {
-  watched_.push_back({decltype(watched::tensor){x.getIntrusivePtr()},
-                      x._version(), nullptr, 0, std::string{name}});
+  watched_.push_back({x, x._version(), nullptr, 0, std::string{name}});
 }
 
 void in_place_guard::check() {
   for (const auto& x : watched_) {
-    at::Tensor tensor{x.tensor.lock()};
-    if (!tensor.defined() || tensor._version() == x.tensor_version)
+    if (!x.shared.defined() && x.buffer->version() != x.buffer_version)
       continue;
-    // A buffer reuses a tensor that nothing else refers to.
-    if (x.buffer != nullptr && x.buffer->version() != x.buffer_version)
+    const auto& tensor = x.shared.defined() ? x.shared : x.buffer->read();
+    if (tensor._version() == x.tensor_version)
       continue;
     throw error(fmt::format(
       "{} '{}' was modified in place, but other nodes may share it; compute a "

@@ -13,8 +13,7 @@ namespace caps {
 
 /// Detects in-place operations on tensors that messages may share, such as
 /// `node.weights().add_(x)`. They would change other nodes' data in one process
-/// but not across processes. Holds no reference to the tensors, so unshared
-/// buffers stay reusable.
+/// but not across processes.
 class in_place_guard {
 public:
   /// Watches a buffer, which must outlive the call of `check`. Updates through
@@ -30,7 +29,8 @@ public:
 
 private:
   struct watched {
-    c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl> tensor;
+    /// Undefined for an unshared buffer, which must stay writable in place.
+    at::Tensor shared;
     int64_t tensor_version;
     const flat_buffer* buffer;
     uint64_t buffer_version;

@@ -57,6 +57,13 @@ round_cost peer_algorithm::cost(const node_setting& node) const {
 
 void peer_algorithm::check(const node_setting& node) const {
   auto own = traits();
+  try {
+    state_table declared{state(), false};
+    if (!own.zero_sum.empty())
+      declared.buffer(own.zero_sum);
+  } catch (const error& e) {
+    throw input_error(fmt::format("protocol '{}': {}", name_, e.what()));
+  }
   if (own.needs_undirected_graph || !own.zero_sum.empty())
     require_undirected(node, name_);
   if (own.needs_every_step || !own.zero_sum.empty())

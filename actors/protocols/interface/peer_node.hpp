@@ -73,6 +73,9 @@ public:
   auto neighbors() {
     return std::views::filter(neighbors_, &peer_neighbor::active);
   }
+  auto neighbors() const {
+    return std::views::filter(neighbors_, &peer_neighbor::active);
+  }
 
   /// The in-neighbors by ascending id, including the inactive ones.
   std::span<peer_neighbor> all_neighbors() noexcept { return neighbors_; }

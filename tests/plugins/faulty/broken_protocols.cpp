@@ -179,7 +179,10 @@ public:
   }
 
   caf::behavior behavior() override {
-    return handlers_for_parameters(received_);
+    return handlers_for<parameters>([this](const parameters& x) {
+      received_[index_of(x.stamp.source)]
+        = context().accept(x.stamp, x.weights);
+    });
   }
 
 private:

@@ -42,6 +42,10 @@ foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
 endforeach()
+caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
+  REQUIRES python.pip_install)
+set_property(TEST python.peer_algorithm APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 # This one needs the real OpenCV.
 get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)
 list(FILTER changes EXCLUDE REGEX ^LD_LIBRARY_PATH=)
