@@ -4,6 +4,7 @@
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 #include "runtime/experiments/chaos/run_chaos.hpp"
 #include "runtime/experiments/conformance/test_protocol.hpp"
+#include "runtime/experiments/scaffold/new_protocol.hpp"
 #include "runtime/experiments/study/compare_scenarios.hpp"
 #include "runtime/experiments/study/run_study.hpp"
 #include "runtime/scenario/overrides.hpp"
@@ -127,6 +128,19 @@ void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
   add_json_option(app, options);
 }
 
+void declare_new(CLI::App& app, new_protocol_options& options) {
+  app.add_option("kind", options.kind, "Kind of project")
+    ->required()
+    ->check(CLI::IsMember({"protocol"}));
+  app.add_option("name", options.name, "Name of the protocol, such as my_sgd")
+    ->required();
+  app.add_flag("--python", options.python, "Write it in Python instead of C++");
+  app.add_flag("--federated", options.federated,
+               "A client/server protocol instead of a peer-to-peer one");
+  app.add_option("--out", options.out, "Directory to create [the name]")
+    ->type_name("PATH");
+}
+
 void declare_chaos(CLI::App& app, chaos_test_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
     ->required()
@@ -174,6 +188,8 @@ void add_experiment_commands(command_line& cli) {
           "Run the conformance suite on a protocol: unreliable links, "
           "crashes, determinism, convergence.",
           declare_test_protocol, test_protocol);
+  cli.add("new", "Create a project with a working protocol to start from.",
+          declare_new, new_protocol);
   cli.add("chaos",
           "Run a scenario's protocol repeatedly under "
           "random faults and check invariants.",

@@ -22,6 +22,10 @@ caps_sources(experiments GROUP experiments
   study/study.cpp
   study/trials.cpp)
 
+caps_sources(experiments GROUP scaffold
+  scaffold/new_protocol.cpp
+  scaffold/templates.cpp)
+
 caps_sources(experiments GROUP failover
   runner/elected_run.cpp
   runner/term_directory.cpp)

@@ -1,0 +1,27 @@
+#pragma once
+
+// The files that `new_protocol` writes. @name@ stands for the protocol's name,
+// and @Name@ for the same in camel case.
+
+namespace caps {
+
+/// The files that depend on the shape of a protocol.
+struct protocol_template {
+  const char* cpp;
+  const char* python;
+  /// A scenario with the built-in protocol that the project starts out as.
+  const char* baseline;
+};
+
+extern const protocol_template peer_template;
+extern const protocol_template federated_template;
+
+extern const char* const cmake_project;
+extern const char* const cpp_scenario;
+extern const char* const python_scenario;
+
+/// The commands to print for a new project.
+extern const char* const cpp_commands;
+extern const char* const python_commands;
+
+} // namespace caps
