@@ -45,6 +45,7 @@ caps_sources(models GROUP data
   data/character_tokenizer.cpp
   data/cifar.cpp
   data/class_labels.cpp
+  data/clients.cpp
   data/csv_data.cpp
   data/data_search.cpp
   data/dataset.cpp
@@ -149,6 +150,11 @@ caps_sources(models GROUP rules
   optim/schedule.cpp
   optim/sgd.cpp
   optim/update.cpp)
+
+caps_sources(models GROUP robust
+  consensus/aggregation.cpp
+  kernels/trimmed_mean.cpp
+  training/byzantine.cpp)
 
 caps_sources(models GROUP compression
   compression/built_in_compressors.cpp

@@ -213,23 +213,24 @@ void evaluator_state::report_centralized(const node_snapshot& x,
 
 void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
   auto id = x.stamp.source;
-  auto row = x.crashed ? row_of(x) : measured(x);
+  auto has_model = !x.weights.empty(); // neither crashed nor Byzantine
+  auto row = has_model ? measured(x) : row_of(x);
   if (x.position <= closed_position) {
     report_late(x, row);
   } else {
     auto& record = open[x.position];
     record.rows[id] = row;
     record.edges[id] = x.edges;
-    if (!x.crashed)
+    if (has_model)
       record.parameters[id] = {x.weights, x.buffers};
   }
   if (x.final) {
     auto& last = ended[id] = {x.position, std::nullopt, x.edges};
     // Exclude a node that has left from later averages.
-    if (!x.crashed && !offline.contains(id))
+    if (has_model && !offline.contains(id))
       last.last = {x.weights, x.buffers};
   }
-  if (!x.crashed) {
+  if (has_model) {
     config.observer->notify(x);
     config.observer->notify(snapshot_evaluated{x, row});
   }
@@ -357,6 +358,8 @@ void evaluator_state::close_complete_rounds() {
     }
     if (missing > 0)
       return;
+    std::erase_if(nodes,
+                  [](const auto& x) { return x.second.weights.empty(); });
     auto disagreement = consensus_distance(
       tensors(nodes, &vectors::weights, config.options.device()));
     config.observer->notify(

@@ -60,6 +60,10 @@ void gradient_job::run() {
     tensors, batches.size(), environment->model->describe().sums_loss, compute);
   if (environment->max_grad_norm > 0)
     clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
+  if (attack)
+    corrupt_gradient(
+      tensors.gradient, *attack,
+      derive_seed(batches.front().dropout_seed, no_node, "attack"));
   weights_change = forward_change(*environment, weights, tensors.weights);
 }
 
@@ -187,9 +191,10 @@ void gradient_runner::draw_batches(std::vector<mini_batch>& batches) {
   }
 }
 
-gradient_job& gradient_runner::start(caf::event_based_actor* self,
-                                     parameter_vector& parameters,
-                                     const compute_model& speed) {
+gradient_job&
+gradient_runner::start(caf::event_based_actor* self,
+                       parameter_vector& parameters, const compute_model& speed,
+                       const std::optional<byzantine_attack>& attack) {
   CAF_ASSERT(!pending_);
   if (next_assignment_ && sampler_->at_epoch_start())
     begin(*std::exchange(next_assignment_, std::nullopt));
@@ -198,6 +203,7 @@ gradient_job& gradient_runner::start(caf::event_based_actor* self,
   pending_ = acquire_job();
   const auto& job = pending_;
   draw_batches(job->batches);
+  job->attack = attack;
   compute_service::cost step_cost;
   step_cost.step_time
     = speed.draw_step_time(time_stream_, begun_++, job->batches.size());

@@ -37,6 +37,8 @@ struct gradient_job {
   uint64_t buffers_version = 0;
   /// More than one with gradient accumulation.
   std::vector<mini_batch> batches;
+  /// Set at a Byzantine node.
+  std::optional<byzantine_attack> attack;
   /// The parameter offset used in the forward pass; usually undefined.
   at::Tensor weights_change;
   gradient_summary summary;
@@ -46,7 +48,7 @@ struct gradient_job {
   /// The job still runs to completion, but its result is discarded.
   bool abandoned = false;
 
-  /// Computes, accumulates and clips the gradient.
+  /// Computes, accumulates and clips the gradient, and applies `attack`.
   void run();
 
   /// Commits the computed gradient and buffer updates to `target` and releases
@@ -80,7 +82,8 @@ public:
   /// parameters. `self` receives `computed` on completion.
   /// @pre no job is pending
   gradient_job& start(caf::event_based_actor* self,
-                      parameter_vector& parameters, const compute_model& speed);
+                      parameter_vector& parameters, const compute_model& speed,
+                      const std::optional<byzantine_attack>& attack);
 
   /// Returns the pending job, or null.
   gradient_job* in_progress() const noexcept { return pending_.get(); }

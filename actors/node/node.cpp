@@ -108,8 +108,9 @@ node::node(caf::actor_config& config,
                std::move(node_config_.shard)),
     outbox_(*this, node_config_.id, environment_->seed),
     events_(environment_->events, node_config_.id, node_config_.role),
-    reporter_(*environment_, *this, training_, events_,
-              [this] { return next_stamp(); }),
+    reporter_(
+      *environment_, *this, training_, events_, [this] { return next_stamp(); },
+      [this] { return attack().has_value(); }),
     join_state_(*this, training_, protocol_, device()),
     stream_(environment_->seed, node_config_.id, "protocol") {}
 
@@ -271,6 +272,7 @@ void node::apply_config_change() {
   node_config_.compute = next.compute;
   node_config_.links = next.links;
   node_config_.new_link = next.new_link;
+  node_config_.attacks = next.attacks;
   outbox_.change(node_config_.links, node_config_.new_link);
   training_.change_optimizer();
   guarded(
@@ -367,7 +369,8 @@ void node::handle_computed() {
 
 void node::use_gradient() {
   auto job = gradients_.take();
-  auto summary = job->summary;
+  // The metrics of a Byzantine node must not count, and need not be finite.
+  auto summary = attack() ? gradient_summary{} : job->summary;
   if (!std::isfinite(summary.loss)) {
     auto how = fmt::format("training loss is {} at step {}",
                            to_text(summary.loss), step() + 1);
@@ -399,8 +402,16 @@ void node::compute() {
   compute_held_ = views_.holds(step()) || gradients_.in_progress() != nullptr;
   if (compute_held_)
     return;
-  auto& job = gradients_.start(this, parameters(), node_config_.compute);
+  auto& job
+    = gradients_.start(this, parameters(), node_config_.compute, attack());
   events_.begin_computation(step(), job.origin);
+}
+
+std::optional<byzantine_attack> node::attack() const {
+  auto next = node_config_.attacks.upper_bound(now());
+  if (next == node_config_.attacks.begin())
+    return std::nullopt;
+  return std::prev(next)->second;
 }
 
 void node::recover(int64_t step, const at::Tensor& weights) {
@@ -581,6 +592,8 @@ void node::end_training() {
 }
 
 bool node::ensure_finite(const std::string& when) {
+  if (attack())
+    return true;
   if (!training_.are_finite()) {
     diverge("parameters are not finite " + when);
     return false;

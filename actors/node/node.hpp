@@ -196,6 +196,7 @@ private:
   /// that it counts the messages the protocol still sends.
   void conclude();
   /// Returns whether weights and buffers are finite; fails the node otherwise.
+  /// A Byzantine node always passes.
   bool ensure_finite(const std::string& when);
   /// Fails with a divergence error; `how` is the symptom, such as "training
   /// loss is nan".
@@ -272,6 +273,8 @@ private:
   void dispatch(caf::message& msg);
   void handle_computed();
   void use_gradient();
+  /// Returns the Byzantine fault in effect, if any; call during an event.
+  std::optional<byzantine_attack> attack() const;
   /// Starts a deferred computation if it is no longer blocked.
   void compute_if_held();
   /// Runs `f`, turning an exception into a failure of the node.

@@ -10,6 +10,7 @@
 #include "models/data/partition.hpp"
 #include "models/data/sampler.hpp"
 #include "models/optim/schedule.hpp"
+#include "models/training/byzantine.hpp"
 #include "models/training/task.hpp"
 
 #include <chrono>
@@ -91,7 +92,7 @@ struct node_environment {
   std::shared_ptr<state_store> states;
   /// Receives all node events; null for none.
   event_sink* events = nullptr;
-  /// Mid-run changes of compute models, links and crash times, by node id; null
+  /// Mid-run changes of compute models, links and faults, by node id; null
   /// until the first change. Nodes apply them at their next event and also
   /// reload the optimizer, learning rate and protocol options from this
   /// environment. Replace only while no node handles an event (virtual clock).
@@ -138,6 +139,8 @@ struct node_config {
   std::optional<std::chrono::nanoseconds> crash_at;
   /// Whether the node joins later.
   bool absent = false;
+  /// Byzantine faults by start time; each lasts until the next one.
+  std::map<std::chrono::nanoseconds, byzantine_attack> attacks{};
 };
 
 /// Defaults `part` to all parameters and `device` to that of the environment.

@@ -17,9 +17,11 @@ node_reporter::node_reporter(const node_environment& environment,
                              node_context& context,
                              const training_state& training,
                              event_tracer& events,
-                             std::function<message_stamp()> next_stamp)
+                             std::function<message_stamp()> next_stamp,
+                             std::function<bool()> is_byzantine)
   : environment_(environment), context_(context), training_(training),
-    events_(events), next_stamp_(std::move(next_stamp)) {}
+    events_(events), next_stamp_(std::move(next_stamp)),
+    is_byzantine_(std::move(is_byzantine)) {}
 
 void node_reporter::open(const peer_table& peers) {
   coordinator_ = peers.coordinator;
@@ -46,6 +48,12 @@ bool node_reporter::applies_optimizer() const {
               == environment_.protocol->servers().workers_update;
 }
 
+/// A worker holds only a stale copy of the servers' parameters, and the model
+/// of a Byzantine peer is not a result of the run.
+bool node_reporter::reports_model() const {
+  return context_.role() != node_role::worker && !is_byzantine_();
+}
+
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  const outbox& links) {
   node_snapshot x;
@@ -62,8 +70,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   x.learning_rate = applies_optimizer()
                       ? training_.last_rate()
                       : std::numeric_limits<double>::quiet_NaN();
-  // A worker holds only a stale copy of the servers' parameters.
-  if (context_.role() != node_role::worker && !x.crashed) {
+  if (reports_model() && !x.crashed) {
     x.weights = context_.weights_payload();
     x.buffers = to_payload(context_.parameters().buffers().read());
   }
@@ -79,7 +86,8 @@ void node_reporter::send_round_if_due() {
       == 0)
     caf::anon_send(evaluator_,
                    node_report{next_stamp_(), context_.now().count(),
-                               context_.weights_payload()});
+                               reports_model() ? context_.weights_payload()
+                                               : tensor_payload{}});
 }
 
 void node_reporter::send_offline() {
@@ -134,9 +142,7 @@ void node_reporter::log(event_severity severity, const std::string& text) {
 }
 
 void node_reporter::record_weights(snapshot_reason reason, int64_t round) {
-  // A worker holds only a stale copy of the servers' parameters.
-  if (events_.is_traced() && events_.snapshots()
-      && context_.role() != node_role::worker)
+  if (events_.is_traced() && events_.snapshots() && reports_model())
     events_.keep({reason, training_.position(), round, {}, {}},
                  context_.parameters().buffers());
 }

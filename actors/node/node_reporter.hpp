@@ -28,7 +28,8 @@ public:
   /// @param next_stamp returns the stamp for the node's next message
   node_reporter(const node_environment& environment, node_context& context,
                 const training_state& training, event_tracer& events,
-                std::function<message_stamp()> next_stamp);
+                std::function<message_stamp()> next_stamp,
+                std::function<bool()> is_byzantine);
 
   /// Sets the recipients.
   void open(const peer_table& peers);
@@ -82,12 +83,14 @@ public:
 private:
   /// Whether the node applies the scenario's optimizer.
   bool applies_optimizer() const;
+  bool reports_model() const;
 
   const node_environment& environment_;
   node_context& context_;
   const training_state& training_;
   event_tracer& events_;
   std::function<message_stamp()> next_stamp_;
+  std::function<bool()> is_byzantine_;
   caf::actor coordinator_;
   caf::actor evaluator_;
   /// The last reported position.

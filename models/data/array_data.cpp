@@ -44,6 +44,17 @@ labeled_samples read_label_array(const file_array& y, bool regression) {
   return result;
 }
 
+/// Reads an integer array of shape [samples] or [samples, 1].
+std::vector<std::string> read_client_array(const file_array& ids,
+                                           size_t samples) {
+  if (ids.is_real() || ids.shape.empty() || ids.numel() != ids.size()
+      || ids.shape.size() > 2 || static_cast<size_t>(ids.size()) != samples)
+    throw data_error(fmt::format(
+      "{}: has the dtype {} and shape {}, expected {} integer client ids",
+      ids.origin, at::toString(ids.type), shape_text(ids.shape), samples));
+  return read_label_array(ids, false).labels;
+}
+
 class array_factory final : public dataset_factory {
 public:
   using reader = std::function<file_arrays(const std::string&)>;
@@ -61,6 +72,10 @@ public:
       "channels", channels_, {"auto", "first", "last"},
       "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 "
       "has size 4 or less and dimension 1 is larger than 4");
+    visitor.text(
+      "client_id", client_id_,
+      "NAME of the integer arrays NAME_train and NAME_test of client "
+      "ids; each client becomes a node; empty: [partition] applies");
   }
 
   dataset_pair make(const data_source& source) const override {
@@ -71,9 +86,9 @@ public:
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
-    data.train = read_split(arrays, source.path, "train");
+    data.train = read_split(arrays, source.path, "train", true);
     if (arrays.contains("x_test") || arrays.contains("y_test"))
-      data.test = read_split(arrays, source.path, "test");
+      data.test = read_split(arrays, source.path, "test", false);
     add_warnings(data, arrays, source.path);
     return make_file_datasets(std::move(data), options_, source);
   }
@@ -83,7 +98,7 @@ public:
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
-    data.train = read_split(arrays, source.path, split);
+    data.train = read_split(arrays, source.path, split, split == "test");
     add_warnings(data, arrays, source.path);
     return make_file_split(std::move(data), options_, source);
   }
@@ -91,8 +106,10 @@ public:
 private:
   static constexpr int64_t channels_max = 4;
 
+  /// @param needs_clients whether the array of client ids is required
   labeled_samples read_split(const file_arrays& arrays, const std::string& path,
-                             const std::string& split) const {
+                             const std::string& split,
+                             bool needs_clients) const {
     auto load = [&](const std::string& name) {
       if (auto i = arrays.find(name); i != arrays.end())
         return i->second();
@@ -107,6 +124,9 @@ private:
     auto result = read_label_array(
       y, regression_ || (y.is_real() && options_.classes == 0));
     result.samples = std::make_shared<array_samples>(x, has_channels_last(x));
+    if (auto name = client_id_ + "_" + split;
+        !client_id_.empty() && (needs_clients || arrays.contains(name)))
+      result.clients = read_client_array(load(name), result.size());
     return result;
   }
 
@@ -129,6 +149,9 @@ private:
     };
     for (auto name : {"x_train", "y_train", "x_test", "y_test"})
       arrays.erase(name);
+    if (!client_id_.empty())
+      for (auto suffix : {"_train", "_test"})
+        arrays.erase(client_id_ + suffix);
     std::vector<std::string> skipped;
     for (const auto& [name, load] : arrays)
       skipped.push_back(name);
@@ -153,6 +176,7 @@ private:
   file_data_options options_;
   bool regression_ = false;
   std::string channels_ = "auto";
+  std::string client_id_;
 };
 
 } // namespace

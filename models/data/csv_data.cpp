@@ -29,6 +29,7 @@ public:
     raw_data data;
     auto files = find_files(source.path, data.warnings);
     table_split train{files.front(), table_, nullptr, data.warnings};
+    train.require_clients();
     std::optional<table_split> test;
     if (files.size() > 1)
       test.emplace(files.back(), table_, &train, data.warnings);
@@ -55,6 +56,8 @@ public:
       file /= split + ".csv";
     raw_data data;
     table_split table{file.string(), table_, nullptr, data.warnings};
+    if (split == "test") // a node's own file needs no ids
+      table.require_clients();
     data.integer_labels = !table_.regression && table.has_numeric_labels();
     data.train = table.read_labels(data.integer_labels);
     std::vector<int64_t> rows(data.train.size());

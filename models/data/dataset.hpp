@@ -3,6 +3,7 @@
 #include "models/base/options.hpp"
 #include "models/base/random_stream.hpp"
 #include "models/base/registry.hpp"
+#include "models/data/clients.hpp"
 #include "models/nets/net.hpp"
 
 #include <ATen/core/Tensor.h>
@@ -129,6 +130,8 @@ struct dataset_pair {
   /// For data that is already partitioned: the number of consecutive training
   /// samples that belong to each node. Otherwise empty.
   std::vector<int64_t> node_sizes{};
+  /// For data with client ids; they then determine the partition.
+  client_table clients{};
 };
 
 /// Where a run looks for data files.

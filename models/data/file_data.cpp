@@ -56,6 +56,36 @@ void check_sizes(const labeled_samples& x) {
                                  numbers.origin, numbers.size(), x.size()));
 }
 
+split_rows split_each_client(const labeled_samples& x, double test_fraction,
+                             random_stream& stream) {
+  client_table clients;
+  auto client_of = clients.add(x.clients);
+  auto train = group_by_client(client_of, clients.ids.size());
+  auto test = hold_out_per_client(train, test_fraction, stream);
+  auto merged = [](const shards& parts) {
+    std::vector<int64_t> result;
+    for (const auto& part : parts)
+      result.insert(result.end(), part.begin(), part.end());
+    std::ranges::sort(result);
+    return result;
+  };
+  split_rows result{merged(train), merged(test)};
+  if (result.test.empty())
+    throw input_error("data.client_id: every client has a single sample, so "
+                      "none can be held out; provide a test split");
+  return result;
+}
+
+/// Returns the client ids of `rows`; empty if the samples have none.
+std::vector<std::string> clients_of(const labeled_samples& x,
+                                    const std::vector<int64_t>& rows) {
+  std::vector<std::string> result;
+  if (!x.clients.empty())
+    for (auto row : rows)
+      result.push_back(x.clients[static_cast<size_t>(row)]);
+  return result;
+}
+
 /// Checks that the test files hold the same kind of data as the training files.
 void check_test_split(raw_data& data, const std::string& origin) {
   const auto& train = *data.train.samples;
@@ -236,6 +266,9 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
         source.path));
     return {all_rows(data.train), all_rows(*data.test)};
   }
+  random_stream stream{source.seed, -1, "test samples"};
+  if (!data.train.clients.empty())
+    return split_each_client(data.train, options.test_fraction, stream);
   auto size = std::ssize(data.train);
   auto count = std::max<int64_t>(
     1, std::llround(options.test_fraction * static_cast<double>(size)));
@@ -244,7 +277,6 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
       fmt::format("data.test_fraction: holding out {} of the {} "
                   "samples of {} leaves none for training",
                   count, size, source.path));
-  random_stream stream{source.seed, -1, "test samples"};
   auto split = hold_out(size, count, stream);
   return {std::move(split.train), std::move(split.validation)};
 }
@@ -292,13 +324,20 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
       sample_shape(*train.samples).size() == 3
         ? "; note that the alpha channel of image files is ignored"
         : ""));
+  client_table clients;
+  clients.train = clients.add(clients_of(train, rows.train));
+  clients.test = clients.add(clients_of(test, rows.test));
   auto make = [&](const labeled_samples& x, std::vector<int64_t> indices) {
     return std::make_shared<file_dataset>(
       x.samples, std::move(indices), encode_targets(x, transform->class_names),
       transform->statistics);
   };
-  return {make(train, std::move(rows.train)), make(test, std::move(rows.test)),
-          transform, std::move(data.warnings)};
+  return {make(train, std::move(rows.train)),
+          make(test, std::move(rows.test)),
+          transform,
+          std::move(data.warnings),
+          {},
+          std::move(clients)};
 }
 
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
@@ -317,11 +356,17 @@ dataset_pair make_file_split(raw_data data, const file_data_options& options,
   check_standardized_range(summary, *transform, source.path);
   if (options.mean.empty() && options.deviation.empty())
     warn_of_other_scale(data, *transform, summary, source.path);
+  client_table clients;
+  clients.train = clients.add(split.clients);
   return {std::make_shared<file_dataset>(
             split.samples, std::move(rows),
             encode_targets(split, transform->class_names),
             transform->statistics),
-          nullptr, transform, std::move(data.warnings)};
+          nullptr,
+          transform,
+          std::move(data.warnings),
+          {},
+          std::move(clients)};
 }
 
 } // namespace caps

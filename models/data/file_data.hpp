@@ -16,6 +16,8 @@ struct labeled_samples {
   std::shared_ptr<const sample_source> samples;
   std::vector<std::string> labels{};
   std::vector<double> targets{};
+  /// The client id of each sample; empty if there are none.
+  std::vector<std::string> clients{};
 
   size_t size() const { return labels.size() + targets.size(); }
 };
@@ -51,8 +53,8 @@ struct split_rows {
   std::vector<int64_t> test;
 };
 
-/// Uses the data's own splits, or holds out test samples drawn from the seed.
-/// Needs only the labels or targets of `data`.
+/// Uses the data's own splits, or holds out test samples drawn from the seed,
+/// from each client if there are any. Does not need the samples of `data`.
 split_rows split_samples(const raw_data& data, const file_data_options& options,
                          const data_source& source);
 

@@ -4,6 +4,7 @@
 #include "models/base/name_list.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/partition.hpp"
+#include "models/io/folder_entries.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
 #include <ATen/ops/cat.h>
@@ -16,6 +17,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <map>
 #include <mutex>
 #include <numeric>
 #include <utility>
@@ -30,6 +32,68 @@ std::string path_of_node(std::string pattern, int64_t node) {
   for (size_t i; (i = pattern.find(node_placeholder)) != pattern.npos;)
     pattern.replace(i, node_placeholder.size(), std::to_string(node));
   return pattern;
+}
+
+/// The client id and the file or folder of each node.
+struct node_files {
+  std::vector<std::string> ids;
+  std::vector<std::string> paths;
+};
+
+/// Takes the names of a folder's visible entries, without their extensions, as
+/// client ids.
+node_files list_node_files(const std::string& folder) {
+  node_files result;
+  std::map<std::string, std::string> paths;
+  for (const auto& entry : folder_entries(folder)) {
+    auto id = entry.stem().string();
+    if (id.starts_with('.'))
+      continue;
+    if (auto [first, is_new] = paths.emplace(id, entry.string()); !is_new)
+      throw data_error(
+        fmt::format("{} and {}: both have the client id '{}'; rename one",
+                    first->second, entry.string(), id));
+    result.ids.push_back(std::move(id));
+  }
+  sort_client_ids(result.ids);
+  for (const auto& id : result.ids)
+    result.paths.push_back(std::move(paths[id]));
+  return result;
+}
+
+node_files find_node_files(const private_data_options& options) {
+  const auto& path = options.node_path;
+  node_files result;
+  if (path.find(node_placeholder) != path.npos) {
+    for (int64_t node = 0; node < options.nodes; ++node) {
+      result.ids.push_back(std::to_string(node));
+      result.paths.push_back(path_of_node(path, node));
+    }
+    return result;
+  }
+  if (std::error_code unknown; !std::filesystem::is_directory(path, unknown))
+    throw input_error(
+      fmt::format("data.node_path: {} must contain {} in place of the node id, "
+                  "or be a folder with one entry per node",
+                  path, node_placeholder));
+  result = list_node_files(path);
+  if (std::ssize(result.ids) != options.nodes)
+    throw input_error(fmt::format(
+      "data.node_path: {} has {} entries, but nodes.count is {}; make them "
+      "equal, or use {} in the path if hosts hold different files",
+      path, result.ids.size(), options.nodes, node_placeholder));
+  return result;
+}
+
+/// Matches the client ids of the test set with those of the nodes.
+/// @param test the result of `make_split`
+client_table match_clients(std::vector<std::string> node_ids,
+                           const client_table& test) {
+  client_table result{std::move(node_ids), {}, {}};
+  auto renumbered = result.add(test.ids);
+  for (auto client : test.train)
+    result.test.push_back(renumbered[static_cast<size_t>(client)]);
+  return result;
 }
 
 std::string describe_features(const preprocessing& x) {
@@ -89,10 +153,11 @@ dataset_pair read_with_schema(const dataset_factory& reader,
 class private_dataset final : public dataset {
 public:
   private_dataset(std::shared_ptr<const dataset_factory> reader,
-                  const private_data_options& options, data_schema schema)
+                  const private_data_options& options,
+                  std::vector<std::string> paths, data_schema schema)
     : reader_(std::move(reader)), pattern_(options.node_path),
-      schema_(std::move(schema)), sizes_(options.node_sizes),
-      parts_(static_cast<size_t>(options.nodes)) {
+      paths_(std::move(paths)), schema_(std::move(schema)),
+      sizes_(options.node_sizes), parts_(static_cast<size_t>(options.nodes)) {
     if (sizes_.empty())
       sizes_ = count_samples();
     std::partial_sum(sizes_.begin(), sizes_.end(), std::back_inserter(ends_));
@@ -174,7 +239,7 @@ private:
   }
 
   dataset_pair read(size_t node) const {
-    auto path = path_of_node(pattern_, static_cast<int64_t>(node));
+    const auto& path = paths_[node];
     if (std::error_code unknown; !std::filesystem::exists(path, unknown))
       throw missing_node_data(fmt::format(
         "{}: the training data of node {} is not on this host; {}", path, node,
@@ -191,6 +256,7 @@ private:
 
   std::shared_ptr<const dataset_factory> reader_;
   std::string pattern_;
+  std::vector<std::string> paths_;
   data_schema schema_;
   std::vector<int64_t> sizes_;
   /// The index after each node's last sample.
@@ -270,10 +336,7 @@ data_schema data_schema::parse(const std::string& text) {
 dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
                                const private_data_options& options,
                                const data_source& source) {
-  if (options.node_path.find(node_placeholder) == std::string::npos)
-    throw input_error(
-      fmt::format("data.node_path: {} must contain {} in place of the node id",
-                  options.node_path, node_placeholder));
+  auto files = find_node_files(options);
   if (source.path.empty() && options.schema.empty())
     throw input_error("data.node_path: set data.path to a test set, or set "
                       "data.schema, so that all nodes encode their data alike");
@@ -284,10 +347,14 @@ dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
                                        : data_schema::parse(options.schema);
   if (test.train == nullptr && !source.path.empty())
     test = read_with_schema(*reader, source.path, "test", schema);
-  auto train
-    = std::make_shared<private_dataset>(std::move(reader), options, schema);
-  return {train, test.train, std::make_shared<preprocessing>(schema.transform),
-          std::move(test.warnings), train->node_sizes()};
+  auto train = std::make_shared<private_dataset>(
+    std::move(reader), options, std::move(files.paths), schema);
+  return {train,
+          test.train,
+          std::make_shared<preprocessing>(schema.transform),
+          std::move(test.warnings),
+          train->node_sizes(),
+          match_clients(std::move(files.ids), test.clients)};
 }
 
 std::shared_ptr<const dataset> probe_data(const dataset_pair& data) {

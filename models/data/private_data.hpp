@@ -40,7 +40,8 @@ struct data_schema {
 
 /// The scenario's keys for private data.
 struct private_data_options {
-  /// Each node's file or folder, with "{node}" in place of its id.
+  /// Each node's file or folder, with "{node}" in place of its id, or a
+  /// folder with one entry per node.
   std::string node_path;
   int64_t nodes = 0;
   /// Samples of each node. If empty, all nodes are loaded to count them.

@@ -55,6 +55,9 @@ void table_options::describe(option_visitor& visitor) {
                   "\"0\", \"1\", ...");
   visitor.text("label", label,
                "the label column; empty for the last one that is not dropped");
+  visitor.text("client_id", client_id,
+               "the column of client ids, which is not a feature; each client "
+               "becomes a node; empty: [partition] applies");
   visitor.boolean("regression", regression,
                   "labels are regression targets, not classes");
   visitor.texts("drop_columns", drop_columns, "columns to ignore");
@@ -78,6 +81,12 @@ void table_options::check() const {
       throw input_error(
         fmt::format("data.drop_columns: '{}' is also in data.{}", name,
                     name == label ? "label" : "categorical"));
+  if (!client_id.empty()
+      && (client_id == label || is_among(categorical, client_id)
+          || is_among(drop_columns, client_id)))
+    throw input_error(fmt::format("data.client_id: '{}' is also in data.label, "
+                                  "data.categorical or data.drop_columns",
+                                  client_id));
 }
 
 table_split::table_split(const std::string& path, const table_options& options,
@@ -85,6 +94,8 @@ table_split::table_split(const std::string& path, const table_options& options,
                          std::vector<std::string>& warnings)
   : table_(path, options.delimiter.front(), options.header), options_(options),
     warnings_(warnings) {
+  if (is_among(table_.columns(), options.client_id))
+    client_ = table_.column(options.client_id);
   if (train != nullptr)
     match_columns(*train);
   else
@@ -102,7 +113,7 @@ void table_split::select_columns() {
   for (const auto& name : options_.drop_columns)
     dropped.insert(table_.column(name));
   for (size_t c = 0; c < table_.columns().size(); ++c) {
-    if (dropped.contains(c))
+    if (dropped.contains(c) || c == client_)
       continue;
     const auto& name = table_.columns()[c];
     if (name.starts_with(csv_table::unnamed_prefix) && name != options_.label)
@@ -138,7 +149,9 @@ void table_split::match_columns(const table_split& train) {
   // Without a header, an absent column would shift the others.
   for (const auto& name : expected)
     if (!is_among(table_.columns(), name)
-        && !(options_.header && is_among(options_.drop_columns, name)))
+        && !(options_.header
+             && (is_among(options_.drop_columns, name)
+                 || name == options_.client_id)))
       throw mismatch(name);
   if (table_.columns() != expected)
     warn("column positions differ from the training split; matched by name");
@@ -307,6 +320,11 @@ bool table_split::has_numeric_labels() const {
   return text == rows_.end();
 }
 
+void table_split::require_clients() const {
+  if (!options_.client_id.empty())
+    table_.column(options_.client_id);
+}
+
 labeled_samples table_split::read_labels(bool as_integers) const {
   labeled_samples result;
   for (auto row : rows_) {
@@ -316,6 +334,10 @@ labeled_samples table_split::read_labels(bool as_integers) const {
       result.labels.push_back(std::to_string(integer_label(row)));
     else
       result.labels.emplace_back(value(row, label_));
+    // "NA" is a valid id, so `missing_values` does not apply.
+    if (client_
+        && result.clients.emplace_back(table_.field(row, *client_)).empty())
+      table_.fail(row, *client_, "missing client id");
   }
   return result;
 }

@@ -15,6 +15,7 @@ struct table_options {
   std::string decimal = ".";
   bool header = true;
   std::string label;
+  std::string client_id;
   bool regression = false;
   std::vector<std::string> drop_columns;
   std::vector<std::string> categorical;
@@ -41,7 +42,12 @@ public:
 
   bool has_numeric_labels() const;
 
-  /// The labels or targets of the remaining rows, without their samples.
+  /// Throws `data_error` if `table_options::client_id` is set but the column is
+  /// missing.
+  void require_clients() const;
+
+  /// The labels or targets and the client ids of the remaining rows, without
+  /// their samples.
   labeled_samples read_labels(bool as_integers) const;
 
   /// Finds categories and fill values.
@@ -82,6 +88,7 @@ private:
   const table_options& options_;
   std::vector<std::string>& warnings_;
   size_t label_ = 0;
+  std::optional<size_t> client_;
   std::vector<size_t> features_;
   std::vector<size_t> rows_;
 };

@@ -39,10 +39,15 @@ mapped_file::mapped_file(const std::string& path) {
   ::close(file);
   if (code != 0)
     throw problem(code);
+  if (constexpr size_t copied_max = 256 << 10; size > 0 && size <= copied_max) {
+    copy_.assign(bytes_.begin(), bytes_.end());
+    ::munmap(const_cast<std::byte*>(bytes_.data()), size);
+    bytes_ = copy_;
+  }
 }
 
 mapped_file::~mapped_file() {
-  if (!bytes_.empty())
+  if (!bytes_.empty() && copy_.empty())
     ::munmap(const_cast<std::byte*>(bytes_.data()), bytes_.size());
 }
 

@@ -4,11 +4,13 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace caps {
 
 /// A read-only memory map of a file. The file must not be truncated while it is
-/// mapped.
+/// mapped. Small files are copied instead, because Linux allows a process only
+/// about 65,000 mappings.
 class mapped_file {
 public:
   /// Throws `data_error` for a file that cannot be read.
@@ -23,6 +25,8 @@ public:
 
 private:
   std::span<const std::byte> bytes_;
+  /// Empty if the file is mapped.
+  std::vector<std::byte> copy_;
 };
 
 } // namespace caps

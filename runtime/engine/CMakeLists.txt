@@ -3,6 +3,7 @@ caps_library(engine OPTIMIZE -O1
   LINK caps::os caps::scenario)
 
 caps_sources(engine GROUP engine
+  client_data.cpp
   cluster.cpp
   communication_setup.cpp
   data_metadata.cpp

@@ -2,6 +2,7 @@
 
 #include "models/base/checksums.hpp"
 #include "models/base/errors.hpp"
+#include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/io/safetensors.hpp"
 
@@ -12,8 +13,11 @@ namespace caps {
 
 namespace {
 
-std::string split_digest(const std::shared_ptr<const dataset>& split) {
-  return checksum_text(split != nullptr ? split->digest() : 0);
+std::string split_digest(const std::shared_ptr<const dataset>& split,
+                         const std::vector<int64_t>& clients = {}) {
+  auto result = split != nullptr ? split->digest() : 0;
+  return checksum_text(
+    clients.empty() ? result : hash_ranges(std::array{result}, clients));
 }
 
 } // namespace
@@ -26,7 +30,8 @@ file_metadata data_metadata(const run_plan& plan) {
   if (!plan.content.task.python.empty()
       || plan.content.data.factory()->reads_files())
     result[data_digest_key]
-      = fmt::format("{}-{}", split_digest(data.train), split_digest(data.test));
+      = fmt::format("{}-{}", split_digest(data.train, data.clients.train),
+                    split_digest(data.test));
   return result;
 }
 
@@ -60,7 +65,8 @@ std::string data_change(const run_plan& plan, const std::string& saved_digest) {
   };
   if (saved_digest.empty())
     return {};
-  if (!saved_digest.starts_with(split_digest(plan.data.train)))
+  if (!saved_digest.starts_with(
+        split_digest(plan.data.train, plan.data.clients.train)))
     return describe("training", plan.data.train.get());
   if (!saved_digest.ends_with(split_digest(plan.data.test)))
     return describe("test", plan.data.test.get());

@@ -316,6 +316,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        "there is no validation split");
   idle("partition", reads_node_files(x),
        "data.node_path provides the data of each node");
+  idle("partition", !plan.data.clients.train.empty(),
+       "data.client_id assigns the samples to the nodes");
   idle("data.path", !x.data.factory()->reads_files(),
        "the dataset is synthetic");
   if (plan.data.test)

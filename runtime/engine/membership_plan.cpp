@@ -39,6 +39,34 @@ std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
 }
 
+std::vector<int64_t> nodes_of(const node_fault& x) {
+  return x.nodes.empty() ? std::vector{x.node} : x.nodes;
+}
+
+byzantine_attack attack_of(const node_fault& x) {
+  byzantine_attack result{.factor
+                          = x.attack == "sign_flip" ? -x.scale : x.scale};
+  if (x.attack == "noise")
+    result = {.noise = x.scale};
+  if (result.factor == 1 && result.noise == 0)
+    throw input_error(fmt::format(
+      "fault.scale: {} with scale = {} changes nothing; set another scale",
+      x.attack, to_text(x.scale)));
+  return result;
+}
+
+void add_attack(node_config& node, std::chrono::nanoseconds at,
+                const byzantine_attack& attack) {
+  if (node.role == node_role::parameter_server)
+    throw input_error(fmt::format("fault: node {} is a parameter server, which "
+                                  "has no gradients of its own to corrupt",
+                                  node.id));
+  if (!node.attacks.emplace(at, attack).second)
+    throw input_error(
+      fmt::format("fault: node {} has two Byzantine faults at {}; remove one",
+                  node.id, to_text(at)));
+}
+
 class fault_reader {
 public:
   fault_reader(const run_plan& plan, const source_map& places)
@@ -47,13 +75,32 @@ public:
   std::vector<fault> read() {
     std::vector<fault> result;
     for (number_ = 0; number_ < plan_.content.faults.size(); ++number_)
-      result.push_back(read_one());
+      if (!entry().is_byzantine())
+        result.push_back(read_one());
     return result;
   }
 
+  /// Byzantine faults do not change membership: each node applies its own.
+  void read_attacks(std::vector<node_config>& nodes) {
+    for (number_ = 0; number_ < plan_.content.faults.size(); ++number_) {
+      const auto& x = entry();
+      if (!x.is_byzantine())
+        continue;
+      auto attack = at_key("attack", [&] { return attack_of(x); });
+      auto key = x.nodes.empty() ? "node" : "nodes";
+      for (auto id : nodes_of(x))
+        at_key(key, [&] {
+          add_attack(nodes[static_cast<size_t>(checked(id, key))], x.at,
+                     attack);
+        });
+    }
+  }
+
 private:
+  const node_fault& entry() const { return plan_.content.faults[number_]; }
+
   template <class F>
-  auto at_key(const char* key, F f) {
+  auto at_key(const char* key, F f) -> decltype(f()) {
     return places_.locate(fmt::format("fault[{}].{}", number_, key), f);
   }
 
@@ -67,7 +114,7 @@ private:
   }
 
   fault read_one() {
-    const auto& x = plan_.content.faults[number_];
+    const auto& x = entry();
     fault result;
     result.kind = kind_of(x.kind);
     result.at = x.at;
@@ -188,12 +235,11 @@ void exclude_late_joiners(const membership_rules& rules,
   }
 }
 
-void reject_joining_servers(const run_plan& plan,
-                            const std::vector<fault>& faults,
-                            const source_map& places) {
+void reject_joining_servers(const run_plan& plan, const source_map& places) {
+  const auto& faults = plan.content.faults;
   for (size_t i = 0; i < faults.size(); ++i)
-    for (auto id : faults[i].nodes)
-      if (faults[i].kind == fault_kind::join && id >= plan.content.nodes)
+    for (auto id : nodes_of(faults[i]))
+      if (faults[i].kind == "join" && id >= plan.content.nodes)
         places.locate(fmt::format("fault[{}].node", i), [&] {
           throw input_error(fmt::format(
             "fault: node {} is a parameter server and cannot join late", id));
@@ -238,14 +284,21 @@ void default_to_elastic_membership(loaded_scenario& loaded) {
 
 void plan_membership(run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
-  auto faults = fault_reader{plan, places}.read();
+  fault_reader reader{plan, places};
+  auto faults = reader.read();
+  reader.read_attacks(plan.nodes);
+  if (std::ranges::none_of(
+        plan.nodes, [](const node_config& y) { return y.attacks.empty(); }))
+    throw input_error(
+      places.where("fault[0]")
+      + ": fault: all nodes are Byzantine, so none would report a model");
   if (!x.is_elastic()) {
     reject_elastic_keys(places);
     set_crashes(faults, plan.nodes);
     return;
   }
   reject_static_weights(x, places);
-  reject_joining_servers(plan, faults, places);
+  reject_joining_servers(plan, places);
   auto rules = std::make_shared<membership_rules>();
   auto peers = plan.environment->servers.empty();
   auto uses_all_edges

@@ -45,6 +45,12 @@ std::vector<std::string> load_node_data(const run_plan& plan,
       if (id < plan.content.nodes)
         for (auto& text : plan.data.train->load_node(id).warnings)
           result.push_back(std::move(text));
+  if (constexpr size_t listed_max = 50; result.size() > listed_max) {
+    auto omitted = result.size() - listed_max;
+    result.resize(listed_max);
+    result.push_back(fmt::format(
+      "{} more warnings about the nodes' data; check lists all", omitted));
+  }
   return result;
 }
 
@@ -64,8 +70,11 @@ void pin_data_schema(run_plan& plan) {
 }
 
 void omit_test_set(scenario& x) {
-  if (reads_node_files(x) && !x.data_schema.empty())
-    x.data_path.clear();
+  if (!reads_node_files(x) || x.data_schema.empty())
+    return;
+  x.data_path.clear();
+  // A holdout changes the shards, so it must be planned in every process.
+  x.evaluation_per_client = x.client_holdout > 0;
 }
 
 } // namespace caps

@@ -5,6 +5,7 @@
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/training/finite.hpp"
+#include "runtime/engine/client_data.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/devices.hpp"
@@ -113,6 +114,10 @@ mixing_report analyze_mixing(const mixing_matrix& mixing) {
 shards partition_samples(const scenario& x, const dataset_pair& data,
                          std::span<const int64_t> samples,
                          const source_map& places) {
+  if (!data.clients.train.empty())
+    return places.locate(
+      places.knows("nodes.count") ? "nodes.count" : "data.client_id",
+      [&] { return partition_by_client(samples, data.clients, x.nodes); });
   auto key = places.knows("partition") ? "partition" : "nodes.count";
   return places.locate(key, [&] {
     if (!data.node_sizes.empty())
@@ -503,6 +508,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   });
   result.validation = std::move(split.validation);
   result.shard_of_node = partition_samples(x, result.data, split.train, places);
+  plan_client_test_sets(result, places);
   result.environment = make_environment(result, places);
   result.environment->evaluation_intervals = evaluation_intervals(result);
   result.environment->servers = shard_parameters(result, servers, places);

@@ -23,6 +23,15 @@ struct mixing_report {
   std::optional<double> spectral_gap;
 };
 
+/// The test samples of each client, for per-client evaluation.
+struct client_test_sets {
+  /// The test set, or the training set if the samples are held out from it.
+  std::shared_ptr<const dataset> data;
+  /// Indices into `data` by client, possibly empty. Client i is node i; further
+  /// clients have no training samples.
+  shards samples;
+};
+
 /// A validated scenario with everything needed to spawn its nodes: partitioned
 /// data, topology, mixing matrix and model. Every process of a run builds the
 /// same plan.
@@ -44,6 +53,8 @@ struct run_plan {
   std::shared_ptr<const change_schedule> changes = nullptr;
   /// One line for each key without effect and each data warning.
   std::vector<std::string> warnings{};
+  /// Empty without `evaluation.per_client`.
+  client_test_sets client_test{};
 };
 
 /// Describes a planned node for a protocol's `check` and `cost`.

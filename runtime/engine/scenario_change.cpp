@@ -43,6 +43,7 @@ changed_nodes(const run_plan& plan) {
     own.compute = x.compute;
     own.links = x.links;
     own.crash_at = x.crash_at;
+    own.attacks = x.attacks;
   }
   return result;
 }
@@ -84,9 +85,10 @@ void check_devices(const scenario& original, const scenario& changed) {
 /// Throws `input_error` for faults that must be known from the start of a run.
 void check_changed_faults(const scenario& original, const scenario& changed) {
   if (changed.is_elastic() && !original.is_elastic())
-    throw input_error("fault: a run with fixed membership can only gain "
-                      "crashes of single nodes; record it with "
-                      "membership.elastic = true");
+    throw input_error(
+      "fault: a run with fixed membership can only gain "
+      "crashes of single nodes and Byzantine faults; record it with "
+      "membership.elastic = true");
   for (const auto& x : changed.faults)
     if (x.kind == "join" || !x.rate.empty())
       throw input_error("fault: a join or a rate cannot be set during a run; "

@@ -63,6 +63,7 @@ void adopt_changes(run_plan& plan, int64_t position) {
     own.compute = now.compute;
     own.links = now.links;
     own.crash_at = now.crash_at;
+    own.attacks = now.attacks;
   }
 }
 

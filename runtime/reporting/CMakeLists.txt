@@ -8,6 +8,7 @@ caps_sources(reporting GROUP outputs
   outputs/append_only_file.cpp
   outputs/availability.cpp
   outputs/checkpoint_files.cpp
+  outputs/client_report.cpp
   outputs/console.cpp
   outputs/csv_file.cpp
   outputs/csv_outputs.cpp

@@ -16,7 +16,8 @@ scenario::scenario(const components& known)
 
 bool scenario::is_elastic() const {
   return elastic || std::ranges::any_of(faults, [](const node_fault& x) {
-           return x.kind != "crash" || !x.rate.empty() || !x.nodes.empty();
+           return !x.is_byzantine()
+                  && (x.kind != "crash" || !x.rate.empty() || !x.nodes.empty());
          });
 }
 
@@ -107,7 +108,8 @@ void scenario::visit(scenario_visitor& visitor) {
              "CAPS_DATA_DIR and the system dataset directory");
       v.file("node_path", node_path,
              "private training data of each node, with {node} in place of its "
-             "id; path is then the test set; empty: path is partitioned");
+             "id, or a folder with one entry per node; path is then the test "
+             "set; empty: path is partitioned");
       v.integers("node_sizes", node_sizes, {.min = 1, .max = 1'000'000'000},
                  "number of private training samples of each node, so that a "
                  "process loads only its own nodes' data; empty: load all");
@@ -238,11 +240,13 @@ void scenario::visit(scenario_visitor& visitor) {
                  "instead of nodes");
       v.choice(
         "kind", x.kind,
-        {"crash", "restart", "pause", "leave", "join", "partition", "heal"},
+        {"crash", "restart", "pause", "leave", "join", "partition", "heal",
+         "byzantine"},
         "crash: stops permanently; restart: crashes and returns without state; "
         "pause: is suspended temporarily; leave: exits gracefully; join: joins "
         "late; partition: cuts nodes off from the rest; heal: ends all "
-        "partitions; all but crash enable elastic membership");
+        "partitions; byzantine: corrupts its gradients from then on; all but "
+        "crash and byzantine enable elastic membership");
       v.time(
         "at", x.at,
         "time since training started (simulated time on the virtual clock)");
@@ -253,6 +257,15 @@ void scenario::visit(scenario_visitor& visitor) {
         "rate", x.rate,
         "repeat the fault as a seeded Poisson process, such as \"1 per 30s\"; "
         "each occurrence hits one of nodes (default: any training node)");
+      v.choice("attack", x.attack, {"sign_flip", "scaling", "noise"},
+               "a Byzantine node replaces its gradient g with -scale g "
+               "(sign_flip), scale g (scaling) or g + scale N(0, I) (noise)");
+      v.real("scale", x.scale, between(0, 1e12), "strength of the attack");
+      if (!x.is_byzantine())
+        for (auto key : {"attack", "scale"})
+          v.contradicts(key, "kind is not \"byzantine\"");
+      else
+        v.contradicts("rate", "a node stays Byzantine");
       auto is = [&](std::string_view kind) { return x.kind == kind; };
       if (!is("partition"))
         v.contradicts("link", "it applies only to a partition");
@@ -328,6 +341,14 @@ void scenario::visit(scenario_visitor& visitor) {
         "its name has a word such as loss, perplexity, error, mse or mae");
       if (evaluation_metric.name == "auto")
         v.contradicts("mode", "it requires evaluation.metric");
+      v.boolean("per_client", evaluation_per_client,
+                "evaluate the final model, or each peer's own, on each "
+                "client's test samples, and write clients.csv");
+      v.real("client_holdout", client_holdout, between_open(0, 1),
+             "fraction of each node's samples that is held out for per_client; "
+             "0: use the client ids of the test set");
+      if (!evaluation_per_client)
+        v.contradicts("client_holdout", "it requires evaluation.per_client");
     });
   visitor.table(
     "recording", "Contents of the recording, run.caps.",

@@ -70,6 +70,11 @@ struct node_fault {
   std::chrono::nanoseconds duration{0};
   /// Rate of recurring faults, such as "1 per 30s".
   std::string rate;
+  /// The attack of a Byzantine node, and its strength.
+  std::string attack = "sign_flip";
+  double scale = 1;
+
+  bool is_byzantine() const { return kind == "byzantine"; }
 };
 
 /// The configuration of one distributed training run. `visit` declares and
@@ -154,6 +159,8 @@ struct scenario {
   int64_t evaluation_top_k = 1;
   bool evaluation_mean_model = true;
   metric_selection evaluation_metric;
+  bool evaluation_per_client = false;
+  double client_holdout = 0;
 
   std::string recording = "events";
   int64_t recording_snapshots = 1;

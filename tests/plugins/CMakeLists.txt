@@ -74,6 +74,26 @@ foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
   caps_set_test_environment(plugins.chaos_${protocol})
 endforeach()
 
+# Both suites with robust aggregation: protocol, rule and one more setting.
+# Median and trimmed mean converge to the minimizer only on IID data.
+foreach(case "sync_sgd trimmed_mean protocol.trim=1"
+    "dsgd centered_clipping protocol.clip_radius=0.5"
+    "local_sgd median topology.kind=full")
+  string(REPLACE " " ";" case "${case}")
+  list(POP_FRONT case protocol rule setting)
+  set(settings --set protocol.aggregation=${rule} --set ${setting})
+  add_test(NAME plugins.conformance_${rule} COMMAND caps_runtime_program
+    test-protocol --protocol ${protocol} ${settings} --set partition.kind=iid
+    --timeout 60 --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${rule})
+  add_test(NAME plugins.chaos_${rule} COMMAND caps_runtime_program
+    chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml ${settings} --runs 40)
+  foreach(name plugins.conformance_${rule} plugins.chaos_${rule})
+    caps_test_timeout(${name} 120)
+    set_tests_properties(${name} PROPERTIES LABELS plugins)
+    caps_set_test_environment(${name})
+  endforeach()
+endforeach()
+
 # Regression cases from chaos tests: protocol, graph, seed, faults.
 foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,4"
     "sync_sgd - 96778 1,2" "pdmm_sgd exponential 38974 4,5,6"

@@ -2,6 +2,9 @@
 
 #include "models/consensus/averaging.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -47,7 +50,8 @@ private:
 void average_received(const node_context& context, int64_t step,
                       const at::Tensor& own,
                       const std::vector<at::Tensor>& received,
-                      const std::vector<bool>& fresh, const at::Tensor& next) {
+                      const std::vector<bool>& fresh, const at::Tensor& next,
+                      const aggregation_rule& rule) {
   const auto& all = context.in_neighbors();
   auto averages_in_groups
     = context.communication().schedule->averages_in_groups();
@@ -68,10 +72,29 @@ void average_received(const node_context& context, int64_t step,
   }
   if (averages_in_groups)
     shares = of_group.take();
+  if (!rule.is_mean())
+    return rule.mix(own, inputs, shares, next);
   auto kept = !averages_in_groups && inputs.size() == all.size()
                 ? context.self_weight()
                 : 1 - std::accumulate(shares.begin(), shares.end(), 0.0);
   average_in_order(own, kept, inputs, shares, place, next);
+}
+
+void check_aggregation(const aggregation_rule& rule, const node_setting& node) {
+  if (!rule.is_order_statistic())
+    return;
+  const auto& schedule = *node.communication->schedule;
+  // Unlike `in_neighbors`, the graph includes the nodes that join later.
+  const auto& senders = node.mixing->graph[static_cast<size_t>(node.id)];
+  auto fewest = std::ssize(senders);
+  for (int64_t step = 0; step < schedule.round(); ++step) {
+    auto is_due = [&](auto from) {
+      return schedule.due(step, static_cast<node_id>(from), node.id);
+    };
+    if (auto due = std::ranges::count_if(senders, is_due); due > 0)
+      fewest = std::min(fewest, due);
+  }
+  rule.check(fewest + 1, fmt::format("node {}, with its own,", node.id));
 }
 
 } // namespace caps

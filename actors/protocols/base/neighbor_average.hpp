@@ -1,6 +1,7 @@
 #pragma once
 
-#include "actors/node/node_context.hpp"
+#include "actors/node/protocol.hpp"
+#include "models/consensus/aggregation.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -16,9 +17,15 @@ namespace caps {
 ///   the first step
 /// @param received one vector per in-neighbor, each shaped like `own`
 /// @param next output; must not alias an input
+/// @param rule may replace the weighted mean
 void average_received(const node_context& context, int64_t step,
                       const at::Tensor& own,
                       const std::vector<at::Tensor>& received,
-                      const std::vector<bool>& fresh, const at::Tensor& next);
+                      const std::vector<bool>& fresh, const at::Tensor& next,
+                      const aggregation_rule& rule = {});
+
+/// Checks every exchange of a peer in one round of the schedule.
+/// @throws input_error if it has too few vectors for `rule`
+void check_aggregation(const aggregation_rule& rule, const node_setting& node);
 
 } // namespace caps

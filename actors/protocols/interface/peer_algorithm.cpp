@@ -1,5 +1,6 @@
 #include "actors/protocols/interface/peer_algorithm.hpp"
 
+#include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/interface/peer_runner.hpp"
 
 #include <fmt/format.h>
@@ -17,6 +18,8 @@ peer_traits zero_sum_traits(std::string name) {
 
 void peer_algorithm::describe(option_visitor& visitor) {
   options(visitor);
+  if (traits().only_averages)
+    aggregation_.describe(visitor);
   if (traits().compressible)
     compression_.describe(visitor);
 }
@@ -44,8 +47,9 @@ bool peer_algorithm::tolerates_drops() const {
 used_settings peer_algorithm::uses(const exchange_plan& communication) const {
   auto own = traits();
   // Group schedules define their own averaging weights.
-  return {.mixing
-          = own.uses_mixing && !communication.schedule->averages_in_groups(),
+  return {.mixing = own.uses_mixing
+                    && !communication.schedule->averages_in_groups()
+                    && !aggregation_.is_order_statistic(),
           .optimizer = own.uses_optimizer,
           .buffers = true,
           .duals = own.uses_duals};
@@ -69,6 +73,7 @@ void peer_algorithm::check(const node_setting& node) const {
   if (own.needs_every_step || !own.zero_sum.empty())
     require_every_step(node, name_);
   check_compression(node);
+  check_aggregation(aggregation_, node);
   validate(node);
 }
 

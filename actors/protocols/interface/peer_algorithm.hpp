@@ -4,6 +4,7 @@
 #include "actors/protocols/base/exchange_order.hpp"
 #include "actors/protocols/interface/peer_node.hpp"
 #include "models/compression/stream_compressor.hpp"
+#include "models/consensus/aggregation.hpp"
 
 #include <memory>
 #include <string>
@@ -28,7 +29,8 @@ struct peer_traits {
   /// Whether `protocol.compressor` may compress the fields of shape [P].
   bool compressible = true;
   /// Whether neighbors' values enter only through `peer_node::average` and its
-  /// variants. Model buffers are then averaged in the same way.
+  /// variants. Model buffers are then averaged in the same way, and
+  /// `protocol.aggregation` can replace the mean with a robust rule.
   bool only_averages = false;
   /// Whether the algorithm stays correct if a message is lost. If not, edges
   /// that lost messages are reset in the next view.
@@ -111,12 +113,14 @@ public:
   void check(const node_setting& node) const final;
 
   const compressor_choice& compression() const noexcept { return compression_; }
+  const aggregation_rule& aggregation() const noexcept { return aggregation_; }
 
 private:
   void check_compression(const node_setting& node) const;
 
   std::string name_;
   compressor_choice compression_;
+  aggregation_rule aggregation_;
 };
 
 } // namespace caps

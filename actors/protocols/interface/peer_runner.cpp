@@ -230,19 +230,29 @@ void peer_runner::record_flow(const peer_neighbor& j, std::string_view field,
 void peer_runner::mix(const at::Tensor& own,
                       const std::vector<at::Tensor>& values,
                       const std::vector<bool>& fresh, const at::Tensor& next) {
-  if (!context().communication().schedule->averages_in_groups())
-    average_active(own, values, next);
-  else
+  mix_with(algorithm_.aggregation(), own, values, fresh, next);
+}
+
+void peer_runner::mix_with(const aggregation_rule& rule, const at::Tensor& own,
+                           const std::vector<at::Tensor>& values,
+                           const std::vector<bool>& fresh,
+                           const at::Tensor& next) {
+  if (context().communication().schedule->averages_in_groups())
     average_received(context(), expected_step(),
                      next.is_alias_of(own) ? own.clone() : own, values, fresh,
-                     next);
+                     next, rule);
+  else if (rule.is_mean())
+    average_active(own, values, next);
+  else
+    rule.mix(own, active_of(values), active_of(mixing()), next);
 }
 
 void peer_runner::average_buffers(const at::Tensor& own,
                                   const received_buffers& neighbor_buffers,
                                   const at::Tensor& next) {
   if (traits_.only_averages)
-    mix(own, neighbor_buffers.last, neighbor_buffers.fresh, next);
+    mix_with(algorithm_.aggregation().for_buffers(), own, neighbor_buffers.last,
+             neighbor_buffers.fresh, next);
   else
     peer_protocol::average_buffers(own, neighbor_buffers, next);
 }

@@ -46,6 +46,11 @@ private:
   void mix(const at::Tensor& own, const std::vector<at::Tensor>& values,
            const std::vector<bool>& fresh, const at::Tensor& next) override;
 
+  /// Implements `mix` for parameters and for buffers.
+  void mix_with(const aggregation_rule& rule, const at::Tensor& own,
+                const std::vector<at::Tensor>& values,
+                const std::vector<bool>& fresh, const at::Tensor& next);
+
   /// Calls a function of the algorithm that may change the node.
   void run_step(std::string_view function,
                 void (peer_algorithm::*member)(peer_node&) const);

@@ -11,8 +11,10 @@ namespace {
 class diloco_peer final : public local_rounds {
 public:
   diloco_peer(node_context& node, int64_t steps, bool final_sync,
+              const aggregation_rule& aggregation,
               std::unique_ptr<optimizer> outer)
-    : local_rounds(node, steps, final_sync), outer_(std::move(outer)) {}
+    : local_rounds(node, steps, final_sync, aggregation),
+      outer_(std::move(outer)) {}
 
   void share_state(state_visitor& visitor) override {
     outer_.visit_state(visitor);
@@ -55,7 +57,7 @@ private:
   std::unique_ptr<protocol> make_peer(node_context& node) const override {
     auto& own = node.parameters();
     return std::make_unique<diloco_peer>(
-      node, local_steps(), final_sync(),
+      node, local_steps(), final_sync(), aggregation(),
       outer_.make(own.layout_ptr(), own.weights().read().options()));
   }
 

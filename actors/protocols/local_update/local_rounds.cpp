@@ -3,6 +3,7 @@
 #include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/local_update/round_server.hpp"
 #include "actors/protocols/local_update/round_worker.hpp"
+#include "models/consensus/averaging.hpp"
 #include "models/optim/update.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -10,9 +11,10 @@
 
 namespace caps {
 
-local_rounds::local_rounds(node_context& node, int64_t steps, bool final_sync)
+local_rounds::local_rounds(node_context& node, int64_t steps, bool final_sync,
+                           const aggregation_rule& aggregation)
   : peer_protocol(node, exchange_order::exchange_within_update), steps_(steps),
-    final_sync_(final_sync) {}
+    final_sync_(final_sync), aggregation_(aggregation) {}
 
 caf::behavior local_rounds::behavior() {
   return handlers_for<parameters>([this](const parameters& x) { take(x); });
@@ -64,10 +66,19 @@ void local_rounds::update() {
   // Holding this reference makes `target` return a separate tensor.
   auto own = weights.read();
   auto next = weights.target();
-  average_received(context(), expected_step(), own, received_, fresh_, next);
+  average_received(context(), expected_step(), own, received_, fresh_, next,
+                   aggregation_);
   weights.commit(std::move(next));
   fresh_.assign(fresh_.size(), false);
   end_round();
+}
+
+void local_rounds::average_buffers(const at::Tensor& own,
+                                   const received_buffers& neighbor_buffers,
+                                   const at::Tensor& next) {
+  const auto& [last, fresh] = neighbor_buffers;
+  aggregation_.for_buffers().mix(own, select_fresh<at::Tensor>(last, fresh),
+                                 select_fresh<double>(mixing(), fresh), next);
 }
 
 bool local_rounds::edges_changed(const edge_changes& x) {
@@ -89,8 +100,10 @@ void describe_final_sync(option_visitor& visitor, bool& final_sync) {
                   "peers also synchronize after an incomplete last round");
 }
 
-used_settings used_in_local_rounds(const exchange_plan& communication) {
-  return {.mixing = !communication.schedule->averages_in_groups(),
+used_settings used_in_local_rounds(const exchange_plan& communication,
+                                   const aggregation_rule& aggregation) {
+  return {.mixing = !communication.schedule->averages_in_groups()
+                    && !aggregation.is_order_statistic(),
           .buffers = true};
 }
 
@@ -110,7 +123,7 @@ used_settings
 local_rounds_factory::uses(const exchange_plan& communication) const {
   if (options_.serving.servers > 0)
     return used_with_servers();
-  return used_in_local_rounds(communication);
+  return used_in_local_rounds(communication, aggregation());
 }
 
 std::unique_ptr<protocol> local_rounds_factory::make(node_context& node) const {
@@ -142,6 +155,8 @@ round_cost local_rounds_factory::cost(const node_setting& node) const {
 
 void local_rounds_factory::check(const node_setting& node) const {
   caps::check(options_.serving, node, name());
+  if (node.role == node_role::peer)
+    check_aggregation(aggregation(), node);
 }
 
 } // namespace caps

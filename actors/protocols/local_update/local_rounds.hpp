@@ -24,7 +24,8 @@ class local_rounds : public peer_protocol {
 public:
   /// @param steps local steps per round
   /// @param final_sync whether the last step of the run also ends a round
-  local_rounds(node_context& node, int64_t steps, bool final_sync);
+  local_rounds(node_context& node, int64_t steps, bool final_sync,
+               const aggregation_rule& aggregation);
 
   caf::behavior behavior() final;
 
@@ -48,10 +49,14 @@ private:
   void prepare() final;
   void send_to(size_t index) final;
   void update() final;
+  void average_buffers(const at::Tensor& own,
+                       const received_buffers& neighbor_buffers,
+                       const at::Tensor& next) final;
   bool edges_changed(const edge_changes& x) final;
 
   int64_t steps_;
   bool final_sync_;
+  aggregation_rule aggregation_;
   /// Latest parameters of each neighbor.
   std::vector<at::Tensor> received_;
   /// Per neighbor: whether a message arrived since the last average.
@@ -65,7 +70,8 @@ void describe_local_steps(option_visitor& visitor, int64_t& steps);
 void describe_final_sync(option_visitor& visitor, bool& final_sync);
 
 /// Returns the scenario settings that local-update peers use.
-used_settings used_in_local_rounds(const exchange_plan& communication);
+used_settings used_in_local_rounds(const exchange_plan& communication,
+                                   const aggregation_rule& aggregation);
 
 /// Options of local-update protocols that run with or without servers.
 struct local_rounds_options {
@@ -92,13 +98,16 @@ public:
 protected:
   bool final_sync() const noexcept { return options_.final_sync; }
 
+  const aggregation_rule& aggregation() const noexcept {
+    return options_.serving.aggregation;
+  }
+
 private:
   virtual std::unique_ptr<protocol> make_peer(node_context& node) const = 0;
 
   virtual std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
-             at::TensorOptions like) const
-    = 0;
+             at::TensorOptions like) const = 0;
 
   virtual std::string_view name() const = 0;
 

@@ -10,7 +10,8 @@ namespace {
 class local_sgd_factory final : public local_rounds_factory {
 private:
   std::unique_ptr<protocol> make_peer(node_context& node) const override {
-    return std::make_unique<local_rounds>(node, local_steps(), final_sync());
+    return std::make_unique<local_rounds>(node, local_steps(), final_sync(),
+                                          aggregation());
   }
 
   /// SGD with learning rate 1 yields the mean of the workers' parameters.

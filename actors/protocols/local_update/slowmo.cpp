@@ -1,5 +1,6 @@
 #include "actors/protocols/local_update/slowmo.hpp"
 
+#include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/local_update/local_rounds.hpp"
 #include "models/optim/outer_step.hpp"
 #include "models/optim/sgd.hpp"
@@ -16,12 +17,14 @@ struct slowmo_options {
   double rate = 1;
   /// Slow momentum beta.
   double momentum = 0.7;
+  aggregation_rule aggregation;
 };
 
 class slowmo_protocol final : public local_rounds {
 public:
   slowmo_protocol(node_context& node, const slowmo_options& options)
-    : local_rounds(node, options.local_steps, options.final_sync),
+    : local_rounds(node, options.local_steps, options.final_sync,
+                   options.aggregation),
       options_(options),
       slow_(std::make_unique<sgd>(sgd_options{.momentum = options.momentum})) {}
 
@@ -70,12 +73,13 @@ public:
       "slow learning rate alpha, relative to the inner learning rate");
     visitor.real("slow_momentum", options_.momentum, between_open(0, 1),
                  "slow momentum beta; 0 with slow_lr = 1 equals local_sgd");
+    options_.aggregation.describe(visitor);
   }
 
   int64_t local_steps() const override { return options_.local_steps; }
 
   used_settings uses(const exchange_plan& communication) const override {
-    return used_in_local_rounds(communication);
+    return used_in_local_rounds(communication, options_.aggregation);
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -84,6 +88,10 @@ public:
 
   round_cost cost(const node_setting& node) const override {
     return exchange_cost(node, 1);
+  }
+
+  void check(const node_setting& node) const override {
+    check_aggregation(options_.aggregation, node);
   }
 
 private:

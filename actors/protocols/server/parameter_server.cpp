@@ -4,7 +4,6 @@
 #include "actors/protocols/base/compressed_payload.hpp"
 #include "actors/protocols/base/compression_metrics.hpp"
 #include "messages/membership.hpp"
-#include "models/consensus/averaging.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/optim/update.hpp"
@@ -45,7 +44,8 @@ parameter_server::parameter_server(node_context& context,
     // All servers see the same pushes, so the first decides.
     skips_missed_steps_(options.asynchronous && !options.shared_steps
                         && context.servers().front().server == context.id()),
-    min_workers_(options.min_workers), weighting_(options.weighting) {
+    min_workers_(options.min_workers), weighting_(options.weighting),
+    aggregation_(options.aggregation) {
   for (auto id : all_workers(context)) {
     auto& added = clients_.emplace_back(id);
     // A late joiner counts as lost until its first message.
@@ -358,11 +358,12 @@ bool parameter_server::update(const at::Tensor& gradient, double rate_factor,
   caps::update(server_optimizer(), own.weights(), gradient, rate_factor);
   last_gradient_ = gradient;
   // Statistics of normalization layers belong to no gradient: the server's are
-  // the weighted mean of the live workers' newest.
+  // the aggregate of the live workers' newest.
   std::vector<at::Tensor> newest;
   for (const auto& x : clients_)
     newest.push_back(x.lost ? at::Tensor{} : x.buffers);
-  average_defined(newest, client_aggregation_weights(), own.buffers());
+  aggregation_.for_buffers().aggregate(newest, client_aggregation_weights(),
+                                       own.buffers());
   for (int64_t i = 0; i < steps; ++i)
     if (!context_.finish_step()) {
       broadcast_finished();

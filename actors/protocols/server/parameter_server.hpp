@@ -107,6 +107,8 @@ protected:
     return aggregation_weights(context_, weighting_);
   }
 
+  const aggregation_rule& aggregation() const noexcept { return aggregation_; }
+
   /// Scales an individually applied gradient by (sender's weight / mean weight
   /// of the live workers). Scaling the learning rate instead would also scale
   /// the other workers' contributions to the momentum.
@@ -167,6 +169,7 @@ private:
   bool skips_missed_steps_;
   int64_t min_workers_;
   std::string weighting_;
+  aggregation_rule aggregation_;
   bool finished_ = false;
   std::vector<client> clients_;
   /// Kept for the `gradient_norm` metric.

@@ -25,6 +25,10 @@ void parameter_server_options::describe(option_visitor& visitor) {
     visitor.boolean("shared_steps", shared_steps,
                     "share one step budget, so that faster workers take more "
                     "steps; otherwise each worker completes its own epochs");
+  else
+    aggregation.describe(visitor);
+  if (servers > 0 && aggregation.is_order_statistic())
+    visitor.idle("weighting", aggregation.name() + " is unweighted");
   if (!supports_compression)
     return;
   compression.describe(visitor);
@@ -45,6 +49,7 @@ void check(const parameter_server_options& options, const node_setting& node,
     throw input_error(fmt::format("{}: min_workers is {}, but there are only "
                                   "{} workers",
                                   protocol, options.min_workers, workers));
+  options.aggregation.check(node.nodes - options.servers, "the server");
   if (options.shared_steps && options.servers > 1)
     throw input_error(fmt::format(
       "{}: shared_steps requires a single server; set servers = 1", protocol));

@@ -2,6 +2,7 @@
 
 #include "actors/node/protocol.hpp"
 #include "models/compression/stream_compressor.hpp"
+#include "models/consensus/aggregation.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -34,6 +35,8 @@ struct parameter_server_options {
   bool shared_steps = false;
   /// Aggregation weights of the workers: "samples" or "uniform".
   std::string weighting = "samples";
+  /// Synchronous protocols only; without servers, the rule of the peers.
+  aggregation_rule aggregation{};
 
   void describe(option_visitor& visitor);
 
@@ -44,8 +47,8 @@ struct parameter_server_options {
 };
 
 /// Validates the options for a server node.
-/// @throws input_error if `min_workers` exceeds the number of workers, or if
-///   options conflict
+/// @throws input_error if there are too few workers for `min_workers` or the
+///   aggregation rule, or if options conflict
 void check(const parameter_server_options& options, const node_setting& node,
            std::string_view protocol);
 

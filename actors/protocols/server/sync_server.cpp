@@ -1,6 +1,5 @@
 #include "actors/protocols/server/sync_server.hpp"
 
-#include "models/consensus/averaging.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
@@ -59,7 +58,7 @@ void sync_server::proceed() {
   if (arrived < needed())
     return;
   auto& mean = context().parameters().gradient();
-  average_defined(round_, client_aggregation_weights(), mean);
+  aggregation().aggregate(round_, client_aggregation_weights(), mean);
   if (!update(mean.read(), 1, steps_per_update()))
     return;
   for (size_t i = 0; i < round_.size(); ++i)

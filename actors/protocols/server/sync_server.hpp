@@ -4,7 +4,7 @@
 
 namespace caps {
 
-/// A synchronous parameter server: each update applies the weighted mean of the
+/// A synchronous parameter server: each update applies the aggregate of the
 /// workers' contributions. With b backup workers out of n, it uses the first
 /// n - b contributions and drops the rest as stale.
 class sync_server : public parameter_server {

@@ -48,6 +48,9 @@ public:
       throw input_error(fmt::format("sync_sgd: backup_workers is {}, but must "
                                     "be less than the number of workers, {}",
                                     options_.backup_workers, workers));
+    options_.serving.aggregation.check(node.nodes - options_.serving.servers
+                                         - options_.backup_workers,
+                                       "the server, without backup_workers,");
   }
 
   round_cost cost(const node_setting& node) const override {

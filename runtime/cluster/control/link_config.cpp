@@ -85,7 +85,7 @@ uint64_t digest_of(const dataset_pair& data) {
   auto shares_test = data.test && !data.train->is_private();
   std::array splits{data.train->digest(),
                     shares_test ? data.test->digest() : 0};
-  return hash_ranges(splits,
+  return hash_ranges(splits, data.clients.train,
                      data.transform ? data.transform->json("data") : "");
 }
 

@@ -244,6 +244,11 @@ loaded_task start_python_task(const scenario& x) {
     data.test
       = std::make_shared<remote_dataset>(description, "test", x.task.python);
   description.fields.at("node_sizes").get_to(data.node_sizes);
+  for (int64_t size : description.fields.at("test_node_sizes")) {
+    auto& [ids, train, test] = data.clients;
+    test.insert(test.end(), static_cast<size_t>(size), std::ssize(ids));
+    ids.push_back(std::to_string(ids.size()));
+  }
   return result;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/node/initial_weights.hpp"
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
+#include "runtime/engine/client_data.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/metric_probe.hpp"
@@ -18,6 +19,7 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
+#include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/csv_outputs.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"
@@ -226,7 +228,8 @@ recorder_options recording_options(const run_plan& plan) {
 void watch_stragglers(const run_plan& plan, status_tracker& status) {
   const auto& x = plan.content;
   auto needs = x.protocol.factory()->servers();
-  auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty();
+  auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
+                && plan.data.clients.train.empty();
   if (x.clock == "real" && needs.servers > 0 && !needs.shared_steps && !is_iid)
     status.watch_stragglers(static_cast<node_id>(x.nodes));
 }
@@ -319,6 +322,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                          const run_driver& execute) {
   auto& x = plan.content;
   const auto& out = options.out;
+  load_client_test_sets(plan);
   output_directory results{out, options.force};
   check_space_for_weights(plan, out);
   results.claim(result_file_names(plan.nodes.size()));
@@ -382,6 +386,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     outcome.attach(*recording);
   if (availability_stats != nullptr)
     outcome.attach(*availability_stats);
+  auto clients
+    = x.evaluation_per_client ? &all.add<client_report>(plan) : nullptr;
   add_run_log(all, log, x.unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->observer);
@@ -397,6 +403,13 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       settings.parts, settings.processes, out / "run.caps",
       parse_recording_level(x.recording), *log, options.quiet));
   earlier.end(end);
+  if (clients != nullptr && end.code == exit_code::success) {
+    clients->evaluate(settings.threads);
+    write_file(out / "clients.csv", clients->csv());
+    outcome.set_clients(*clients);
+    if (!options.quiet && !options.json)
+      print("{}", clients->text());
+  }
   if (events != nullptr)
     add_staleness(*events, out, *log);
   if (x.report_html)

@@ -20,7 +20,8 @@ class Task:
             mode stay in it, unless the model itself is in eval mode.
         train: A map-style dataset or a list, which ``[partition]`` divides among the nodes,
             or a function from a node id to that node's dataset.
-        test: Like ``train``. Every node is evaluated on the concatenation of per-node sets.
+        test: Like ``train``. Every node is evaluated on the concatenation of per-node sets,
+            and with ``evaluation.per_client`` also on its own.
         loss: ``loss(model, batch)`` returns the mean loss as a scalar tensor, or a pair of it
             and a dictionary of metrics. By default, a batch is ``(input, target)``, the loss
             is the cross entropy of ``model(input)``, and accuracy is reported.

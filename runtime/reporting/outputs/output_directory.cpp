@@ -327,11 +327,11 @@ std::filesystem::path output_directory::earlier() const {
 
 std::vector<std::string> result_file_names(size_t weights) {
   std::vector<std::string> result{
-    "checkpoints",      "confusion.csv",    "edges.csv",    "log.txt",
-    "metrics.csv",      "protocol.csv",     "report.html",  "rounds.csv",
-    "run.caps",         "run.caps-journal", "run.caps-shm", "run.caps-wal",
-    "scenario.toml",    "summary.json",     "tensorboard",  "views.csv",
-    "run.caps-snapshot"};
+    "checkpoints",       "confusion.csv",    "edges.csv",    "log.txt",
+    "metrics.csv",       "protocol.csv",     "report.html",  "rounds.csv",
+    "run.caps",          "run.caps-journal", "run.caps-shm", "run.caps-wal",
+    "scenario.toml",     "summary.json",     "tensorboard",  "views.csv",
+    "run.caps-snapshot", "clients.csv"};
   std::ranges::copy(weight_file_names(weights), std::back_inserter(result));
   return result;
 }

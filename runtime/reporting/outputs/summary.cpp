@@ -3,6 +3,7 @@
 #include "actors/node/node_context.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
@@ -226,6 +227,12 @@ void summary::finish(const run_end& end) {
 void summary::set_merged_recording(const recording_outcome& x) {
   auto out = json_object::parse(json_);
   add_recording(out, x);
+  write(out.dump(2));
+}
+
+void summary::set_clients(const client_report& x) {
+  auto out = json_object::parse(json_);
+  out["clients"] = x.json();
   write(out.dump(2));
 }
 

@@ -14,6 +14,8 @@
 
 namespace caps {
 
+class client_report;
+
 /// Run metadata that is known before training starts.
 struct summary_metadata {
   std::string scenario;
@@ -49,6 +51,9 @@ public:
 
   /// Updates the finished summary after the recording shards were merged.
   void set_merged_recording(const recording_outcome& x);
+
+  /// Adds the per-client results to the finished summary.
+  void set_clients(const client_report& x);
 
   void notify(const run_event& event) override;
 

@@ -71,6 +71,8 @@ const std::map<std::string, words> other_values{
   {"partition.min_samples", {"30", "50"}},
   {"partition.shift", {"1", "3"}},
   {"protocol.servers", {"2"}},
+  // Clipping equals the mean if all vectors are within its radius.
+  {"protocol.aggregation", {"\"median\""}},
   {"protocol.ratio", {"0.9", "0.5"}},
   {"protocol.unchange_rate", {"0", "90"}},
   // One-step rounds are equivalent to every_step.

@@ -36,6 +36,8 @@ caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
 set(names
+  federated_data
+  robust
   client gpt install late_start metrics private_data recovery rejoin steps
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)

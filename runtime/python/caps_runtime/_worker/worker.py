@@ -256,6 +256,7 @@ class Worker:
     def _describe_data(self) -> Reply:
         train = self._splits["train"]
         fields = {"perplexity": bool(self._task.perplexity), "node_sizes": train.node_sizes}
+        fields["test_node_sizes"] = getattr(self._splits.get("test"), "node_sizes", [])
         tensors = {}
         if self._task.labels is not None:
             tensors["train.labels"] = class_indices(self._task.labels, train.size)

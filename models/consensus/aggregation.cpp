@@ -1,0 +1,124 @@
+#include "models/consensus/aggregation.hpp"
+
+#include "models/base/errors.hpp"
+#include "models/consensus/averaging.hpp"
+#include "models/consensus/distance.hpp"
+#include "models/kernels/trimmed_mean.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// One iteration of centered clipping. `next` may alias `center`.
+void clip_around(const at::Tensor& center, std::span<const at::Tensor> vectors,
+                 std::span<const double> weights, double radius,
+                 const at::Tensor& next) {
+  std::vector<at::Tensor> finite;
+  std::vector<double> factors;
+  for (size_t i = 0; i < vectors.size(); ++i)
+    if (auto length = distance(vectors[i], center); std::isfinite(length)) {
+      finite.push_back(vectors[i]);
+      factors.push_back(weights[i] * (length > radius ? radius / length : 1));
+    }
+  auto rest = 1 - std::accumulate(factors.begin(), factors.end(), 0.0);
+  average(center, rest, finite, factors, next);
+}
+
+} // namespace
+
+void aggregation_rule::describe(option_visitor& visitor) {
+  visitor.choice("aggregation", name_,
+                 {"mean", "median", "trimmed_mean", "centered_clipping"},
+                 "how the nodes' vectors are combined; all but mean tolerate "
+                 "Byzantine nodes");
+  visitor.integer("trim", trim_, {.min = 1, .max = 1'000'000},
+                  "trimmed_mean discards this many of the smallest and of the "
+                  "largest values of each coordinate");
+  visitor.real("clip_radius", clip_radius_, positive(),
+               "centered_clipping limits each vector's L2 distance from the "
+               "center to this radius");
+  visitor.integer("clip_iterations", clip_iterations_, {.min = 1, .max = 1000},
+                  "iterations of centered_clipping");
+  auto why = fmt::format("aggregation is \"{}\"", name_);
+  if (name_ != "trimmed_mean")
+    visitor.idle("trim", why);
+  if (name_ != "centered_clipping")
+    for (auto key : {"clip_radius", "clip_iterations"})
+      visitor.idle(key, why);
+}
+
+aggregation_rule aggregation_rule::for_buffers() const {
+  auto result = *this;
+  if (name_ == "centered_clipping")
+    result.name_ = "median";
+  return result;
+}
+
+void aggregation_rule::check(int64_t inputs, std::string_view who) const {
+  auto trim = name_ == "trimmed_mean" ? trim_ : 1;
+  if (!is_order_statistic() || inputs > 2 * trim)
+    return;
+  throw input_error(fmt::format(
+    "protocol.aggregation: {} needs at least {} vectors, but {} aggregates {}; "
+    "{}use more nodes or neighbors, or use centered_clipping",
+    name_, 2 * trim + 1, who, inputs, trim > 1 ? "lower protocol.trim, " : ""));
+}
+
+int64_t aggregation_rule::trim_for(size_t inputs) const {
+  return name_ == "median" ? static_cast<int64_t>(inputs) : trim_;
+}
+
+void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
+                                 std::span<const int64_t> weights,
+                                 flat_buffer& result) const {
+  if (is_mean())
+    return average_defined(vectors, weights, result);
+  std::vector<at::Tensor> inputs;
+  std::vector<double> shares;
+  for (size_t i = 0; i < vectors.size(); ++i)
+    if (vectors[i].defined()) {
+      inputs.push_back(vectors[i]);
+      shares.push_back(static_cast<double>(weights[i]));
+    }
+  if (inputs.empty())
+    return;
+  auto total = std::accumulate(shares.begin(), shares.end(), 0.0);
+  for (auto& x : shares)
+    x /= total;
+  result.renew([&](const at::Tensor& next) {
+    if (is_order_statistic())
+      return trimmed_mean(inputs, trim_for(inputs.size()), next);
+    for (int64_t i = 0; i < clip_iterations_; ++i)
+      clip_around(i == 0 ? result.read() : next, inputs, shares, clip_radius_,
+                  next);
+  });
+}
+
+void aggregation_rule::mix(const at::Tensor& own,
+                           std::span<const at::Tensor> received,
+                           std::span<const double> weights,
+                           const at::Tensor& next) const {
+  auto self_weight = 1 - std::accumulate(weights.begin(), weights.end(), 0.0);
+  if (is_mean())
+    return average(own, self_weight, received, weights, next);
+  // Later iterations read the own vector after `next` was written.
+  auto is_overwritten = clip_iterations_ > 1 && next.is_alias_of(own);
+  std::vector inputs{is_overwritten ? own.clone() : own};
+  inputs.insert(inputs.end(), received.begin(), received.end());
+  if (is_order_statistic())
+    return trimmed_mean(inputs, trim_for(inputs.size()), next);
+  std::vector shares{self_weight};
+  shares.insert(shares.end(), weights.begin(), weights.end());
+  clip_around(own, received, weights, clip_radius_, next);
+  for (int64_t i = 1; i < clip_iterations_; ++i)
+    clip_around(next, inputs, shares, clip_radius_, next);
+}
+
+} // namespace caps

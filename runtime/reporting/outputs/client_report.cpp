@@ -1,0 +1,159 @@
+#include "runtime/reporting/outputs/client_report.hpp"
+
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/node/payload_tensor.hpp"
+#include "models/io/csv_text.hpp"
+#include "models/kernels/device/thread_stream.hpp"
+#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <span>
+
+namespace caps {
+
+namespace {
+
+metric_set evaluate_client(const run_plan& plan, const node_snapshot& model,
+                           std::span<const int64_t> samples) {
+  auto device = plan.environment->options.device();
+  auto weights = to_tensor(model.weights).to(device);
+  auto buffers = to_tensor(model.buffers).to(device);
+  const auto& data = *plan.client_test.data;
+  std::vector<evaluation_sum> sums;
+  for (auto chunk :
+       evaluation_chunks(samples, plan.content.evaluation_batch_size))
+    sums.push_back(plan.model->evaluate(weights, buffers, data, chunk,
+                                        plan.content.evaluation_top_k));
+  return to_metric_set(to_evaluation(combine(sums), data.shape()));
+}
+
+/// The distribution of one metric over the clients that report it.
+class client_distribution {
+public:
+  client_distribution(std::span<const metric_set> clients,
+                      const metric_objective& objective)
+    : objective_(objective) {
+    for (const auto& x : clients)
+      if (auto value = x.get(objective.name)) {
+        totals_.add(x);
+        values_.push_back(*value);
+      }
+    if (std::ranges::any_of(values_, [](double x) { return std::isnan(x); }))
+      values_ = {std::numeric_limits<double>::quiet_NaN()};
+    std::ranges::sort(values_);
+  }
+
+  double mean() const { return *totals_.mean().get(objective_.name); }
+
+  double worst() const { return *totals_.worst(objective_); }
+
+  /// Interpolates linearly, as numpy.percentile does.
+  double percentile(int percent) const {
+    auto position = static_cast<double>(values_.size() - 1) * percent / 100;
+    auto below = static_cast<size_t>(position);
+    auto above = static_cast<size_t>(std::ceil(position));
+    return std::lerp(values_[below], values_[above],
+                     position - static_cast<double>(below));
+  }
+
+private:
+  metric_objective objective_;
+  metric_statistics totals_;
+  std::vector<double> values_;
+};
+
+} // namespace
+
+void client_report::notify(const run_event& event) {
+  match(event, [&](const node_snapshot& x) {
+    if (x.final)
+      models_[x.stamp.source] = x;
+  });
+}
+
+const node_snapshot* client_report::model_of(size_t client) const {
+  const auto& servers = plan_.environment->servers;
+  auto i = models_.find(servers.empty() ? static_cast<node_id>(client)
+                                        : servers.front().server);
+  return i != models_.end() ? &i->second : nullptr;
+}
+
+void client_report::evaluate(size_t threads) {
+  const auto& samples = plan_.client_test.samples;
+  results_.resize(samples.size());
+  compute_pool pool{event_loop_pool_size(threads)};
+  std::vector<compute_pool::ticket> tickets;
+  for (size_t i = 0; i < samples.size(); ++i)
+    if (auto model = model_of(i); model != nullptr && !samples[i].empty())
+      tickets.push_back(pool.submit(on_thread_stream(
+        plan_.environment->options.device(), [this, &samples, model, i] {
+          results_[i] = evaluate_client(plan_, *model, samples[i]);
+        })));
+  for (const auto& ticket : tickets)
+    pool.wait(ticket);
+}
+
+metric_names client_report::names() const {
+  metric_names result;
+  for (const auto& x : results_)
+    result.merge(x.names());
+  return result;
+}
+
+std::string client_report::csv() const {
+  auto metrics = names();
+  std::string result = "client,node,train_samples,test_samples";
+  for (const auto& name : metrics)
+    result += "," + csv_text("test_" + name);
+  const auto& ids = plan_.data.clients.ids;
+  const auto& sizes = plan_.environment->shard_sizes;
+  for (size_t i = 0; i < results_.size(); ++i) {
+    auto trains = i < sizes.size();
+    result += fmt::format(
+      "\n{},{},{},{}", ids.empty() ? std::to_string(i) : csv_text(ids[i]),
+      trains ? std::to_string(i) : "", trains ? sizes[i] : 0,
+      plan_.client_test.samples[i].size());
+    for (const auto& name : metrics)
+      result += "," + csv_field(results_[i].get(name));
+  }
+  return result + "\n";
+}
+
+json_object client_report::json() const {
+  auto skipped = std::ranges::count_if(results_, &metric_set::empty);
+  json_object result{{"count", results_.size()},
+                     {"evaluated", std::ssize(results_) - skipped}};
+  for (const auto& name : names()) {
+    client_distribution x{results_,
+                          plan_.content.evaluation_metric.objective(name)};
+    auto& own = result["test_" + name];
+    own["mean"] = x.mean();
+    own["worst"] = x.worst();
+    for (auto percent : {10, 25, 50, 75, 90})
+      own[fmt::format("p{}", percent)] = x.percentile(percent);
+  }
+  return result;
+}
+
+std::string client_report::text() const {
+  auto metrics = names();
+  auto primary = plan_.content.evaluation_metric.primary(metrics);
+  if (!metrics.contains(primary.name))
+    return {};
+  client_distribution x{results_, primary};
+  metric_format format{primary.name};
+  return fmt::format("\nper-client {}: mean {}, worst {}, percentiles 10/50/90 "
+                     "{}/{}/{}; see clients.csv\n",
+                     format.title("test"), format.text(x.mean()),
+                     format.text(x.worst()), format.text(x.percentile(10)),
+                     format.text(x.percentile(50)),
+                     format.text(x.percentile(90)));
+}
+
+} // namespace caps
