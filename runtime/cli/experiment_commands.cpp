@@ -8,6 +8,7 @@
 #include "runtime/experiments/study/compare_scenarios.hpp"
 #include "runtime/experiments/study/run_study.hpp"
 #include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/task_options.hpp"
 
 namespace caps {
 
@@ -104,14 +105,21 @@ void declare_calibrate(CLI::App& app, calibrate_options& options) {
 }
 
 void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
+  auto add_sources = [&options](const std::vector<std::string>& sources) {
+    for (const auto& x : sources)
+      if (entry_point_file(x).empty())
+        options.plugins.emplace_back(x);
+      else
+        options.protocol = x;
+  };
   app
-    .add_option("plugin", options.plugins,
-                "Plugin (shared library) that provides the protocol; omit for "
-                "built-in protocols")
+    .add_option_function<std::vector<std::string>>(
+      "plugin", add_sources,
+      "Plugin (shared library) that provides the protocol, or a Python "
+      "protocol as file.py:Class; omit for built-in protocols")
     ->type_name("PATH");
-  app
-    .add_option("--protocol", options.protocol, "Name of the protocol to test")
-    ->required();
+  app.add_option("--protocol", options.protocol,
+                 "Name of the protocol to test, or module:Class");
   add_settings_option(app, options.settings,
                       "key=value for all checks, except those that set the key "
                       "themselves; repeatable");

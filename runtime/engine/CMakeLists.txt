@@ -33,26 +33,4 @@ caps_sources(engine GROUP engine
 caps_sources(engine GROUP python
   python/python_task.cpp
   python/python_worker.cpp
-  python/worker_channel.cpp
   python/worker_pool.cpp)
-
-# The program embeds the worker's code, so the two always match and tasks run
-# without the Python package.
-set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
-set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
-set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
-set(worker_files
-  __init__.py checkpoint.py data.py errors.py generators.py hidden_state.py
-  inventory.py loading.py objective.py reproducibility.py slots.py tensors.py
-  torchscript.py vectors.py wire.py worker.py)
-list(TRANSFORM worker_files PREPEND _worker/)
-list(APPEND worker_files task.py)
-list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
-add_custom_command(OUTPUT ${archive}
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"
-    -P ${embed}
-  DEPENDS ${embed} ${worker_paths}
-  WORKING_DIRECTORY ${package}
-  VERBATIM)
-target_sources(caps_engine PRIVATE ${archive})
-set_source_files_properties(${archive} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,6 +1,7 @@
 #include "runtime/engine/membership_plan.hpp"
 
 #include "runtime/os/heartbeat.hpp"
+#include "runtime/scenario/python/python_protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -206,7 +207,8 @@ std::string obstacle_to_elasticity(const scenario& x) {
                           [](const auto& edge) { return edge.weight >= 0; }))
     return "edge.weight is set";
   // A protocol tells whether it supports views only when it enters one.
-  if (built_in_protocols().find(x.protocol.name()) == nullptr)
+  if (built_in_protocols().find(x.protocol.name()) == nullptr
+      && !names_python_protocol(x.protocol.name()))
     return fmt::format("protocol '{}' is not built in (set it to true if the "
                        "protocol implements neighbors_changed)",
                        x.protocol.name());

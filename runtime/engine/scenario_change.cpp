@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "runtime/engine/plan.hpp"
+#include "runtime/scenario/overrides.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -31,6 +32,10 @@ void check(const std::vector<std::string>& settings) {
       throw input_error(
         fmt::format("{}: cannot change during a run; only keys of [{}] can", x,
                     fmt::join(changeable, "], [")));
+  // Changes also come from recordings, which must not name further code to run.
+  reject_settings(
+    settings, {"protocol.python"},
+    "the protocol cannot change during a run; only its options can");
 }
 
 /// Extracts the mutable parts of each node's configuration.

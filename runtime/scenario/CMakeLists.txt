@@ -1,6 +1,6 @@
 # Scenario parsing, component registries, plugins and topologies.
 caps_library(scenario OPTIMIZE -Og
-  LINK caps::actors tomlplusplus::tomlplusplus)
+  LINK caps::actors caps::os tomlplusplus::tomlplusplus)
 
 caps_sources(scenario GROUP scenario
   aliases.cpp
@@ -17,5 +17,13 @@ caps_sources(scenario GROUP scenario
   topology/graph.cpp
   topology/random_topologies.cpp
   writer.cpp)
+
+caps_sources(scenario GROUP python
+  python/method_call.cpp
+  python/protocol_class.cpp
+  python/protocol_worker.cpp
+  python/python_peer.cpp
+  python/python_protocol.cpp
+  python/shared_arena.cpp)
 
 target_compile_definitions(caps_scenario PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

@@ -3,8 +3,10 @@
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
+#include "runtime/scenario/python/python_protocol.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -183,6 +185,60 @@ components load_plugins(const toml::table& source, components known) {
   return known;
 }
 
+/// Makes the `protocol.python` of a layer select its protocol, as
+/// `protocol.name` does, and removes the keys of `base` that the selection of a
+/// protocol makes obsolete.
+void select_python_protocol(toml::table& base, toml::table& layer) {
+  auto table = layer["protocol"].as_table();
+  if (table == nullptr)
+    return;
+  auto name = (*table)["name"].value_or(std::string{});
+  auto is_registered = !name.empty() && !names_python_protocol(name);
+  auto python = table->get("python");
+  if (auto earlier = base["protocol"].as_table()) {
+    if (is_registered || python != nullptr)
+      earlier->erase("python_digest");
+    if (is_registered)
+      for (auto key : {"python", "python_timeout"})
+        earlier->erase(key);
+  }
+  if (python == nullptr)
+    return;
+  auto place = location_of(python->source());
+  auto entry_point = python->value_or(std::string{});
+  if (!names_python_protocol(entry_point))
+    throw input_error(fmt::format("{}: protocol.python: expected "
+                                  "\"file.py:Class\" or \"module:Class\", "
+                                  "found {}",
+                                  place, found(*python)));
+  if (is_registered)
+    throw input_error(fmt::format("{}: protocol.python: protocol.name also "
+                                  "selects a protocol; remove one of them",
+                                  place));
+  // Parsing gives the name the origin, and thus the precedence, of the layer.
+  merge(*table,
+        parse_toml("name = " + toml_string(entry_point_name(entry_point)),
+                   *python->source().path));
+}
+
+/// Loads a scenario's Python protocol, which declares the keys of [protocol].
+components load_python_protocol(const toml::table& source, components known) {
+  auto python = source["protocol"]["python"].node();
+  if (python == nullptr)
+    return known;
+  auto place = location_of(python->source());
+  source_map unused;
+  table_reader reader{*source["protocol"].as_table(), "protocol", place,
+                      unused};
+  python_protocol_source code;
+  code.describe(reader);
+  try {
+    return with_python_protocol(std::move(known), code);
+  } catch (const error& e) {
+    throw input_error(fmt::format("{}: protocol.python: {}", place, e.what()));
+  }
+}
+
 /// Preserves the meaning of a scenario recorded by an older version. Recorded
 /// scenarios list every key, so a missing key is a newer one.
 void add_legacy_defaults(toml::table& recorded) {
@@ -247,9 +303,10 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   toml::table source;
   for (auto& layer : layers) {
     erase_alternatives(source, layer);
+    select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }
-  auto all = load_plugins(source, known);
+  auto all = load_python_protocol(source, load_plugins(source, known));
   loaded_scenario result{scenario{all}, std::move(places)};
   result.places.add("", origin);
   scenario_reader reader{source, origin, result.places};

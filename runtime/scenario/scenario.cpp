@@ -190,7 +190,10 @@ void scenario::visit(scenario_visitor& visitor) {
                 [this](option_visitor& v) { optimizer.describe(v, "name"); });
   visitor.table("lr_schedule", "The learning rate schedule.",
                 [this](option_visitor& v) { lr_schedule.describe(v, "kind"); });
-  visitor.table("protocol", "The distributed training algorithm.",
+  visitor.table("protocol",
+                "The distributed training algorithm. Instead of `name`, "
+                "`python = \"file.py:Class\"` selects a [protocol written in "
+                "Python](../runtime/python/README.md#protocols-in-python).",
                 [this](option_visitor& v) { protocol.describe(v, "name"); });
   visitor.table("clock", "Simulated or real time.", [this](option_visitor& v) {
     v.choice("kind", clock, {"virtual", "real"},

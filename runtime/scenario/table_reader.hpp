@@ -86,8 +86,10 @@ public:
   void entry_point(std::string_view name, std::string& value,
                    std::string_view doc) override {
     text(name, value, doc);
-    if (!entry_point_file(value).empty())
-      file(name, value, doc);
+    if (entry_point_file(value).empty())
+      return;
+    known_.erase(std::string{name});
+    file(name, value, doc);
   }
 
   void inline_table(std::string_view name, std::string& value,
@@ -205,7 +207,11 @@ private:
   }
 
   const toml::node* find(std::string_view name) {
-    known_.emplace(name);
+    if (!known_.emplace(name).second)
+      throw input_error(
+        fmt::format("{}: {}: two options have this name; rename the one that "
+                    "your code declares",
+                    place_, full(name)));
     auto x = source_.get(name);
     if (x != nullptr)
       places_.add(full(name), location_of(x->source()));

@@ -9,7 +9,7 @@
 
 void caps::test::fuzz(std::string_view input) {
   // Skip inputs that may refer to other files.
-  for (auto key : {"include", "plugins"})
+  for (auto key : {"include", "plugins", "python"})
     if (input.find(key) != std::string_view::npos)
       return;
   static const auto known = built_in_components();

@@ -10,6 +10,7 @@
 
 void caps::test::fuzz(std::string_view input) {
   if (input.find("plugins") != std::string_view::npos
+      || input.find("python") != std::string_view::npos
       || input.find("include") != std::string_view::npos)
     return;
   static const auto known = built_in_components();

@@ -13,7 +13,7 @@ namespace caps {
 
 python_worker::python_worker(const python_worker_config& config)
   : timeout_(config.timeout), memory_(make_memory_file()),
-    channel_(memory_.get()) {
+    channel_(worker_role::task, memory_.get()) {
   // Loading has no time limit, because it may download models and data.
   channel_.call("load", {config.settings}, {});
   // Describing takes up to this many forward passes.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/python/worker_channel.hpp"
+#include "runtime/os/python/worker_channel.hpp"
 
 #include <ATen/core/Tensor.h>
 

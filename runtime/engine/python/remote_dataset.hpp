@@ -2,7 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "models/data/dataset.hpp"
-#include "runtime/engine/python/worker_channel.hpp"
+#include "runtime/os/python/worker_channel.hpp"
 
 #include <functional>
 #include <map>

@@ -11,6 +11,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
+#include "runtime/scenario/python/python_protocol.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -107,7 +108,9 @@ public:
 
 private:
   loaded_scenario scenario_with(const setting_list& more) const {
-    setting_list all{fmt::format("protocol.name=\"{}\"", options_.protocol)};
+    auto key = names_python_protocol(options_.protocol) ? "python" : "name";
+    setting_list all{
+      fmt::format("protocol.{}={}", key, toml_string(options_.protocol))};
     all.insert(all.end(), round_.begin(), round_.end());
     all.insert(all.end(), options_.settings.begin(), options_.settings.end());
     all.insert(all.end(), more.begin(), more.end());
@@ -195,7 +198,11 @@ private:
   }
 
   void check_options() const {
-    auto factory = known_.protocols->at(options_.protocol).factory();
+    auto is_python = names_python_protocol(options_.protocol);
+    auto known
+      = is_python ? with_python_protocol(known_, {options_.protocol}) : known_;
+    auto factory
+      = known.protocols->at(entry_point_name(options_.protocol)).factory();
     auto problem = check_option_schema(*factory);
     if (problem.text.empty()) {
       pass("options",
@@ -203,7 +210,8 @@ private:
       return;
     }
     fail("options", problem.text,
-         "caps_runtime list protocols" + plugin_option());
+         is_python ? "caps_runtime test-protocol " + options_.protocol
+                   : "caps_runtime list protocols" + plugin_option());
   }
 
   /// Returns the `--plugin` option for commands that reproduce a failure.
@@ -391,7 +399,9 @@ private:
 
   exit_code resume(const std::filesystem::path& path, int64_t at) const {
     recording_file file{path};
-    auto plan = plan_of(file, known_);
+    auto plan = plan_of(file, known_, [](const std::string&) {
+      return true; // the recording is the suite's own
+    });
     auto report = check_resumed_replay(file, plan, {.threads = 1}, at);
     if (!report.first)
       return exit_code::success;

@@ -13,6 +13,7 @@ namespace caps {
 
 /// Configuration of the protocol conformance suite.
 struct conformance_options {
+  /// A registered name, or "file.py:Class".
   std::string protocol;
   /// Overrides (key=value) for all test scenarios, such as protocol options or
   /// a required topology.

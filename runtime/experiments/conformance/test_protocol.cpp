@@ -6,6 +6,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/python/python_protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -41,16 +42,23 @@ std::string_view word(verdict x) {
 
 exit_code test_protocol(const protocol_test_options& options,
                         const components& known) {
-  reject_settings(options.settings, {"protocol.name"}, "use --protocol");
+  reject_settings(options.settings, {"protocol.name", "protocol.python"},
+                  "use --protocol");
   conformance_options wanted;
   wanted.protocol = options.protocol;
   wanted.settings = options.settings;
-  known.protocols->at(options.protocol);
-  output_directory results{
-    options.out.empty()
-      ? default_output_directory("test-protocol-" + options.protocol)
-      : options.out,
-    options.force};
+  auto name = options.protocol;
+  if (name.empty() || name.ends_with(".py"))
+    throw input_error("name the protocol to test: --protocol NAME, or "
+                      "file.py:Class");
+  if (!names_python_protocol(name))
+    known.protocols->at(name);
+  else
+    name.erase(0, name.rfind(':') + 1);
+  output_directory results{options.out.empty()
+                             ? default_output_directory("test-protocol-" + name)
+                             : options.out,
+                           options.force};
   wanted.folder = results.path();
   wanted.claim
     = [&](const std::vector<std::string>& names) { results.claim(names); };

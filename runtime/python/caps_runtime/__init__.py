@@ -2,8 +2,24 @@
 
 # Every worker process imports this package, so its modules import third-party
 # libraries only where they use them.
+from .nodes import Message, Neighbor, PeerNode
+from .protocol import NodeSetting, PeerProtocol, State, option
 from .runs import Run, RunError, load, run
 from .task import Task
 from .viewer import Viewer
 
-__all__ = ["Run", "RunError", "Task", "Viewer", "load", "run"]
+__all__ = [
+    "Message",
+    "Neighbor",
+    "NodeSetting",
+    "PeerNode",
+    "PeerProtocol",
+    "Run",
+    "RunError",
+    "State",
+    "Task",
+    "Viewer",
+    "load",
+    "option",
+    "run",
+]

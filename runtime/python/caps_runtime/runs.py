@@ -41,7 +41,7 @@ class Run:
 
     Attributes:
         folder: The absolute path of the directory.
-        trust: Whether `fork`, `resume` and `view` may execute the run's task and plugins.
+        trust: Whether `fork`, `resume` and `view` may execute the run's Python code and plugins.
     """
 
     def __init__(self, folder: Path, *, trust: bool = False) -> None:
@@ -146,7 +146,7 @@ def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
 
     Args:
         folder: The run directory, or the run.caps in it.
-        trust: Allow `fork`, `resume` and `view` to execute the run's task and plugins.
+        trust: Allow `fork`, `resume` and `view` to execute the run's Python code and plugins.
 
     Raises:
         FileNotFoundError: `folder` is not a run directory.

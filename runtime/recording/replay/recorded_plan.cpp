@@ -34,7 +34,7 @@ void check_files(const std::string& scenario, const std::string& path,
   if (table.contains("include"))
     throw data_error(fmt::format(
       "{}: a recorded scenario must not include other files", path));
-  for (auto key : {"task.python", "model.file"}) {
+  for (auto key : {"task.python", "protocol.python", "model.file"}) {
     auto code = table.at_path(key).value_or(std::string{});
     if (!code.empty() && !(may_load && may_load(code)))
       throw input_error(fmt::format("{}: loading {} would execute its code; "

@@ -39,6 +39,7 @@ set(names
   federated_data
   robust
   client gpt install late_start metrics private_data recovery rejoin steps
+  protocols
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py

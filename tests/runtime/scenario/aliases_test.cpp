@@ -177,6 +177,8 @@ TEST_CASE("no shipped scenario or study uses a deprecated key", "[aliases]") {
        std::filesystem::recursive_directory_iterator{CAPS_SCENARIOS}) {
     auto name = file.path().string();
     INFO(name);
+    if (name.find("examples/protocols/") != std::string::npos)
+      continue; // loading them starts Python
     if (name.ends_with(".study.toml")) {
       auto loaded = load_study(file.path());
       CHECK(loaded.deprecations == none);

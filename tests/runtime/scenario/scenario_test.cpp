@@ -193,6 +193,8 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
     if (!name.ends_with(".toml") || name.ends_with(".base.toml")
         || name.ends_with(".study.toml"))
       continue;
+    if (file.path().string().find("examples/protocols/") != std::string::npos)
+      continue; // loading them starts Python; see test_protocols.py
     INFO(file.path().string());
     // The protocol must also use every key that is set.
     CHECK_NOTHROW([&] {

@@ -1,4 +1,4 @@
-"""The worker process of a Python task; its client is runtime/engine/python.
+"""The worker process of a Python task or protocol; its client is runtime/os/python.
 
 The program embeds this package under another name, so all imports within it are relative.
 """
@@ -8,13 +8,17 @@ import os
 import signal
 import socket
 import sys
+from typing import Any
 
 from .errors import CorruptModelError, TaskError, format_error
 from .wire import Channel
 
 
-def main(socket_fd: int, memory_fd: int) -> None:
-    """Calls one method of `Worker` per request until the program closes the socket."""
+def main(socket_fd: int, memory_fd: int, role: str) -> None:
+    """Calls one method of a worker per request until the program closes the socket.
+
+    `role` is "task" or "protocol".
+    """
     faulthandler.enable()
     faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
     signal.signal(signal.SIGTTOU, signal.SIG_IGN)  # print works from the background
@@ -25,20 +29,21 @@ def main(socket_fd: int, memory_fd: int) -> None:
     worker = None
     while request := channel.receive():
         try:
-            worker = worker or _import_worker()(memory_fd)
+            worker = worker or _make_worker(role, channel, memory_fd)
             reply = worker.handle(request)
         except (Exception, SystemExit) as error:
-            channel.send_error(format_error(error), isinstance(error, CorruptModelError))
+            channel.send_error(format_error(error, role), isinstance(error, CorruptModelError))
         else:
             channel.send(reply)
     faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang
 
 
-def _import_worker() -> type:
+def _make_worker(role: str, channel: Channel, memory_fd: int) -> Any:
     try:
+        from .protocol_worker import ProtocolWorker
         from .worker import Worker
     except ImportError as error:
         raise TaskError(
             f"{sys.executable}: {error}; set CAPS_PYTHON to an interpreter with PyTorch and NumPy"
         ) from None
-    return Worker
+    return Worker(memory_fd) if role == "task" else ProtocolWorker(channel, memory_fd)

@@ -5,18 +5,24 @@ import traceback
 
 
 class TaskError(Exception):
-    """An invalid or unsupported task. The message says how to fix it."""
+    """An invalid or unsupported task or protocol. The message says how to fix it."""
 
 
 class CorruptModelError(TaskError):
     """A value that all nodes share has changed, so the worker must be replaced."""
 
 
-def format_error(error: BaseException) -> str:
+class ProtocolError(Exception):
+    """The runtime has refused an operation of a protocol's method."""
+
+
+def format_error(error: BaseException, role: str = "task") -> str:
     """Returns a summary line and the traceback without the worker's own frames."""
     if isinstance(error, TaskError):
         return str(error)
     report = traceback.TracebackException.from_exception(error)
-    internal = (os.path.dirname(__file__), "<frozen importlib")
+    internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen importlib")
     report.stack[:] = [x for x in report.stack if not x.filename.startswith(internal)]
-    return f"the task raised {type(error).__name__}\n" + "".join(report.format()).rstrip()
+    if isinstance(error, ProtocolError):
+        return "".join(f"{x.filename}:{x.lineno}: " for x in report.stack[-1:]) + str(error)
+    return f"the {role} raised {type(error).__name__}\n" + "".join(report.format()).rstrip()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import functools
 import gc
 import itertools
 import random
@@ -16,7 +17,7 @@ import torch
 from .loading import is_library_file
 from .reproducibility import digest, is_number_list, seed_generators
 
-_GENERATORS = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
+GENERATOR_TYPES = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
 #: Not searched. The order of a set may differ between workers.
 _LEAVES = (str, bytes, int, float, np.ndarray, torch.Tensor, ModuleType, set, frozenset)
 #: Bounds on the search through large datasets.
@@ -45,7 +46,12 @@ class Generators:
 
 def global_names(function: FunctionType) -> Iterable[str]:
     """Lists the global variables that a function may use; none for a library function."""
-    return () if is_library_file(function.__code__.co_filename) else _names(function.__code__)
+    return _global_names(function.__code__, function.__code__.co_filename)
+
+
+@functools.cache
+def _global_names(code: CodeType, file: str) -> tuple[str, ...]:
+    return () if is_library_file(file) else tuple(_names(code))
 
 
 def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
@@ -56,7 +62,7 @@ def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
         if id(value) in seen:
             continue
         seen[id(value)] = value
-        if issubclass(type(value), _GENERATORS):
+        if issubclass(type(value), GENERATOR_TYPES):
             yield value
         else:
             found = itertools.islice(_references(value), _MAX_ITEMS)

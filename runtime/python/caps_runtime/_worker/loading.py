@@ -1,4 +1,4 @@
-"""Imports and calls the function that ``task.python`` names."""
+"""Imports the code that ``task.python`` or ``protocol.python`` names."""
 
 from __future__ import annotations
 
@@ -49,11 +49,7 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
             'task.python: expected "file.py:function" or "module:function", '
             f'found "{settings.entry_point}"'
         )
-    _provide_package()
-    is_file = source.endswith(".py")
-    root = os.path.dirname(source) if is_file else os.getcwd()
-    sys.path.insert(0, root)  # as with `python file.py` and `python -m module`
-    module = _import_file(Path(source)) if is_file else importlib.import_module(source)
+    module, root = import_source(source)
     function = getattr(module, name, None)
     if not callable(function):
         raise TaskError(f"task.python: {source} has no function '{name}'")
@@ -65,7 +61,24 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
     task = function(**json.loads(settings.options))
     _check(task, name)
     # The loader of a pickled task names the directory of the script that created it.
-    return task, _source_code(module, getattr(module, "__source_directory__", root))
+    return task, source_code(module, getattr(module, "__source_directory__", root))
+
+
+def import_source(source: str) -> tuple[ModuleType, str]:
+    """Imports "file.py" or "module", and returns it with the directory of its own imports."""
+    _provide_package()
+    is_file = source.endswith(".py")
+    root = os.path.dirname(source) if is_file else os.getcwd()
+    sys.path.insert(0, root)  # as with `python file.py` and `python -m module`
+    return _import_file(Path(source)) if is_file else importlib.import_module(source), root
+
+
+def check_version(installed: int, embedded: int) -> None:
+    if installed != embedded:
+        raise TaskError(
+            f"the Python package caps_runtime has protocol version {installed}, but the program "
+            f"has version {embedded}; install both from the same release"
+        )
 
 
 def is_library_file(path: str) -> bool:
@@ -89,12 +102,17 @@ def _may_build_task(function: Any) -> bool:
 
 
 def _provide_package() -> None:
-    """Makes ``caps_runtime.Task`` available if the package is not installed."""
+    """Makes the classes of ``caps_runtime`` available if the package is not installed."""
+    if "caps_runtime" in sys.modules:
+        return
     spec = importlib.util.find_spec("caps_runtime")
-    if spec is None or spec.origin is None:
-        sys.modules["caps_runtime"] = sys.modules["caps_runtime.task"] = sys.modules[
-            Task.__module__
-        ]
+    if spec is not None and spec.origin is not None:
+        return
+    package = sys.modules["caps_runtime"] = ModuleType("caps_runtime")
+    for name in ("nodes", "protocol", "task"):
+        module = importlib.import_module(f"..{name}", __package__)
+        sys.modules[f"caps_runtime.{name}"] = module
+        vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))
 
 
 def _import_file(path: Path) -> ModuleType:
@@ -111,11 +129,7 @@ def _check(task: Any, function: str) -> None:
     version = getattr(task, "protocol_version", None)
     if version is None:
         raise TaskError(f"{function} returned {type(task).__name__}, expected a caps_runtime.Task")
-    if version != Task.protocol_version:
-        raise TaskError(
-            f"the Python package caps_runtime has protocol version {version}, but the program "
-            f"has version {Task.protocol_version}; install both from the same release"
-        )
+    check_version(version, Task.protocol_version)
     if not isinstance(task.model, torch.nn.Module):
         raise TaskError(f"Task.model is {type(task.model).__name__}, expected a torch.nn.Module")
     for field in ("loss", "metrics", "collate", "count"):
@@ -129,7 +143,7 @@ def _check(task: Any, function: str) -> None:
         )
 
 
-def _source_code(module: ModuleType, root: str) -> list[bytes]:
+def source_code(module: ModuleType, root: str) -> list[bytes]:
     """Reads a module and the modules that were imported from the directory `root`."""
     files = [getattr(module, "__file__", None) or ""]
     entries = os.listdir(root) if os.path.isdir(root) else []

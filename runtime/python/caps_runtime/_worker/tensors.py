@@ -11,8 +11,10 @@ import torch
 from .wire import encode_header
 
 Tensors = dict[str, torch.Tensor]
+#: JSON fields and attached tensors.
+Reply = tuple[dict[str, Any], Tensors]
 
-_DTYPES = {
+DTYPES = {
     "F64": torch.float64,
     "F32": torch.float32,
     "F16": torch.float16,
@@ -24,12 +26,12 @@ _DTYPES = {
     "U8": torch.uint8,
     "BOOL": torch.bool,
 }
-_DTYPE_NAMES = {dtype: name for name, dtype in _DTYPES.items()}
+DTYPE_NAMES = {dtype: name for name, dtype in DTYPES.items()}
 
 
 def is_storable(value: Any) -> bool:
     """Whether `value` is a dense tensor with a dtype of the format."""
-    return torch.is_tensor(value) and value.layout == torch.strided and value.dtype in _DTYPE_NAMES
+    return torch.is_tensor(value) and value.layout == torch.strided and value.dtype in DTYPE_NAMES
 
 
 def as_array(tensor: torch.Tensor) -> np.ndarray:
@@ -55,7 +57,7 @@ def encode(metadata: dict[str, str], tensors: Tensors) -> list[bytes | memoryvie
     for name, tensor in tensors.items():
         parts.append(raw_bytes(tensor).data)
         end = offset + len(parts[-1])
-        dtype = _DTYPE_NAMES[tensor.dtype]
+        dtype = DTYPE_NAMES[tensor.dtype]
         header[name] = {"dtype": dtype, "shape": tensor.shape, "data_offsets": [offset, end]}
         offset = end
     return [encode_header(header), *parts]
@@ -69,6 +71,17 @@ def decode(content: bytearray) -> tuple[dict[str, str], Tensors]:
     data = np.frombuffer(content, np.uint8)[start:]
     tensors = {}
     for name, entry in header.items():
-        tensors[name] = torch.empty(entry["shape"], dtype=_DTYPES[entry["dtype"]], device="cpu")
+        tensors[name] = torch.empty(entry["shape"], dtype=DTYPES[entry["dtype"]], device="cpu")
         raw_bytes(tensors[name])[:] = data[slice(*entry["data_offsets"])]
     return metadata, tensors
+
+
+class RequestHandler:
+    """Calls a request's method with the attached tensors, and the fields as keyword arguments."""
+
+    def handle(self, request: bytearray) -> list[bytes | memoryview]:
+        metadata, tensors = decode(request)
+        fields, tensors = getattr(self, metadata["method"])(
+            tensors, **json.loads(metadata["fields"])
+        )
+        return encode({"fields": json.dumps(fields)}, tensors)

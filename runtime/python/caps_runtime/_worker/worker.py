@@ -1,10 +1,9 @@
-"""The requests that a worker answers."""
+"""The requests that the worker of a task answers."""
 
 from __future__ import annotations
 
 import copy
 import functools
-import json
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -20,18 +19,14 @@ from .loading import Settings, load_task
 from .objective import Objective, Scores, foreign_parameters
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .slots import Slot
-from .tensors import Tensors, decode, encode
+from .tensors import Reply, RequestHandler, Tensors
 from .torchscript import ScriptObjective
 from .vectors import ConstantGuard, SharedVectors
 
-#: JSON fields and attached tensors.
-Reply = tuple[dict[str, Any], Tensors]
 
-
-class Worker:
+class Worker(RequestHandler):
     """Receives `load`, then `describe`, then the other requests in any order.
 
-    A request's attached tensors are the first argument, and its fields the keyword arguments.
     A batch is either `samples` of a `split`, or the attached "input" and "target".
     """
 
@@ -42,13 +37,6 @@ class Worker:
         self._warnings: list[str] = []
         #: Parameters outside the model that the latest trial pass used.
         self._foreign: set[torch.Tensor] = set()
-
-    def handle(self, request: bytearray) -> list[bytes | memoryview]:
-        metadata, tensors = decode(request)
-        fields, tensors = getattr(self, metadata["method"])(
-            tensors, **json.loads(metadata["fields"])
-        )
-        return encode({"fields": json.dumps(fields)}, tensors)
 
     def load(self, _: Tensors, **fields: Any) -> Reply:
         """Builds the model and the datasets."""

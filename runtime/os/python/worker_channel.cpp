@@ -1,7 +1,7 @@
-#include "runtime/engine/python/worker_channel.hpp"
+#include "runtime/os/python/worker_channel.hpp"
 
 #include "models/base/options.hpp"
-#include "runtime/engine/python/worker_archive.hpp"
+#include "runtime/os/python/worker_archive.hpp"
 #include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>
@@ -24,13 +24,17 @@ constexpr auto worker_bootstrap
   = "import sys; sys.path[:] = filter(None, sys.path); "
     "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
     "package.__path__ = ['/proc/self/fd/5']; "
-    "from _caps_runtime._worker import main; main(3, 4)";
+    "from _caps_runtime._worker import main; main(3, 4, sys.argv[1])";
 
 constexpr std::chrono::seconds python_exit_grace{3};
 
 std::string python_interpreter() {
   const auto* chosen = std::getenv("CAPS_PYTHON");
   return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
+}
+
+const char* role_name(worker_role role) {
+  return role == worker_role::task ? "task" : "protocol";
 }
 
 } // namespace
@@ -40,8 +44,8 @@ at::Tensor worker_message::tensor(std::string_view name) const {
   return i != tensors.end() ? i->value : at::Tensor{};
 }
 
-worker_channel::worker_channel(int memory)
-  : interpreter_(python_interpreter()) {
+worker_channel::worker_channel(worker_role role, int memory)
+  : role_(role), interpreter_(python_interpreter()) {
   auto [here, remote]
     = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
   socket_ = std::move(here);
@@ -56,9 +60,10 @@ worker_channel::worker_channel(int memory)
        "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
     .dies_with_parent = true};
   try {
-    process_.emplace(
-      std::vector<std::string>{interpreter_, "-u", "-c", worker_bootstrap},
-      options);
+    process_.emplace(std::vector<std::string>{interpreter_, "-u", "-c",
+                                              worker_bootstrap,
+                                              role_name(role)},
+                     options);
   } catch (const error& e) {
     throw input_error(fmt::format(
       "{}; set CAPS_PYTHON to a Python interpreter with PyTorch and NumPy",
@@ -131,14 +136,18 @@ void worker_channel::await(short events) {
        waited += interval) {
     if (process_->ended()) // its children may keep the socket open
       fail_with_exit_status();
-    if (timeout_.count() > 0 && waited >= timeout_) {
-      process_.reset(); // the worker prints its stack on SIGTERM
-      throw worker_lost_error(
-        fmt::format("the Python worker did not respond within {}; if the task "
-                    "is only slow, increase task.timeout",
-                    to_text(timeout_)));
-    }
+    if (timeout_.count() > 0 && waited >= timeout_)
+      fail_with_timeout();
   }
+}
+
+void worker_channel::fail_with_timeout() {
+  process_.reset(); // the worker prints its stack on SIGTERM
+  throw worker_lost_error(fmt::format(
+    "the Python worker did not respond within {}; if the {} is only slow, "
+    "increase {}",
+    to_text(timeout_), role_name(role_),
+    role_ == worker_role::task ? "task.timeout" : "protocol.python_timeout"));
 }
 
 void worker_channel::fail_with_exit_status() {

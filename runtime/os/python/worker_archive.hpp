@@ -4,7 +4,7 @@
 
 namespace caps {
 
-/// Returns a zip archive of task.py and _worker/ from the Python package.
+/// Returns a zip archive of the Python modules that workers need.
 std::string_view python_worker_archive();
 
 } // namespace caps

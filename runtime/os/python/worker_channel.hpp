@@ -33,6 +33,9 @@ public:
     : error(what, status) {}
 };
 
+/// The kind of user code that a worker runs.
+enum class worker_role : uint8_t { task, protocol };
+
 /// Owns a Python interpreter that runs `caps_runtime._worker`, and the socket
 /// to it. The interpreter and its children die with this process, even after
 /// SIGKILL. Not thread-safe.
@@ -41,7 +44,7 @@ public:
   /// Starts `CAPS_PYTHON`, or else `python3`.
   /// @param memory a file that the worker inherits as shared memory
   /// @throws input_error if the interpreter cannot be started
-  explicit worker_channel(int memory);
+  worker_channel(worker_role role, int memory);
 
   /// Gives the interpreter a moment to flush its files and exit.
   ~worker_channel();
@@ -56,6 +59,10 @@ public:
   /// Tells the worker to exit, without waiting.
   void close() noexcept;
 
+  /// Ends a worker that has exceeded the time limit of the latest call.
+  /// @throws worker_lost_error
+  [[noreturn]] void fail_with_timeout();
+
 private:
   void send(std::string_view bytes);
   std::string receive(size_t size);
@@ -63,6 +70,7 @@ private:
   void await(short events);
   [[noreturn]] void fail_with_exit_status();
 
+  worker_role role_;
   std::string interpreter_;
   std::optional<subprocess> process_;
   unique_fd socket_;

@@ -1,0 +1,104 @@
+"""The requests that the worker of a protocol answers."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from typing import Any
+
+import torch
+
+from .. import nodes, protocol
+from . import declarations
+from .errors import CorruptModelError, ProtocolError, TaskError
+from .generators import Generators
+from .hidden_state import ChangeWatch
+from .node_link import NodeLink, SharedArena
+from .reproducibility import seed_generators
+from .tensors import Reply, RequestHandler, Tensors
+from .wire import Channel
+
+#: Builds the arguments of methods from their descriptions, by kind.
+_ARGUMENTS = {
+    "peer": nodes.PeerNode,
+    "neighbor": nodes.Neighbor,
+    "message": nodes.Message,
+    "setting": lambda link, **fields: protocol.NodeSetting(**fields),
+}
+
+
+class ProtocolWorker(RequestHandler):
+    """Receives `load`, then the other requests in any order. `options` is a JSON object."""
+
+    def __init__(self, channel: Channel, memory_fd: int) -> None:
+        self._channel = channel
+        self._arena = SharedArena(memory_fd)
+        self._instances: dict[str, _Instance] = {}
+
+    def load(self, _: Tensors, entry_point: str) -> Reply:
+        """Imports the class, and returns what does not depend on options."""
+        seed_generators(0)
+        self._class, code = declarations.load_protocol(entry_point)
+        return {
+            "kind": self._class._kind,
+            "digest": hashlib.sha256(b"".join(code)).hexdigest(),
+            "options": declarations.describe_options(self._class),
+            "attributes": sorted(declarations.own_attributes(self._class)),
+        }, {}
+
+    def configure(self, _: Tensors, options: str) -> Reply:
+        """Returns the traits and the declared state."""
+        return declarations.describe_instance(self._instance(options).protocol), {}
+
+    def call(
+        self, _: Tensors, options: str, method: str, seed: int, arguments: list, returns: bool
+    ) -> Reply:
+        """Runs a method, which sends requests of its own in place of the reply."""
+        instance, link = self._instance(options), NodeLink(self._channel, self._arena)
+        proxies = _make_arguments(link, arguments)
+        instance.generators.seed(seed)
+        try:
+            result = getattr(instance.protocol, method)(*proxies)
+            if not returns and result is not None:
+                raise ProtocolError("it must return None; assign results to the node")
+            reply = link.finish(result if returns else {})
+        except ValueError as error:
+            if method != "validate":
+                raise
+            raise TaskError(str(error)) from None
+        instance.check_unchanged()
+        return reply, {}
+
+    def _instance(self, options: str) -> _Instance:
+        if options not in self._instances:
+            self._instances[options] = _Instance(self._class, json.loads(options))
+        return self._instances[options]
+
+
+class _Instance:
+    """A protocol object with one set of options."""
+
+    def __init__(self, cls: type, options: dict[str, Any]) -> None:
+        seed_generators(0)
+        self.protocol = cls.__new__(cls)
+        vars(self.protocol).update(options)
+        self.protocol.__init__()
+        vars(self.protocol)["_frozen"] = True
+        classes = [(x.__name__, x) for x in declarations.own_classes(cls)]
+        self._watch = ChangeWatch([("self", self.protocol), *classes])
+        self.generators = Generators(self._watch.generators, torch.device("cpu"))
+
+    def check_unchanged(self) -> None:
+        if path := self._watch.changed_path():
+            raise CorruptModelError(
+                f"it changed {path}, which all nodes of a process share and snapshots do not "
+                "save; declare such values with caps_runtime.State and use node.state, or "
+                "compute constants in __init__"
+            )
+
+
+def _make_arguments(link: NodeLink, descriptions: list) -> list[Any]:
+    """A neighbor that the node also lists is the same object."""
+    result = [_ARGUMENTS[kind](link, **fields) for kind, fields in descriptions]
+    listed = {x.id: x for x in getattr(result[0], "all_neighbors", ())}
+    return [listed.get(x.id, x) if isinstance(x, nodes.Neighbor) else x for x in result]

@@ -1,0 +1,173 @@
+"""The base classes of a protocol that a scenario's ``protocol.python`` names."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from types import MappingProxyType
+from typing import Any, ClassVar, Literal, TypeVar
+
+from .nodes import Message, Neighbor, PeerNode, Value
+
+_T = TypeVar("_T", bool, int, float, str)
+
+
+@dataclass(frozen=True)
+class _Option:
+    default: bool | int | float | str
+    doc: str
+    min: float | None
+    max: float | None
+    choices: Sequence[str]
+
+
+def option(
+    default: _T,
+    doc: str = "",
+    *,
+    min: float | None = None,
+    max: float | None = None,
+    choices: Sequence[str] = (),
+) -> _T:
+    """Declare a key of ``[protocol]``, as a class attribute of the same name.
+
+    Args:
+        default: Also determines the type, so write ``1.0`` for a real number.
+        doc: A one-line description.
+        min: The smallest valid number.
+        max: The largest valid number.
+        choices: The valid strings; by default, any.
+    """
+    return _Option(default, doc, min, max, tuple(choices))  # type: ignore[return-value]
+
+
+@dataclass(frozen=True)
+class State:
+    """Declares one piece of a protocol's state, which the runtime stores for each node.
+
+    Snapshots, replay, forks and membership changes follow from the declaration.
+
+    Attributes:
+        initial: ``"zeros"`` or ``"weights"`` for a tensor like the parameters, ``"buffers"``
+            for a copy of the model's buffers, or a number for a scalar.
+        per_neighbor: Whether each neighbor has its own value, in ``neighbor.state``. A new or
+            reset edge starts with the initial one.
+        reset_on_view_change: Whether the value restarts in every membership view.
+        copied_on_join: Whether a joining node copies the value from the node that gives it its
+            parameters. Not for per-neighbor state.
+    """
+
+    initial: Literal["zeros", "weights", "buffers"] | float = "zeros"
+    per_neighbor: bool = False
+    reset_on_view_change: bool = False
+    copied_on_join: bool = False
+
+
+@dataclass(frozen=True)
+class NodeSetting:
+    """A node's place in a scenario, for ``validate``.
+
+    Attributes:
+        id: The node's id.
+        nodes: The number of nodes in the run.
+        in_neighbors: The ids of the nodes that send to it.
+        out_neighbors: The ids of the nodes that it sends to.
+        directed: Whether the graph has one-way edges.
+        shared_init: Whether all nodes start from the same parameters.
+        learning_rate: The rate of the scenario's optimizer.
+    """
+
+    id: int
+    nodes: int
+    in_neighbors: Sequence[int]
+    out_neighbors: Sequence[int]
+    directed: bool
+    shared_init: bool
+    learning_rate: float
+
+
+class _Protocol:
+    """One instance serves all nodes, so it must not change after ``__init__``."""
+
+    #: Incremented whenever older programs would misinterpret a protocol.
+    protocol_version: ClassVar[int] = 1
+
+    def validate(self, setting: NodeSetting) -> None:
+        """Check a node's setting before the run; raise `ValueError` to refuse it."""
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if "_frozen" in vars(self):
+            raise AttributeError(
+                f"cannot set self.{name}: one protocol object serves all nodes and is not saved "
+                f'in snapshots; declare "{name}" with caps_runtime.State and use node.state'
+            )
+        super().__setattr__(name, value)
+
+
+class PeerProtocol(_Protocol):
+    """Base class of decentralized algorithms. In each step, every node runs::
+
+        compute the gradient; local_step; send message(j) to each neighbor j;
+        wait for the neighbors; update
+
+    The runtime does the waiting, timeouts, duplicates, compression, buffer averaging, snapshots
+    and membership changes. Declare the keys of ``[protocol]`` with `option`; they are set before
+    ``__init__``. Everything that changes during a run must be declared in `state`.
+
+    The attributes below are the algorithm's traits. Override them with class attributes, or with
+    properties if they depend on options. A scenario that conflicts with them is refused.
+    """
+
+    _kind = "peer"
+
+    #: The state by name, available in ``node.state`` or ``neighbor.state``.
+    state: Mapping[str, State] = MappingProxyType({})
+    #: With "update_then_exchange", messages are sent after `update` and used one step later,
+    #: which overlaps communication with the next gradient.
+    order: Literal["exchange_within_update", "update_then_exchange"] = "exchange_within_update"
+    #: The communication modes in which the algorithm is correct, its default first.
+    modes: Sequence[Literal["sync", "async", "overlap"]] = ("sync", "overlap")
+    #: The size of a message in multiples of the parameters, for cost estimates.
+    message_vectors: float = 1.0
+    #: Whether all neighbors get the same message, so that it is compressed once.
+    same_message_to_all: bool = False
+    #: Whether ``protocol.compressor`` may compress the fields of shape [P].
+    compressible: bool = True
+    #: Whether neighbors' values enter only through `PeerNode.average` and its variants. Model
+    #: buffers are then averaged in the same way.
+    only_averages: bool = False
+    #: Whether the algorithm stays correct if a message is lost. If not, edges that lost messages
+    #: are reset in the next view.
+    tolerates_drops: bool = True
+    needs_undirected_graph: bool = False
+    #: Whether every edge must exchange in every step.
+    needs_every_step: bool = False
+    #: Whether the mixing weights have an effect.
+    uses_mixing: bool = True
+    #: Whether ``[optimizer]`` and ``[lr_schedule]`` have an effect.
+    uses_optimizer: bool = True
+    #: Whether ``communication.dual_relaxation`` has an effect.
+    uses_duals: bool = False
+    #: Names a per-node state that accumulates differences to the neighbors, if these must sum to
+    #: zero over all nodes. The runtime then keeps that sum; see `PeerNode.record_flow`.
+    zero_sum: str = ""
+    #: -1 if that state holds the negative of the accumulated differences.
+    zero_sum_sign: float = 1.0
+
+    def local_step(self, node: PeerNode) -> None:
+        """The part of a step before the exchange."""
+
+    def message(self, node: PeerNode, neighbor: Neighbor) -> Mapping[str, Value]:
+        """Return the tensors and numbers to send to a neighbor, without changing the node.
+
+        The names and shapes must be the same in every call, including one before the first step.
+        """
+        raise NotImplementedError
+
+    def receive(self, node: PeerNode, neighbor: Neighbor, message: Message) -> None:
+        """Called for each message, before the update that uses it."""
+        neighbor.message = message
+
+    def update(self, node: PeerNode) -> None:
+        """The part of a step after the exchange."""
+        raise NotImplementedError

@@ -1,0 +1,52 @@
+#pragma once
+
+#include "runtime/scenario/python/protocol_class.hpp"
+
+#include <memory>
+
+// The C++ protocol interfaces, implemented by calls of a Python class.
+
+namespace caps {
+
+/// Returns a `peer_algorithm` for a subclass of `caps_runtime.PeerProtocol`.
+std::unique_ptr<protocol_factory>
+make_python_peer(std::unique_ptr<protocol_class> code);
+
+/// Offers the members of `Node` in nodes.py, and returns its attributes.
+template <class Node>
+nlohmann::json bind_node(method_call& call, Node& node) {
+  using json = nlohmann::json;
+  using result = method_call::result;
+  call.bind(
+    "node.weights", [&] { return node.weights(); },
+    [&](const at::Tensor& x) { node.set_weights(x); });
+  call.define("optimizer_step", [&](const json&, const named_values& x) {
+    node.optimizer_step(x["direction"]);
+    return result{};
+  });
+  call.define_query("layout", [&](const json&, const named_values&) {
+    auto shapes = json::array();
+    for (const auto& x : node.context().parameters().layout().entries())
+      shapes.push_back(json::array({x.name, x.shape}));
+    return result{.value = std::move(shapes)};
+  });
+  call.define_query("shared_seed", [&](const json& x, const named_values&) {
+    auto purpose = x.at("purpose").get<std::string>();
+    return result{.value = node.context().shared_seed(purpose)};
+  });
+  json attributes;
+  attributes["id"] = node.id();
+  attributes["learning_rate"] = node.learning_rate();
+  attributes["state"] = call.bind("node.state", node.state());
+  return attributes;
+}
+
+/// Offers `node.gradient`.
+inline void bind_gradient(method_call& call, node_context& node) {
+  auto& gradient = node.parameters().gradient();
+  call.bind(
+    "node.gradient", [&] { return gradient.read(); },
+    [&](const at::Tensor& x) { gradient.adopt(x); });
+}
+
+} // namespace caps

@@ -1,0 +1,46 @@
+#include "runtime/scenario/python/python_protocol.hpp"
+
+#include "runtime/scenario/python/python_algorithms.hpp"
+#include "runtime/scenario/task_options.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void python_protocol_source::describe(option_visitor& visitor) {
+  visitor.entry_point("python", entry_point,
+                      "the protocol's class: \"file.py:Class\", relative to "
+                      "this file, or \"module:Class\"");
+  visitor.text("python_digest", digest,
+               "expected SHA-256 of its code; empty: accept any");
+  visitor.time("python_timeout", timeout,
+               "time limit for one call of a method; \"0s\": none");
+}
+
+bool names_python_protocol(std::string_view name) {
+  auto colon = name.rfind(':');
+  return colon != name.npos && colon > 0 && colon + 1 < name.size();
+}
+
+components with_python_protocol(components known,
+                                const python_protocol_source& source) {
+  auto worker = protocol_worker::of(source.entry_point, source.timeout);
+  auto digest = worker->description().at("digest").get<std::string>();
+  if (!source.digest.empty() && source.digest != digest)
+    throw input_error(fmt::format(
+      "{}: the code does not match the scenario: its SHA-256, with the modules "
+      "that it imports from its directory, is {}, but protocol.python_digest "
+      "is {}",
+      source.entry_point, digest, source.digest));
+  python_protocol_source defaults{source.entry_point, digest};
+  known.protocols
+    = std::make_shared<registry<protocol_factory>>(*known.protocols);
+  known.protocols->add(
+    {entry_point_name(source.entry_point), "written in Python", [=] {
+       return make_python_peer(
+         std::make_unique<protocol_class>(worker, defaults));
+     }});
+  return known;
+}
+
+} // namespace caps

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "runtime/os/unique_fd.hpp"
+
+#include <cstddef>
+
+namespace caps {
+
+/// A memory file through which tensors pass to and from a Python worker. It
+/// grows as either process needs it. Not thread-safe.
+class shared_arena {
+public:
+  shared_arena();
+  ~shared_arena();
+
+  shared_arena(const shared_arena&) = delete;
+  shared_arena& operator=(const shared_arena&) = delete;
+
+  int file() const noexcept { return file_.get(); }
+
+  /// Returns the address of a byte range, valid until the next call.
+  /// @throws error if the memory cannot be mapped
+  std::byte* at(size_t offset, size_t size);
+
+private:
+  unique_fd file_;
+  void* address_ = nullptr;
+  size_t size_ = 0;
+};
+
+} // namespace caps
