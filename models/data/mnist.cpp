@@ -42,6 +42,12 @@ public:
     wanted_.probe = names_of(train_images);
   }
 
+  void describe(option_visitor& visitor) override {
+    visitor.boolean("standardize", standardize_,
+                    "subtract the mean pixel value and divide by the standard "
+                    "deviation; otherwise pixels are in [0, 1]");
+  }
+
   dataset_pair make(const data_source& source) const override {
     auto folder = find_data(source, wanted_);
     auto train = load(folder, train_images, train_labels);
@@ -50,8 +56,12 @@ public:
     if (fashion_)
       class_names = {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
                      "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
+    preprocessing unit_range;
+    unit_range.divisor = 255;
+    unit_range.statistics.emplace_back();
     return make_image_datasets(std::move(train), std::move(test),
-                               source.saved.get(), std::move(class_names));
+                               standardize_ ? source.saved.get() : &unit_range,
+                               std::move(class_names));
   }
 
 private:
@@ -93,6 +103,7 @@ private:
 
   dataset_search wanted_;
   bool fashion_;
+  bool standardize_ = true;
 };
 
 } // namespace

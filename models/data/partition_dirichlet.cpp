@@ -29,6 +29,18 @@ std::vector<double> draw_proportions(size_t count, double alpha,
   return result;
 }
 
+/// Zeroes the proportions of the shards that have their share of `total`
+/// samples, unless no positive one would be left.
+void exclude_full_shards(const shards& xs, size_t total,
+                         std::vector<double>& proportions) {
+  auto rest = proportions;
+  for (size_t i = 0; i < xs.size(); ++i)
+    if (xs[i].size() * xs.size() >= total)
+      rest[i] = 0;
+  if (std::ranges::max(rest) > 0)
+    proportions = std::move(rest);
+}
+
 size_t smallest(const shards& xs) {
   auto result = xs.front().size();
   for (const auto& x : xs)
@@ -71,8 +83,7 @@ public:
 
 protected:
   virtual shards draw_shards(const partition_request& request,
-                             random_stream& stream) const
-    = 0;
+                             random_stream& stream) const = 0;
 
   double alpha() const noexcept { return alpha_; }
 
@@ -98,6 +109,13 @@ class dirichlet_partition : public skewed_partition {
 public:
   dirichlet_partition() : skewed_partition("dirichlet", 0.5) {}
 
+  void describe(option_visitor& visitor) override {
+    skewed_partition::describe(visitor);
+    visitor.boolean("self_balancing", self_balancing_,
+                    "a node that has at least the mean number of samples gets "
+                    "no further classes, as in NIID-Bench");
+  }
+
 protected:
   shards draw_shards(const partition_request& request,
                      random_stream& stream) const override {
@@ -105,13 +123,18 @@ protected:
     shards result(static_cast<size_t>(request.nodes));
     for (auto& members : samples_by_class(request)) {
       stream.shuffle(std::span{members});
-      auto parts = split_by_weights(
-        members, draw_proportions(result.size(), alpha(), stream));
+      auto proportions = draw_proportions(result.size(), alpha(), stream);
+      if (self_balancing_)
+        exclude_full_shards(result, request.samples.size(), proportions);
+      auto parts = split_by_weights(members, proportions);
       for (size_t i = 0; i < result.size(); ++i)
         result[i].insert(result[i].end(), parts[i].begin(), parts[i].end());
     }
     return result;
   }
+
+private:
+  bool self_balancing_ = false;
 };
 
 /// Quantity skew: IID shards with sizes drawn from Dirichlet(alpha) (Li et al.

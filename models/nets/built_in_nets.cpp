@@ -102,7 +102,7 @@ registry<net_factory> built_in_nets() {
   add("mlp", "multi-layer perceptron with ReLU",
       with_options<mlp_options>(make_mlp));
   add("lenet5", "LeNet-5 with ReLU and max pooling (LeCun et al. 1998)",
-      plain(make_lenet5));
+      with_options<lenet5_options>(make_lenet5));
   add("cnn1", "CNN of PyTorch's MNIST example", plain(make_cnn1));
   add("cnn2", "cnn1 adapted to CIFAR (EPFL OptML project)", plain(make_cnn2));
   add("resnet18", "ResNet-18 for CIFAR, batch norm (He et al. 2016)",

@@ -19,14 +19,18 @@ void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
       largest_square_ = at::zeros_like(weights);
   }
   ++steps_;
-  auto t = static_cast<double>(steps_);
+  auto bias = [this](double beta) {
+    return options_.bias_correction
+             ? 1 - std::pow(beta, static_cast<double>(steps_))
+             : 1;
+  };
   coefficient keep1 = options_.beta1;
   coefficient take1 = 1 - options_.beta1;
   coefficient keep2 = options_.beta2;
   coefficient take2 = 1 - options_.beta2;
   coefficient eps = options_.eps;
-  coefficient rate = learning_rate() / (1 - std::pow(options_.beta1, t));
-  coefficient unbias = 1 / std::sqrt(1 - std::pow(options_.beta2, t));
+  coefficient rate = learning_rate() / bias(options_.beta1);
+  coefficient unbias = 1 / std::sqrt(bias(options_.beta2));
   for (const auto& [range, decays] : ranges_) {
     auto pull = decays ? options_.weight_decay : 0;
     coefficient add = options_.decoupled_decay ? 0 : pull;
@@ -88,6 +92,9 @@ void adam_factory::describe(option_visitor& visitor) {
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
   visitor.boolean("amsgrad", options_.amsgrad, "use the AMSGrad variant");
+  visitor.boolean("bias_correction", options_.bias_correction,
+                  "correct the moment estimates for starting at zero; FedAdam "
+                  "does not");
   if (options_.weight_decay == 0)
     visitor.contradicts("decay_weights_only", "weight_decay is 0");
 }

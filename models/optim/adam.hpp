@@ -21,6 +21,9 @@ struct adam_options {
   bool amsgrad = false;
   /// Shrinks the weights directly instead of adding to the gradient: AdamW.
   bool decoupled_decay = false;
+  /// Divides the moment estimates by 1 - beta^t. FedAdam (Reddi et al. 2021)
+  /// does not.
+  bool bias_correction = true;
 };
 
 /// Adam (Kingma and Ba 2015) and AdamW (Loshchilov and Hutter 2019) as torch
@@ -55,7 +58,7 @@ private:
 };
 
 /// Factory for Adam and AdamW. Options: lr, beta1, beta2, eps, weight_decay,
-/// decay_weights_only, amsgrad.
+/// decay_weights_only, amsgrad, bias_correction.
 class adam_factory : public optimizer_factory {
 public:
   /// `decoupled_decay` selects AdamW, with a default weight decay of 0.01.

@@ -47,6 +47,12 @@ parameter_vector::parameter_vector(
     gradient_(layout_->numel(), weights_.read().options()),
     buffers_(std::move(buffers)) {}
 
+parameter_vector::parameter_vector(
+  std::shared_ptr<const parameter_layout> layout, at::Tensor weights,
+  at::Tensor gradient, at::Tensor buffers)
+  : layout_(std::move(layout)), weights_(std::move(weights)),
+    gradient_(std::move(gradient)), buffers_(std::move(buffers)) {}
+
 std::vector<at::Tensor> parameter_views(const parameter_layout& layout,
                                         const at::Tensor& flat) {
   return views_of(layout.entries(), flat);

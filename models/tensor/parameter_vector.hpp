@@ -25,6 +25,10 @@ public:
   parameter_vector(std::shared_ptr<const parameter_layout> layout,
                    at::Tensor weights, at::Tensor buffers);
 
+  /// Starts from the given tensors, without allocating.
+  parameter_vector(std::shared_ptr<const parameter_layout> layout,
+                   at::Tensor weights, at::Tensor gradient, at::Tensor buffers);
+
   const parameter_layout& layout() const noexcept { return *layout_; }
 
   const std::shared_ptr<const parameter_layout>& layout_ptr() const noexcept {
