@@ -182,6 +182,16 @@ void end_workers(coordinator_pointer self) {
       caf::anon_send(node.handle, stop_training{});
 }
 
+/// Fails the run if the crashed node is a federated server.
+void end_clients_of(coordinator_pointer self, const node_failed& crash) {
+  auto& st = self->state;
+  if (!st.config.has_clients || !is_server(st, crash.stamp.source))
+    return;
+  if (st.end.code == exit_code::success)
+    st.end = {exit_code::lost, "the server is lost: " + crash.text};
+  stop(self);
+}
+
 /// Starts the nodes, or lets restored nodes continue.
 void start_nodes(coordinator_pointer self) {
   auto& st = self->state;
@@ -269,6 +279,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       if (x.code == static_cast<uint8_t>(error_code::node_crashed)) {
         receive_report(self, x, [self](const node_failed& last) {
           report_loss(self, last);
+          end_clients_of(self, last);
           leave(self, last.stamp.source);
         });
         return;

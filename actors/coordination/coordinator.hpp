@@ -27,6 +27,8 @@ struct coordinator_config {
   std::vector<node_id> servers;
   /// Whether workers train until the server ends (`server_requirements`).
   bool shared_steps = false;
+  /// Whether the workers are federated clients, which never time out.
+  bool has_clients = false;
   /// The membership actor; null if membership is fixed.
   membership_actor membership{};
   /// Outlives the coordinator.

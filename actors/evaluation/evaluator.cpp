@@ -20,6 +20,7 @@
 #include <algorithm>
 #include <cmath>
 #include <exception>
+#include <iterator>
 #include <limits>
 #include <type_traits>
 #include <utility>
@@ -75,6 +76,19 @@ const edge_record* record_of(const std::vector<edge_record>& edges,
   return i == edges.end() ? nullptr : &*i;
 }
 
+/// Returns the edges that have carried a message since `before`. Both lists are
+/// by ascending peer.
+std::vector<edge_record> active_edges(const std::vector<edge_record>& now,
+                                      const std::vector<edge_record>& before) {
+  auto key
+    = [](const edge_record& x) { return std::pair{x.peer, x.messages_sent}; };
+  std::vector<edge_record> result;
+  std::ranges::set_difference(now, before, std::back_inserter(result), {}, key,
+                              key);
+  std::erase_if(result, [](const auto& x) { return x.messages_sent == 0; });
+  return result;
+}
+
 /// Builds an edge's row from the sender's counters. The number of missed
 /// messages comes from `receiver`, which may be null.
 edge_row row_of(int64_t position, node_id from, const edge_record& edge,
@@ -111,7 +125,7 @@ void evaluator_state::take(node_snapshot x) {
   if (config.servers.empty())
     handle_peer_snapshot(x);
   else
-    handle_centralized_snapshot(x);
+    handle_centralized_snapshot(std::move(x));
 }
 
 metrics_row evaluator_state::measured(const node_snapshot& x) {
@@ -168,9 +182,15 @@ metric_set evaluator_state::measure(const sample_set& samples,
 
 // -- with parameter servers ---------------------------------------------------
 
-void evaluator_state::handle_centralized_snapshot(const node_snapshot& x) {
-  edge_counters[x.stamp.source] = x.edges;
+void evaluator_state::handle_centralized_snapshot(node_snapshot x) {
+  auto before = std::exchange(edge_counters[x.stamp.source], x.edges);
   auto first = config.servers.front().server;
+  if (config.has_clients) {
+    x.edges = active_edges(x.edges, before);
+    auto was_idle = x.edges.empty() && x.train_samples == 0 && !x.crashed;
+    if (x.stamp.source < first && was_idle)
+      return;
+  }
   if (x.stamp.source >= first && !x.crashed)
     handle_server_shard(x);
   if (x.stamp.source != first || x.crashed)

@@ -52,6 +52,9 @@ struct evaluator_config {
   node_id nodes = 0;
   /// By ascending id; empty in a decentralized run.
   std::vector<server_shard> servers;
+  /// Whether the workers are federated clients. Most are idle in any round, so
+  /// only clients and edges with activity get rows.
+  bool has_clients = false;
   /// Whether nodes may restart with their traffic counters reset.
   bool tracks_counter_resets = false;
   /// Outlive the evaluator.
@@ -144,7 +147,7 @@ struct evaluator_state {
   /// totals.
   void add_earlier_traffic(node_snapshot& x);
   void handle_peer_snapshot(const node_snapshot& x);
-  void handle_centralized_snapshot(const node_snapshot& x);
+  void handle_centralized_snapshot(node_snapshot x);
   void handle_server_shard(const node_snapshot& x);
   metrics_row measured(const node_snapshot& x);
   /// Fails the run and disables evaluation. Reporting continues, so that the

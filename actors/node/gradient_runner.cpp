@@ -25,7 +25,8 @@ at::Tensor forward_change(const node_environment& environment,
   if (after.is_same(before))
     return {};
   // These workers send only gradients, so the change would be lost.
-  if (!environment.servers.empty() && environment.protocol->local_steps() == 1)
+  if (!environment.servers.empty() && environment.protocol->local_steps() == 1
+      && environment.unit != progress_unit::round)
     throw input_error("the forward pass modified the parameters (as Embedding "
                       "does with max_norm), but the servers would overwrite "
                       "them; use a decentralized protocol or local steps");
@@ -141,6 +142,11 @@ std::vector<int64_t> gradient_runner::shard_weights() const {
   return caps::shard_weights(
     *environment_,
     environment_->shared ? redistributed_sizes(sizes, members_) : sizes);
+}
+
+int64_t gradient_runner::steps_per_pass() const {
+  auto per_step = environment_->accumulation_steps;
+  return sampler_ ? (sampler_->steps_per_epoch() + per_step - 1) / per_step : 0;
 }
 
 std::vector<int64_t> gradient_runner::inherited(const walk& x) const {

@@ -78,6 +78,9 @@ public:
   /// Implements `node_context::shard_weights`.
   std::vector<int64_t> shard_weights() const;
 
+  /// Implements `node_context::steps_per_pass`; 0 at a parameter server.
+  int64_t steps_per_pass() const;
+
   /// Starts computing the gradient of the next step at the current
   /// parameters. `self` receives `computed` on completion.
   /// @pre no job is pending

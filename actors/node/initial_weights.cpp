@@ -40,4 +40,12 @@ preset_weights initial_weights::of(const node_environment& environment,
   return common_;
 }
 
+at::Tensor initial_weights::zeros(const node_environment& environment) {
+  std::lock_guard guard{mutex_};
+  if (!zeros_.defined())
+    zeros_
+      = at::zeros({environment.model->layout().numel()}, environment.options);
+  return zeros_;
+}
+
 } // namespace caps

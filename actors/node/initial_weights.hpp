@@ -16,9 +16,14 @@ public:
   /// with the environment's dtype and device. Thread-safe.
   preset_weights of(const node_environment& environment, node_id id);
 
+  /// Returns a shared, read-only vector of zeros like the parameters.
+  /// Thread-safe.
+  at::Tensor zeros(const node_environment& environment);
+
 private:
   std::mutex mutex_;
   preset_weights common_;
+  at::Tensor zeros_;
 };
 
 } // namespace caps

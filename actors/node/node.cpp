@@ -425,6 +425,8 @@ void node::compute_if_held() {
 
 bool node::finish_step() {
   training_.count_step();
+  if (training_.is_client()) // it reports in `end_round`
+    return phase_ == phase::training;
   if (environment_->is_elastic)
     stalls_.updated(now());
   reporter_.send_round_if_due();
@@ -447,6 +449,13 @@ bool node::finish_step() {
     reporter_.send_progress();
   enter_views();
   return phase_ == phase::training;
+}
+
+void node::end_round() {
+  training_.release_model();
+  if (reporter_.is_round_unreported())
+    report_results(node_reporter::trigger::periodic);
+  reporter_.send_progress();
 }
 
 void node::count_gradient(const gradient& x) {

@@ -153,6 +153,12 @@ public:
   }
   void skip_to(int64_t step) override { training_.set_step(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
+  int64_t round() const noexcept override { return training_.round(); }
+  int64_t steps_per_pass() const override {
+    return gradients_.steps_per_pass();
+  }
+  void begin_round(int64_t round) override { training_.begin_round(round); }
+  void end_round() override;
   void compute() override;
   bool finish_step() override;
   void finish() override { end_training(); }

@@ -58,7 +58,8 @@ struct node_environment {
   /// Data augmentation for training batches.
   augmentation change;
   int64_t epochs = 0;
-  /// Optimizer steps per training node; overrides `epochs` unless 0.
+  /// Optimizer steps per training node, or rounds if that is the `unit`;
+  /// overrides `epochs` unless 0.
   int64_t steps = 0;
   /// Mini-batches per optimizer step. The last step of a pass may have fewer.
   int64_t accumulation_steps = 1;
@@ -71,7 +72,7 @@ struct node_environment {
   /// Null if the samples of absent nodes are not redistributed.
   std::shared_ptr<const resharding_data> shared;
   /// Steps per epoch, set by the largest shard so that all nodes make the same
-  /// number. Smaller shards wrap around.
+  /// number. Smaller shards wrap around. 1 in a run that counts rounds.
   int64_t steps_per_epoch = 0;
   progress_unit unit = progress_unit::epoch;
   /// Nodes report to the evaluator at the multiples of these positions.

@@ -142,6 +142,24 @@ public:
   /// @param weights flat parameters recovered from other nodes
   virtual void recover(int64_t step, const at::Tensor& weights) = 0;
 
+  // -- federated rounds (`server_requirements::rounds`) -----------------------
+
+  /// Rounds completed before the server's current round, or before the last one
+  /// that this client began.
+  virtual int64_t round() const noexcept = 0;
+
+  /// Optimizer steps in one pass over this node's own samples.
+  virtual int64_t steps_per_pass() const = 0;
+
+  /// Starts a client's work in a round, with a new optimizer at that round's
+  /// learning rate. The protocol must then set the parameters and buffers.
+  /// @pre no gradient is being computed
+  virtual void begin_round(int64_t round) = 0;
+
+  /// Reports a client's round and frees its parameters, gradient, buffers and
+  /// optimizer state.
+  virtual void end_round() = 0;
+
   // -- actions ----------------------------------------------------------------
 
   /// Computes the gradient of the next mini-batch at the current parameters.

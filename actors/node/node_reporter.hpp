@@ -50,6 +50,13 @@ public:
   /// Sends the model, training metrics and traffic counters. Resets `batches`.
   void send_results(trigger when, batch_metrics& batches, const outbox& links);
 
+  /// Whether a client's round needs a report. A client may train twice in one
+  /// round, and the final report covers the run's last round.
+  bool is_round_unreported() const {
+    auto position = training_.position();
+    return position > reported_ && position < environment_.length();
+  }
+
   /// Sends the parameters every `node_environment::report_every` rounds.
   void send_round_if_due();
 

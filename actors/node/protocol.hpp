@@ -11,6 +11,7 @@
 #include <caf/message.hpp>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -122,6 +123,31 @@ struct round_cost {
   double vectors = 0;
 };
 
+/// The rounds of a federated protocol. Its workers are clients: they train only
+/// when the server samples them, and hold no model otherwise.
+struct federated_rounds {
+  /// Clients that train at the same time; 0 for all.
+  int64_t concurrency = 0;
+  /// Uploads per server update; 0 for one of each client.
+  int64_t uploads = 0;
+  int64_t local_epochs = 1;
+  /// Overrides `local_epochs` unless 0.
+  int64_t local_steps = 0;
+
+  int64_t concurrency_of(int64_t clients) const noexcept {
+    return concurrency > 0 ? concurrency : clients;
+  }
+
+  int64_t uploads_of(int64_t clients) const noexcept {
+    return uploads > 0 ? uploads : clients;
+  }
+
+  /// Steps per round of a client with this many steps per pass over its shard.
+  int64_t local_steps_of(int64_t steps_per_pass) const noexcept {
+    return local_steps > 0 ? local_steps : local_epochs * steps_per_pass;
+  }
+};
+
 /// The run setup that a parameter server protocol requires.
 struct server_requirements {
   /// Number of servers that the parameters are sharded over; 0 if all nodes are
@@ -137,6 +163,9 @@ struct server_requirements {
   bool shared_steps = false;
   /// Whether workers, rather than servers, apply the scenario's optimizer.
   bool workers_update = false;
+  /// Set for a federated protocol. The run then counts rounds, which are the
+  /// server's steps. Requires one server and `shared_steps`.
+  std::optional<federated_rounds> rounds{};
 };
 
 /// Declares which optional scenario keys a protocol uses.

@@ -42,10 +42,19 @@ parameter_vector initial_parameter_vector(const node_environment& environment,
   return {std::move(layout), weights.to(*own.device), buffers.to(*own.device)};
 }
 
+/// Returns the vectors of a client that holds no model.
+parameter_vector placeholders(const node_environment& environment,
+                              c10::Device device) {
+  auto common = environment.first->of(environment, no_node);
+  return {environment.model->layout_ptr(), common.weights.to(device),
+          environment.first->zeros(environment).to(device),
+          common.buffers.to(device)};
+}
+
 /// Returns the number of workers that share the node's step budget.
 int64_t count_budget_workers(const node_environment& environment,
                              node_role role) {
-  if (role != node_role::worker
+  if (role != node_role::worker || environment.unit == progress_unit::round
       || !environment.protocol->servers().shared_steps)
     return 1;
   return environment.nodes - std::ssize(environment.servers);
@@ -66,12 +75,15 @@ make_node_optimizer(const node_environment& environment,
 training_state::training_state(
   std::shared_ptr<const node_environment> environment, const node_config& own)
   : environment_(std::move(environment)),
+    is_client_(own.role == node_role::worker
+               && environment_->unit == progress_unit::round),
     steps_per_epoch_(environment_->steps_per_epoch * own.updates_per_step),
     steps_per_unit_(environment_->steps_per_unit() * own.updates_per_step),
     budget_workers_(count_budget_workers(*environment_, own.role)),
     steps_total_(environment_->steps_total() * own.updates_per_step
                  * budget_workers_),
-    vectors_(initial_parameter_vector(*environment_, own)),
+    vectors_(is_client_ ? placeholders(*environment_, *own.device)
+                        : initial_parameter_vector(*environment_, own)),
     optimizer_(make_node_optimizer(*environment_, vectors_)),
     base_rate_(optimizer_->learning_rate()) {
   set_learning_rate();
@@ -91,6 +103,23 @@ bool training_state::is_evaluation_due() const noexcept {
 void training_state::count_step() {
   ++step_;
   ++global_step_;
+  set_learning_rate();
+}
+
+void training_state::begin_round(int64_t round) {
+  rounds_begun_ = round + 1;
+  is_in_round_ = true;
+  restart_optimizer();
+}
+
+void training_state::release_model() {
+  is_in_round_ = false;
+  vectors_ = placeholders(*environment_, vectors_.weights().read().device());
+  restart_optimizer();
+}
+
+void training_state::restart_optimizer() {
+  optimizer_ = make_node_optimizer(*environment_, vectors_);
   set_learning_rate();
 }
 
@@ -132,7 +161,7 @@ double training_state::rate_after(int64_t step) const {
 }
 
 double training_state::last_rate() const {
-  return environment_->rates
+  return environment_->rates && !is_client_
            ? rate_after(std::max<int64_t>(0, schedule_step() - 1))
            : optimizer_->learning_rate();
 }
@@ -154,6 +183,14 @@ void training_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "step", step_);
   if (budget_workers_ > 1)
     visit_value(visitor, "run step", global_step_);
+  if (is_client_) {
+    visit_value(visitor, "rounds_begun", rounds_begun_);
+    visit_value(visitor, "is_in_round", is_in_round_);
+    if (!is_in_round_) {
+      set_learning_rate();
+      return;
+    }
+  }
   visit_value(visitor, "weights", vectors_.weights());
   visit_value(visitor, "gradient", vectors_.gradient());
   visit_value(visitor, "buffers", vectors_.buffers());

@@ -4,6 +4,7 @@
 #include "models/optim/optimizer.hpp"
 #include "models/tensor/parameter_vector.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 
@@ -13,6 +14,10 @@ class state_visitor;
 
 /// A node's parameters, optimizer and step counter. Applies the learning rate
 /// schedule.
+///
+/// A federated client counts its local steps, but its position and learning
+/// rate follow the server's rounds. Between its rounds it holds no model: its
+/// vectors refer to placeholders that all clients share.
 class training_state {
 public:
   /// Initializes the node's parameters or parameter shard.
@@ -31,12 +36,28 @@ public:
   int64_t step() const noexcept { return step_; }
 
   /// Number of completed progress units (`node_environment::unit`).
-  int64_t position() const noexcept { return step_ / steps_per_unit_; }
+  int64_t position() const noexcept {
+    return is_client_ ? rounds_begun_ : step_ / steps_per_unit_;
+  }
 
   /// Number of progress units started, including a partial one.
   int64_t units_begun() const noexcept {
-    return (step_ + steps_per_unit_ - 1) / steps_per_unit_;
+    return is_client_ ? rounds_begun_
+                      : (step_ + steps_per_unit_ - 1) / steps_per_unit_;
   }
+
+  bool is_client() const noexcept { return is_client_; }
+
+  /// See `node_context::round`.
+  int64_t round() const noexcept {
+    return is_client_ ? std::max<int64_t>(0, rounds_begun_ - 1) : step_;
+  }
+
+  /// See `node_context::begin_round`.
+  void begin_round(int64_t round);
+
+  /// Frees a client's vectors and optimizer state.
+  void release_model();
 
   /// Learning rate of the last step, or of the first step if none was made.
   double last_rate() const;
@@ -83,6 +104,7 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
+  void restart_optimizer();
   void set_learning_rate();
   /// Returns the learning rate after `step` updates.
   /// @pre the environment has a schedule
@@ -90,10 +112,13 @@ private:
 
   /// The step that drives the learning rate schedule.
   int64_t schedule_step() const noexcept {
+    if (is_client_)
+      return round();
     return budget_workers_ > 1 ? global_step_ : step_;
   }
 
   std::shared_ptr<const node_environment> environment_;
+  bool is_client_;
   int64_t steps_per_epoch_;
   int64_t steps_per_unit_;
   /// Number of workers that share the step budget; 1 if it is not shared.
@@ -106,6 +131,9 @@ private:
   int64_t step_ = 0;
   /// The run's progress as known to this node; used with a shared step budget.
   int64_t global_step_ = 0;
+  /// A client's last round, counted from 1, and whether it is still training.
+  int64_t rounds_begun_ = 0;
+  bool is_in_round_ = false;
 };
 
 } // namespace caps

@@ -12,22 +12,28 @@ enum class progress_unit : uint8_t {
   /// Optimizer steps per training node. A server that applies the gradients of
   /// N workers separately makes N updates per step.
   step,
+  /// Server updates of a federated protocol.
+  round,
 };
 
-/// Returns "epoch" or "step".
+/// Returns "epoch", "step" or "round".
 constexpr const char* unit_name(progress_unit unit) {
-  return unit == progress_unit::epoch ? "epoch" : "step";
+  return unit == progress_unit::epoch  ? "epoch"
+         : unit == progress_unit::step ? "step"
+                                       : "round";
 }
 
-/// Returns "epochs" or "steps".
+/// Returns "epochs", "steps" or "rounds".
 constexpr const char* unit_plural(progress_unit unit) {
-  return unit == progress_unit::epoch ? "epochs" : "steps";
+  return unit == progress_unit::epoch  ? "epochs"
+         : unit == progress_unit::step ? "steps"
+                                       : "rounds";
 }
 
 /// Returns the CSV column and JSON key for positions. "step" is already used
 /// for a node's own update count.
 constexpr const char* position_key(progress_unit unit) {
-  return unit == progress_unit::epoch ? "epoch" : "global_step";
+  return unit == progress_unit::step ? "global_step" : unit_name(unit);
 }
 
 } // namespace caps

@@ -73,6 +73,7 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.mean_model = plan.content.evaluation_mean_model;
   result.nodes = plan.environment->nodes;
   result.servers = plan.environment->servers;
+  result.has_clients = plan.environment->unit == progress_unit::round;
   result.tracks_counter_resets = plan.membership != nullptr;
   result.pool = &services.compute->pool();
   result.observer = services.observer;
@@ -132,6 +133,7 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   for (const auto& x : plan.environment->servers)
     all_nodes.servers.push_back(x.server);
   all_nodes.shared_steps = plan.environment->protocol->servers().shared_steps;
+  all_nodes.has_clients = plan.environment->unit == progress_unit::round;
   all_nodes.observer = services.observer;
   install_snapshot_hooks(services, all_nodes);
   if (plan.membership != nullptr) {

@@ -19,6 +19,8 @@ void check_memory_limit(const run_plan& plan, const source_map& places) {
   for (const auto& own : x.node_overrides)
     if (!own.device.empty() && is_cpu(own.device) != is_cpu(x.device))
       here += is_cpu(own.device) ? 1 : -1;
+  if (auto rounds = x.protocol.factory()->servers().rounds)
+    here = std::min(here, rounds->concurrency_of(x.nodes));
   auto needed
     = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
   auto limit = static_cast<double>(memory_limit_bytes());

@@ -16,14 +16,36 @@ namespace {
 
 /// Rejects non-default keys under `key`, unless the protocol was selected with
 /// higher precedence.
-void refuse(const scenario& x, const std::string& key,
-            const source_map& places) {
+void refuse(const scenario& x, const std::string& key, const source_map& places,
+            std::string_view advice = "remove this key") {
   for (const auto& name : places.changed_in(key)) {
     if (places.overrides_key("protocol.name", name))
       continue;
-    throw input_error(fmt::format("{}: {}: is not used by {}; remove this key",
-                                  places.where(name), name, x.protocol.name()));
+    throw input_error(fmt::format("{}: {}: is not used by {}; {}",
+                                  places.where(name), name, x.protocol.name(),
+                                  advice));
   }
+}
+
+/// Only federated protocols count rounds, and they count no steps.
+void reset_other_units(scenario& x, const source_map& places) {
+  auto reset = [&](const char* key, int64_t& value, std::string_view advice) {
+    refuse(x, key, places, advice);
+    value = 0;
+  };
+  if (x.unit() != progress_unit::round)
+    return reset("training.rounds", x.rounds,
+                 "use training.epochs or training.steps");
+  reset("training.steps", x.steps,
+        "use training.rounds and protocol.local_steps");
+  reset("evaluation.every_steps", x.evaluation_every_steps,
+        "use evaluation.every, which counts rounds");
+  reset("checkpoint.every_steps", x.checkpoint_every_steps,
+        "use checkpoint.every, which counts rounds");
+  auto snapshots = "use recording.snapshot_every, which counts rounds";
+  reset("recording.snapshot_every_steps", x.recording_every_steps, snapshots);
+  reset("recording.snapshots_per_epoch", x.recording_snapshots_per_epoch,
+        snapshots);
 }
 
 /// A default value counts as explicit only on the command line, because the
@@ -60,6 +82,7 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
 
 void reset_unused_keys(scenario& x, const used_settings& used,
                        const source_map& places) {
+  reset_other_units(x, places);
   if (!used.topology) {
     for (const auto& key : places.changed_in("topology"))
       if (key != "topology.mixing" && key != "topology.lazy")
@@ -141,6 +164,8 @@ namespace {
 void warn_unreached_milestones(const run_plan& plan, source_map& places) {
   auto units = schedule_units(plan);
   auto unit = plan.environment->rates->unit();
+  if (plan.environment->unit == progress_unit::round)
+    unit = schedule_unit::round;
   auto name = unit == schedule_unit::epoch   ? "epoch"
               : unit == schedule_unit::round ? "round"
                                              : "step";
@@ -196,7 +221,9 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
        fmt::format("is reduced: no node has more than {} samples", samples));
   const auto& e = *plan.environment;
   auto never_reached
-    = x.steps > 0
+    = e.unit == progress_unit::round
+        ? fmt::format("is never reached: the run has {} rounds", e.length())
+      : x.steps > 0
         ? fmt::format("is never reached: training.steps is {}", x.steps)
         : fmt::format("is never reached: training.epochs is {}", x.epochs);
   auto no_checkpoint = intervals_of(plan).checkpoint > e.length();

@@ -137,11 +137,12 @@ int64_t steps_per_epoch(const shards& all, const sampler_options& sampling,
   return (result + accumulation_steps - 1) / accumulation_steps;
 }
 
-/// Checkpoints are written at evaluations. A run that counts steps adds an
-/// evaluation for each; a run that counts epochs waits for the next one.
+/// Checkpoints are written at evaluations. A run that counts steps or rounds
+/// adds an evaluation for each; a run that counts epochs waits for the next
+/// one.
 std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
   auto every = intervals_of(plan);
-  if (plan.environment->unit == progress_unit::step && every.checkpoint > 0)
+  if (plan.environment->unit != progress_unit::epoch && every.checkpoint > 0)
     return {every.evaluation, every.checkpoint};
   return {every.evaluation};
 }
@@ -307,6 +308,15 @@ augmentation plan_augmentation(const run_plan& plan, const source_map& places) {
   return result;
 }
 
+/// Makes a federated protocol's round the unit of all lengths and intervals.
+void count_rounds(const scenario& x, const federated_rounds& rounds,
+                  node_environment& environment) {
+  auto per_round = rounds.local_steps_of(environment.steps_per_epoch);
+  environment.steps
+    = x.rounds > 0 ? x.rounds : (environment.steps_total() - 1) / per_round + 1;
+  environment.steps_per_epoch = 1;
+}
+
 std::shared_ptr<node_environment> make_environment(const run_plan& plan,
                                                    const source_map& places) {
   const auto& x = plan.content;
@@ -342,6 +352,8 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
     result->shard_sizes.push_back(
       sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
   result->unit = x.unit();
+  if (auto rounds = x.protocol.factory()->servers().rounds)
+    count_rounds(x, *rounds, *result);
   result->report_every = x.rounds_every;
   result->optimizer = x.optimizer.factory();
   result->protocol = x.protocol.factory();

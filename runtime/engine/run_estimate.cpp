@@ -20,6 +20,7 @@ constexpr double seconds_per_event = 20e-6;
 constexpr double seconds_per_byte_sent = 1e-9;
 constexpr double resident_vectors_per_node = 7;
 constexpr double memory_per_node = 100e3;
+constexpr double memory_per_idle_client = 12e3;
 constexpr double recorded_bytes_per_event = 250;
 /// Parameter-sized vectors per node in a run snapshot.
 constexpr double vectors_per_run_snapshot = 3;
@@ -110,15 +111,38 @@ double evaluated_samples(const run_plan& plan) {
          * static_cast<double>(test + std::ssize(plan.validation));
 }
 
-double steps_of_all(const run_plan& plan) {
-  return static_cast<double>(steps_per_node(plan) * plan.content.nodes);
+/// Expected local steps of all clients in a federated run.
+double steps_of_clients(const run_plan& plan, const federated_rounds& rounds) {
+  const auto& e = *plan.environment;
+  double sum = 0;
+  for (const auto& shard : plan.shard_of_node) {
+    auto batches
+      = sampler{shard, e.sampling, random_stream{0}}.steps_per_epoch();
+    sum += static_cast<double>(
+      rounds.local_steps_of((batches - 1) / e.accumulation_steps + 1));
+  }
+  auto clients = plan.content.nodes;
+  return sum / static_cast<double>(clients)
+         * static_cast<double>(rounds.uploads_of(clients))
+         * static_cast<double>(e.length());
+}
+
+/// Number of nodes that hold a model at the same time.
+int64_t resident_models(const run_plan& plan) {
+  auto rounds = plan.environment->protocol->servers().rounds;
+  return rounds ? rounds->concurrency_of(plan.content.nodes) + 1
+                : std::ssize(plan.nodes);
 }
 
 double recording_bytes(const run_plan& plan, const traffic& sent) {
   const auto& x = plan.content;
   if (x.recording == "off")
     return 0;
-  auto metrics = 1e3 * static_cast<double>(evaluation_count(plan) * x.nodes);
+  // Federated clients report each round that they take part in.
+  auto rows = x.unit() == progress_unit::round
+                ? sent.messages / 2
+                : static_cast<double>(evaluation_count(plan) * x.nodes);
+  auto metrics = 1e3 * rows;
   if (x.recording == "metrics")
     return metrics;
   auto events = recorded_bytes_per_event * (steps_of_all(plan) + sent.messages);
@@ -163,11 +187,19 @@ double vector_bytes(const run_plan& plan) {
 }
 
 double weights_bytes(const run_plan& plan) {
-  return static_cast<double>(plan.nodes.size()) * vector_bytes(plan);
+  auto is_federated = plan.environment->unit == progress_unit::round;
+  return static_cast<double>(is_federated ? 1 : plan.nodes.size())
+         * vector_bytes(plan);
 }
 
 int64_t steps_per_node(const run_plan& plan) {
   return plan.environment->steps_total();
+}
+
+double steps_of_all(const run_plan& plan) {
+  if (auto rounds = plan.environment->protocol->servers().rounds)
+    return steps_of_clients(plan, *rounds);
+  return static_cast<double>(steps_per_node(plan) * plan.content.nodes);
 }
 
 traffic traffic_of(const run_plan& plan) {
@@ -198,11 +230,13 @@ run_estimate estimate_run(const run_plan& plan, size_t threads,
   auto sent = traffic_of(plan);
   auto times = measure_step(plan);
   auto nodes = static_cast<double>(plan.nodes.size());
+  auto models = static_cast<double>(resident_models(plan));
   run_estimate result;
   result.recording_bytes = recording_bytes(plan, sent);
-  result.memory_bytes = process_bytes * static_cast<double>(processes)
-                        + resident_vectors_per_node * weights_bytes(plan)
-                        + memory_per_node * nodes;
+  result.memory_bytes
+    = process_bytes * static_cast<double>(processes)
+      + resident_vectors_per_node * models * vector_bytes(plan)
+      + memory_per_node * models + memory_per_idle_client * (nodes - models);
   auto cores = static_cast<double>(std::max<size_t>(1, threads));
   result.wall_seconds
     = (steps_of_all(plan) * times.gradient
@@ -214,7 +248,8 @@ run_estimate estimate_run(const run_plan& plan, size_t threads,
   if (plan.content.clock == "real") {
     const auto& compute = plan.content.compute;
     auto delay = std::chrono::duration<double>{compute.delay}.count();
-    result.wall_seconds += static_cast<double>(steps_per_node(plan)) * delay;
+    auto concurrent = std::min(models, static_cast<double>(plan.content.nodes));
+    result.wall_seconds += steps_of_all(plan) / concurrent * delay;
   }
   return result;
 }

@@ -24,8 +24,12 @@ double vector_bytes(const run_plan& plan);
 /// Total size of all nodes' weight files in bytes.
 double weights_bytes(const run_plan& plan);
 
-/// Gradient computations per node.
+/// Gradient computations per node; rounds in a federated run.
 int64_t steps_per_node(const run_plan& plan);
+
+/// Gradient computations of all nodes; the expected number with client
+/// sampling.
+double steps_of_all(const run_plan& plan);
 
 /// A rough estimate of a run's resource usage on this machine. It ignores other
 /// load and protocol-specific state.

@@ -115,6 +115,7 @@ struct alternative_keys {
 
 constexpr alternative_keys epochs_or_steps[]{
   {"training", "epochs", "steps"},
+  {"training", "epochs", "rounds"},
   {"evaluation", "every", "every_steps"},
   {"checkpoint", "every", "every_steps"},
   {"recording", "snapshot_every", "snapshot_every_steps"},

@@ -22,6 +22,8 @@ bool scenario::is_elastic() const {
 }
 
 progress_unit scenario::unit() const {
+  if (protocol.factory()->servers().rounds)
+    return progress_unit::round;
   auto counts_steps = steps > 0 || evaluation_every_steps > 0
                       || checkpoint_every_steps > 0
                       || recording_every_steps > 0;
@@ -170,6 +172,13 @@ void scenario::visit(scenario_visitor& visitor) {
                 "optimizer steps per node, instead of epochs; 0: use epochs");
       if (steps > 0)
         v.contradicts("epochs", "it conflicts with training.steps");
+      v.integer("rounds", rounds, {.min = 0, .max = step_count_max},
+                "server updates of a federated protocol, instead of epochs; 0: "
+                "as many as give the largest shard these epochs if its client "
+                "is in every round");
+      if (rounds > 0)
+        v.contradicts("epochs", "it conflicts with training.rounds; a client's "
+                                "epochs per round are protocol.local_epochs");
       v.integer("batch_size", batch_size, at_least(0),
                 "mini-batch size per node; 0: full batch");
       v.integer(
@@ -313,7 +322,7 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table(
     "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
       v.integer("every", evaluation_every, at_least(1),
-                "epochs between evaluations");
+                "epochs between evaluations; rounds with a federated protocol");
       v.integer("every_steps", evaluation_every_steps,
                 {.min = 0, .max = step_count_max},
                 "steps between evaluations; 0: use every");

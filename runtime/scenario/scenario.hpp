@@ -128,6 +128,7 @@ struct scenario {
 
   int64_t epochs = 1;
   int64_t steps = 0;
+  int64_t rounds = 0;
   int64_t batch_size = 32;
   int64_t accumulation_steps = 1;
   double max_grad_norm = 0;
@@ -181,7 +182,8 @@ struct scenario {
   /// requires it.
   bool is_elastic() const;
 
-  /// Steps if the length or an interval is given in steps; otherwise epochs.
+  /// Rounds for a federated protocol; steps if the length or an interval is
+  /// given in steps; otherwise epochs.
   progress_unit unit() const;
 
   /// The names of the model and the dataset in outputs.

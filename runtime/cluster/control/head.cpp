@@ -134,6 +134,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
     coordination.servers.push_back(x.server);
   coordination.shared_steps
     = plan.environment->protocol->servers().shared_steps;
+  coordination.has_clients = plan.environment->unit == progress_unit::round;
   coordination.observer = services.observer;
   if (plan.membership != nullptr) {
     auto rules = make_membership_config(plan, coordination);

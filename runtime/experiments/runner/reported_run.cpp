@@ -76,7 +76,8 @@ double initial_weight_norm(const node_environment& environment) {
 console::options console_options(const run_plan& plan) {
   const auto& e = *plan.environment;
   auto nodes = plan.content.nodes;
-  return {nodes, e.length(), nodes * e.steps_total(), !e.servers.empty(),
+  auto counted = e.unit == progress_unit::round ? 1 : nodes;
+  return {nodes, e.length(), counted * e.steps_total(), !e.servers.empty(),
           e.unit};
 }
 
@@ -90,9 +91,10 @@ std::string header(const run_plan& plan, const run_settings& settings,
   auto nodes = static_cast<size_t>(x.nodes);
   auto servers = plan.environment->servers.size();
   auto roles
-    = servers == 0
-        ? fmt::format("{} ({})", count(nodes, "node", "nodes"),
-                      x.topology.name())
+    = servers == 0 ? fmt::format("{} ({})", count(nodes, "node", "nodes"),
+                                 x.topology.name())
+      : x.unit() == progress_unit::round
+        ? count(nodes, "client", "clients") + ", 1 server"
         : fmt::format("{}, {}", count(nodes, "worker", "workers"),
                       count(servers, "parameter server", "parameter servers"));
   auto where = settings.processes > 1
@@ -364,8 +366,9 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   const availability* availability_stats = nullptr;
   if (plan.membership != nullptr) {
     add_views_csv(all, out / "views.csv");
-    availability_stats = &all.add<availability>(
-      x.nodes, plan.membership->absent, !plan.environment->servers.empty());
+    if (x.unit() != progress_unit::round) // an idle client loses no goodput
+      availability_stats = &all.add<availability>(
+        x.nodes, plan.membership->absent, !plan.environment->servers.empty());
   }
   add_protocol_csv(all, out / "protocol.csv", x.unit());
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)

@@ -42,6 +42,13 @@ void print_servers(const run_plan& plan) {
     servers.back().part.numel);
 }
 
+void print_clients(const run_plan& plan, const federated_rounds& rounds) {
+  auto clients = plan.content.nodes;
+  print("# nodes: {} clients (0 to {}), of which {} train at a time, and a "
+        "server ({})\n",
+        clients, clients - 1, rounds.concurrency_of(clients), clients);
+}
+
 void print_graph(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
   print("# nodes: {}, {}: {} {}, degree {} to {}, connected\n",
@@ -77,6 +84,47 @@ void print_estimate(const run_plan& plan, const run_options& options,
     print("# warning: only {} of disk space available\n", human_bytes(free));
 }
 
+std::string batch_text(const scenario& x) {
+  return fmt::format("batch size {}{}", x.batch_size,
+                     x.accumulation_steps > 1
+                       ? fmt::format(" x {} accumulated", x.accumulation_steps)
+                       : "");
+}
+
+void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
+  auto length = plan.environment->length();
+  auto uploads = rounds.uploads_of(plan.content.nodes);
+  print("# rounds: {}, each with {} uploads after {:.4g} local steps on "
+        "average, {}\n",
+        length, uploads,
+        steps_of_all(plan) / static_cast<double>(length)
+          / static_cast<double>(uploads),
+        batch_text(plan.content));
+  auto sent = traffic_of(plan);
+  print("# traffic: {:.0f} messages and {} per round, {} in total\n",
+        sent.messages_per_round, human_bytes(sent.bytes_per_round),
+        human_bytes(sent.bytes));
+}
+
+void print_steps(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto shared = plan.environment->protocol->servers().shared_steps;
+  auto per_epoch = plan.environment->steps_per_epoch;
+  auto epochs = x.steps > 0
+                  ? fmt::format("{:.4g}", static_cast<double>(x.steps)
+                                            / static_cast<double>(per_epoch))
+                  : std::to_string(x.epochs);
+  print("# steps: {} per {}{} ({} epochs of {}), {}\n", steps_per_node(plan),
+        plan.environment->servers.empty() ? "node" : "worker",
+        shared ? " on average, more on faster workers" : "", epochs, per_epoch,
+        batch_text(x));
+  auto sent = traffic_of(plan);
+  print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
+        to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
+        sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
+        human_bytes(sent.bytes));
+}
+
 void print_cost(const run_plan& plan) {
   const auto& x = plan.content;
   const auto& layout = plan.model->layout();
@@ -86,25 +134,10 @@ void print_cost(const run_plan& plan) {
         multiply_adds > 0
           ? fmt::format(", {} multiply-adds per sample", multiply_adds)
           : "");
-  auto shared = plan.environment->protocol->servers().shared_steps;
-  auto per_epoch = plan.environment->steps_per_epoch;
-  auto epochs = x.steps > 0
-                  ? fmt::format("{:.4g}", static_cast<double>(x.steps)
-                                            / static_cast<double>(per_epoch))
-                  : std::to_string(x.epochs);
-  print("# steps: {} per {}{} ({} epochs of {}), batch size {}{}\n",
-        steps_per_node(plan),
-        plan.environment->servers.empty() ? "node" : "worker",
-        shared ? " on average, more on faster workers" : "", epochs, per_epoch,
-        x.batch_size,
-        x.accumulation_steps > 1
-          ? fmt::format(" x {} accumulated", x.accumulation_steps)
-          : "");
-  auto sent = traffic_of(plan);
-  print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
-        to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
-        sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
-        human_bytes(sent.bytes));
+  if (auto rounds = plan.environment->protocol->servers().rounds)
+    print_rounds(plan, *rounds);
+  else
+    print_steps(plan);
 }
 
 /// Sizes of the data splits. `train` excludes the validation samples.
@@ -202,30 +235,38 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
       {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
   auto servers = plan.environment->servers.size();
   auto costs = estimate(plan, options);
-  return {{"file", options.scenario.string()},
-          {"nodes", plan.content.nodes},
-          {"servers", servers},
-          {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
-          {"parameters", layout.numel()},
-          {"parameter_bytes", vector_bytes(plan)},
-          {"buffers", layout.buffer_numel()},
-          {"multiply_adds", plan.model->describe().multiply_adds},
-          {"steps", steps_per_node(plan)},
-          {"steps_per_epoch", plan.environment->steps_per_epoch},
-          {"messages_a_round", sent.messages_per_round},
-          {"bytes_a_round", sent.bytes_per_round},
-          {"steps_a_round", sent.steps_per_round},
-          {"bytes_sent", sent.bytes},
-          {"train_samples", samples.train},
-          {"validation_samples", samples.validation},
-          {"test_samples", samples.test},
-          {"shards", shards},
-          {"warnings", plan.warnings},
-          {"estimate",
-           {{"memory_bytes", costs.memory_bytes},
-            {"recording_bytes", costs.recording_bytes},
-            {"wall_seconds", costs.wall_seconds}}},
-          {"scenario", scenario_json(plan.content)}};
+  json_object result{
+    {"file", options.scenario.string()},
+    {"nodes", plan.content.nodes},
+    {"servers", servers},
+    {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
+    {"parameters", layout.numel()},
+    {"parameter_bytes", vector_bytes(plan)},
+    {"buffers", layout.buffer_numel()},
+    {"multiply_adds", plan.model->describe().multiply_adds},
+    {"steps", steps_per_node(plan)},
+    {"steps_per_epoch", plan.environment->steps_per_epoch},
+    {"messages_a_round", sent.messages_per_round},
+    {"bytes_a_round", sent.bytes_per_round},
+    {"steps_a_round", sent.steps_per_round},
+    {"bytes_sent", sent.bytes},
+    {"train_samples", samples.train},
+    {"validation_samples", samples.validation},
+    {"test_samples", samples.test},
+    {"shards", shards},
+    {"warnings", plan.warnings},
+    {"estimate",
+     {{"memory_bytes", costs.memory_bytes},
+      {"recording_bytes", costs.recording_bytes},
+      {"wall_seconds", costs.wall_seconds}}},
+    {"scenario", scenario_json(plan.content)}};
+  if (plan.environment->unit == progress_unit::round) {
+    result["rounds"] = plan.environment->length();
+    result["steps"]
+      = steps_of_all(plan) / static_cast<double>(plan.content.nodes);
+    result["steps_per_epoch"] = result["steps_a_round"] = nullptr;
+  }
+  return result;
 }
 
 } // namespace
@@ -253,6 +294,8 @@ exit_code validate_scenario(const run_options& options,
     print("# warning: {}\n", x);
   if (plan.environment->servers.empty())
     print_graph(plan);
+  else if (auto rounds = plan.environment->protocol->servers().rounds)
+    print_clients(plan, *rounds);
   else
     print_servers(plan);
   print_cost(plan);

@@ -87,10 +87,17 @@ void set_trial_budget(study_run& run, const loaded_scenario& loaded,
   const auto& rule = run.table->stopping;
   const auto& x = loaded.content;
   if (run.unit != first.unit)
-    throw input_error(
-      fmt::format("{}: stopping: cannot compare runs that count epochs and "
-                  "steps; set training.steps for all or none",
-                  run.cell->name));
+    throw input_error(fmt::format(
+      "{}: stopping: cannot compare runs that count {}", run.cell->name,
+      std::max(run.unit, first.unit) == progress_unit::round
+        ? "rounds with others; use federated protocols in all or none"
+        : "epochs and steps; set training.steps for all or none"));
+  if (run.unit == progress_unit::round) { // min_epochs and min_steps count them
+    run.length
+      = x.rounds > 0 ? x.rounds : make_plan(loaded).environment->length();
+    run.first_compared = rule.min_steps > 0 ? rule.min_steps : rule.min_epochs;
+    return;
+  }
   if (run.unit == progress_unit::epoch) {
     if (rule.min_steps > 0)
       throw input_error(fmt::format("{}: min_steps: the run counts epochs; set "

@@ -58,8 +58,9 @@ read_secondary_metrics(const study& of, const std::filesystem::path& folder,
                        const run_summary& summary) {
   std::optional<target_cost> cost;
   if (of.target)
-    cost = cost_of_target(run_reader::without_recording(folder).run().rows,
-                          *of.target, of.objective);
+    cost
+      = cost_of_target(cost_rows(run_reader::without_recording(folder).run()),
+                       *of.target, of.objective);
   std::vector<std::optional<double>> result;
   for (const auto& x : of.secondary_metrics) {
     auto& to = result.emplace_back();

@@ -308,7 +308,8 @@ bool cursor::is_dead(size_t i, const node_progress& node) {
 const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   if (file_.unit() != progress_unit::epoch)
     throw input_error(
-      "this run counts steps instead of epochs; move by step or round");
+      fmt::format("this run counts {} instead of epochs; move by step or round",
+                  unit_plural(file_.unit())));
   if (epoch_ends_)
     return *epoch_ends_;
   epoch_ends_.emplace();

@@ -73,7 +73,9 @@ bool holds(const auto& names, const std::string& name) {
 /// A query for node, x and y.
 query points_of(recording_file& file, const std::string& name, plot_axis axis) {
   if (axis == plot_axis::epoch && file.unit() != progress_unit::epoch)
-    throw input_error("this run counts steps instead of epochs; use --x step");
+    throw input_error(
+      fmt::format("this run counts {} instead of epochs; use --x step",
+                  unit_plural(file.unit())));
   if (holds(file.metrics(), name)) {
     auto x = axis == plot_axis::time   ? "time / 1e9"
              : axis == plot_axis::step ? "step"

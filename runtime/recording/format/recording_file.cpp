@@ -187,9 +187,11 @@ void recording_file::check_version() {
 }
 
 progress_unit recording_file::unit() {
-  return meta("progress_unit") == unit_name(progress_unit::step)
-           ? progress_unit::step
-           : progress_unit::epoch;
+  auto name = meta("progress_unit");
+  for (auto x : {progress_unit::step, progress_unit::round})
+    if (name == unit_name(x))
+      return x;
+  return progress_unit::epoch;
 }
 
 std::optional<std::string> recording_file::meta(std::string_view key) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace caps {
@@ -23,7 +24,10 @@ int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
   query first{file, "SELECT min(sequence) FROM event WHERE node_step >= CASE "
                     "WHEN destination < ? THEN ? ELSE ? END"};
   first.bind(plan.content.nodes);
-  first.bind(step);
+  // The local steps of federated clients say nothing about the round.
+  first.bind(e.unit == progress_unit::round
+               ? std::numeric_limits<int64_t>::max()
+               : step);
   first.bind(step * plan.nodes.back().updates_per_step); // servers come last
   auto found = first.next() ? first.integer(0) : std::nullopt;
   return found ? *found - 1 : file.last();
@@ -36,7 +40,9 @@ take_length_settings(std::vector<std::string>& settings) {
   std::vector<std::string> result;
   for (auto& setting : std::exchange(settings, {})) {
     auto keys = assigned_values({setting});
-    auto is_length = keys.size() == 1 && keys.contains("training.steps");
+    auto is_length = keys.size() == 1
+                     && (keys.contains("training.steps")
+                         || keys.contains("training.rounds"));
     (is_length ? result : settings).push_back(std::move(setting));
   }
   return result;
@@ -46,17 +52,20 @@ int64_t extend_run(recording_file& file, run_plan& plan,
                    const std::vector<std::string>& settings,
                    const components& known) {
   auto path = file.path().string();
-  if (plan.content.steps == 0)
+  auto is_federated = plan.content.unit() == progress_unit::round;
+  auto length = is_federated ? &scenario::rounds : &scenario::steps;
+  auto unit = is_federated ? "rounds" : "steps";
+  if (plan.content.*length == 0)
     throw input_error(fmt::format(
-      "--set training.steps: cannot extend {}, whose length was set by "
+      "--set training.{}: cannot extend {}, whose length was set by "
       "training.epochs; start a new run from its weights with model.init_from",
-      path));
+      unit, path));
   auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
                                         path + " (scenario)", settings, known);
-  if (loaded.content.steps < plan.content.steps)
+  if (loaded.content.*length < plan.content.*length)
     throw input_error(fmt::format(
-      "--set training.steps: cannot shorten {}; use at least its {} steps",
-      path, plan.content.steps));
+      "--set training.{0}: cannot shorten {1}; use at least its {2} {0}", unit,
+      path, plan.content.*length));
   auto result = last_before_final_rounds(file, plan);
   auto changes = plan.changes;
   plan = make_plan(std::move(loaded));

@@ -11,7 +11,8 @@ namespace caps {
 
 // Runs that differ only in `training.steps` have the same events until shortly
 // before the shorter one ends. A resumed or forked run with a new length is
-// therefore recorded as if it had been started with that length.
+// therefore recorded as if it had been started with that length. The same
+// holds for `training.rounds` in a federated run.
 
 /// Removes the assignments of `training.steps` from `settings` ("key=value")
 /// and returns them.

@@ -27,7 +27,8 @@ constexpr auto file_ending = ".safetensors";
 
 /// Parses the position from a directory name, if it has one.
 std::optional<int64_t> position_in(const std::string& name) {
-  if (!name.starts_with("epoch-") && !name.starts_with("step-"))
+  if (!name.starts_with("epoch-") && !name.starts_with("step-")
+      && !name.starts_with("round-"))
     return std::nullopt;
   return std::strtoll(name.c_str() + name.find('-') + 1, nullptr, 10);
 }
@@ -120,12 +121,12 @@ void checkpoint_files::scan_existing() {
 std::string checkpoint_files::name_of(int64_t position) const {
   return options_.unit == progress_unit::epoch
            ? fmt::format("epoch-{:05}", position)
-           : fmt::format("step-{:06}", position);
+           : fmt::format("{}-{:06}", unit_name(options_.unit), position);
 }
 
 /// Whether a multiple of `every` was reached since the previous evaluation.
 bool checkpoint_files::is_due(int64_t position) const {
-  if (options_.unit == progress_unit::step) // each multiple is evaluated
+  if (options_.unit != progress_unit::epoch) // each multiple is evaluated
     return options_.every > 0 && position % options_.every == 0;
   auto before
     = (position - 1) / options_.measured_every * options_.measured_every;

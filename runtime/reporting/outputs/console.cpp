@@ -86,8 +86,9 @@ void console::notify(const run_event& event) {
 }
 
 void console::count_steps(node_id node, int64_t step) {
-  if (node >= run_.nodes)
-    return; // server versions do not count as steps
+  // A server's versions are rounds, and the other nodes' updates are steps.
+  if ((node >= run_.nodes) != (run_.unit == progress_unit::round))
+    return;
   auto& last = steps_[node];
   steps_done_ += std::max<int64_t>(0, step - last);
   last = std::max(last, step);
@@ -157,9 +158,11 @@ void console::draw_bar() {
                 ? human_seconds(
                     static_cast<double>(run_.steps_total - steps_done_) / rate)
                 : "?";
-  print(
-    fmt::format("\r\x1b[K[{:#<{}}{:.<{}}] {:3.0f} %  {:.0f} steps/s  {} left",
-                "", filled, "", bar_width - filled, 100 * share, rate, left));
+  auto speed = run_.unit == progress_unit::round
+                 ? fmt::format("{:.2f} rounds/s", rate)
+                 : fmt::format("{:.0f} steps/s", rate);
+  print(fmt::format("\r\x1b[K[{:#<{}}{:.<{}}] {:3.0f} %  {}  {} left", "",
+                    filled, "", bar_width - filled, 100 * share, speed, left));
   bar_shown_ = true;
 }
 
@@ -197,16 +200,18 @@ void console::print_table() {
                     "train loss", test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
-    if (++shown > table_rows_max) {
-      print(fmt::format("... and {} more nodes: see metrics.csv\n",
-                        last_.size() - table_rows_max));
-      break;
-    }
+    // The first server has the test metrics.
+    if (shown >= table_rows_max && node != run_.nodes)
+      continue;
+    ++shown;
     print(fmt::format("{:>6} {:>7} {:>11}{} {:>12} {:>10}{}\n", node, row.step,
                       train_loss_text(row.train), test.row(row.test),
                       human_bytes(static_cast<double>(row.bytes_sent)),
                       row.messages_sent, row.crashed ? "  crashed" : ""));
   }
+  if (shown < last_.size())
+    print(fmt::format("... and {} more nodes: see metrics.csv\n",
+                      last_.size() - shown));
 }
 
 } // namespace caps

@@ -21,7 +21,7 @@ public:
     /// Number of training nodes.
     int64_t nodes = 0;
     int64_t length = 0;
-    /// Total steps of all nodes.
+    /// Total steps of all nodes, or the rounds of a federated run.
     int64_t steps_total = 0;
     /// Whether the run uses parameter servers, whose rows then provide the
     /// evaluation results.

@@ -50,8 +50,8 @@ void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
       std::string test;
       for (const auto& [name, value] : x.test)
         test += fmt::format("test {} {}, ", metric_format{name}.label, value);
-      auto epoch = unit == progress_unit::epoch
-                     ? fmt::format("epoch {} at ", x.position)
+      auto epoch = unit != progress_unit::step
+                     ? fmt::format("{} {} at ", unit_name(unit), x.position)
                      : "";
       log->info("node {} finished {}step {}, {:.3f} s: train loss {}, "
                 "{}consensus distance {}",

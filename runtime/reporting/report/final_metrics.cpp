@@ -33,9 +33,28 @@ final_metrics final_metrics_of(const finished_run& run) {
 }
 
 progress_unit common_unit(std::span<const finished_run> runs) {
-  return std::ranges::count(runs, progress_unit::step, &finished_run::unit) > 0
-           ? progress_unit::step
-           : progress_unit::epoch;
+  auto first = runs.empty() ? progress_unit::epoch : runs.front().unit;
+  return std::ranges::count(runs, first, &finished_run::unit)
+             == std::ssize(runs)
+           ? first
+           : progress_unit::step;
+}
+
+std::vector<metrics_row> cost_rows(const finished_run& run) {
+  auto rows = run.rows;
+  if (run.unit != progress_unit::round)
+    return rows;
+  std::ranges::stable_sort(
+    rows, {}, [](const metrics_row& x) { return std::pair{x.time, x.node}; });
+  std::map<node_id, uint64_t> sent;
+  uint64_t total = 0;
+  std::vector<metrics_row> result;
+  for (const auto& x : rows) {
+    total += x.bytes_sent - std::exchange(sent[x.node], x.bytes_sent);
+    if (run.is_server(x.node))
+      result.emplace_back(x).bytes_sent = total;
+  }
+  return result;
 }
 
 int64_t position_scale(const finished_run& run, progress_unit unit) {

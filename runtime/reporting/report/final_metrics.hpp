@@ -65,6 +65,11 @@ report_table node_table(const finished_run& run);
 /// Returns the unit in which runs are compared: steps if any run counts steps.
 progress_unit common_unit(std::span<const finished_run> runs);
 
+/// Returns rows whose `bytes_sent` add up to the traffic so far at each
+/// position. These are the run's rows, except that idle federated clients have
+/// none: the server's rows then stand for all nodes.
+std::vector<metrics_row> cost_rows(const finished_run& run);
+
 /// Returns the factor that converts a run's positions to `unit`.
 /// @pre `unit` is the run's own unit or steps
 int64_t position_scale(const finished_run& run, progress_unit unit);

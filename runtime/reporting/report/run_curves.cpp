@@ -218,7 +218,7 @@ void add_consensus(const finished_run& run, std::vector<line_chart>& to) {
 /// Returns the cumulative bytes sent by all nodes, by position.
 std::map<int64_t, double> bytes_by_position(const finished_run& run) {
   std::map<int64_t, double> result;
-  for (const auto& x : run.rows)
+  for (const auto& x : cost_rows(run))
     result[x.position] += static_cast<double>(x.bytes_sent);
   return result;
 }

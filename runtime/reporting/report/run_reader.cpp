@@ -187,10 +187,11 @@ finished_run read_run_folder(const fs::path& folder) {
   auto scenario = needed("scenario.toml");
   result.scenario = text_of_file(scenario);
   auto metrics = needed("metrics.csv");
-  if (std::ranges::count(csv_reader{metrics, {}}.columns(),
-                         position_key(progress_unit::step))
-      > 0)
-    result.unit = progress_unit::step;
+  for (auto unit : {progress_unit::step, progress_unit::round})
+    if (std::ranges::count(csv_reader{metrics, {}}.columns(),
+                           position_key(unit))
+        > 0)
+      result.unit = unit;
   read_scenario_metadata(scenario.string(), result);
   read_summary(folder, result);
   read_rows(metrics, result);

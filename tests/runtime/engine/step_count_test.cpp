@@ -64,8 +64,10 @@ std::vector<list> all_protocols() {
     {"streaming_diloco", rounds + list{"protocol.servers=2"}}};
   std::vector<list> result{
     rounds + list{"protocol.name=diloco", "protocol.servers=2"}};
-  for (const auto& name : built_in_components().protocols->names())
-    result.push_back(list{"protocol.name=" + name} + more[name]);
+  auto known = built_in_protocols();
+  for (const auto& x : known.entries())
+    if (!x.factory()->servers().rounds) // federated protocols count no steps
+      result.push_back(list{"protocol.name=" + x.name} + more[x.name]);
   return result;
 }
 

@@ -107,7 +107,7 @@ Columns:
   loss, norm       batch loss; gradient norm
   cause, sent      event that sent the message; send time
   epoch            epoch of the reported metrics
-  global_step      replaces epoch in a run that counts steps
+  global_step      replaces epoch in a run that counts steps or rounds
 )";
 
 constexpr std::array commands{
