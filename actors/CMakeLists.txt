@@ -56,6 +56,20 @@ caps_sources(actors GROUP algorithms
   protocols/primal_dual/pdmm_sgd.cpp
   protocols/primal_dual/primal_dual_algorithm.cpp)
 
+caps_sources(actors GROUP federated
+  protocols/federated/client_pool.cpp
+  protocols/federated/client_runner.cpp
+  protocols/federated/fedavg.cpp
+  protocols/federated/fedbuff.cpp
+  protocols/federated/federated_algorithm.cpp
+  protocols/federated/federated_nodes.cpp
+  protocols/federated/federated_options.cpp
+  protocols/federated/fedprox.cpp
+  protocols/federated/round_messages.cpp
+  protocols/federated/scaffold.cpp
+  protocols/federated/server_runner.cpp
+  protocols/federated/upload_compressor.cpp)
+
 caps_sources(actors GROUP node
   clock/virtual_clock.cpp
   clock/virtual_scheduler.cpp

@@ -1,4 +1,8 @@
 #include "actors/node/protocol.hpp"
+#include "actors/protocols/federated/fedavg.hpp"
+#include "actors/protocols/federated/fedbuff.hpp"
+#include "actors/protocols/federated/fedprox.hpp"
+#include "actors/protocols/federated/scaffold.hpp"
 #include "actors/protocols/gossip/ad_psgd.hpp"
 #include "actors/protocols/gossip/choco.hpp"
 #include "actors/protocols/gossip/d_squared.hpp"
@@ -108,6 +112,22 @@ registry<protocol_factory> built_in_protocols() {
               "parameter server: elastic averaging between workers and a "
               "center variable (Zhang et al. 2015)",
               easgd});
+  result.add({"fedavg",
+              "federated averaging with client sampling (McMahan et al. 2017) "
+              "and a server optimizer (Reddi et al. 2021)",
+              fedavg});
+  result.add({"fedprox",
+              "FedProx: fedavg with a proximal term at the clients (Li et al. "
+              "2020)",
+              fedprox});
+  result.add({"scaffold",
+              "SCAFFOLD: fedavg with control variates against client drift "
+              "(Karimireddy et al. 2020)",
+              scaffold});
+  result.add({"fedbuff",
+              "FedBuff: asynchronous federated learning with buffered "
+              "aggregation (Nguyen et al. 2022)",
+              fedbuff});
   return result;
 }
 

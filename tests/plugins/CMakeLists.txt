@@ -41,6 +41,7 @@ caps_test(PROGRAM tests_plugins FILE far_device_test.cpp LABELS plugins device
 
 # Conformance suite for every built-in protocol.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
+    fedavg fedprox scaffold fedbuff
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)
@@ -64,6 +65,7 @@ endforeach()
 
 # Chaos tests: invariants must hold under random faults.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
+    fedavg fedprox scaffold fedbuff
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)

@@ -1,5 +1,7 @@
 #include "actors/protocols/interface/in_place_guard.hpp"
 
+#include "actors/protocols/interface/named_values.hpp"
+#include "actors/protocols/interface/state_table.hpp"
 #include "models/base/errors.hpp"
 
 #include <fmt/format.h>
@@ -15,6 +17,16 @@ void in_place_guard::watch(const flat_buffer& x, std::string_view name) {
 
 void in_place_guard::watch(const at::Tensor& x, std::string_view name) {
   watched_.push_back({x, x._version(), nullptr, 0, std::string{name}});
+}
+
+void in_place_guard::watch(const state_table& table) {
+  for (const auto& x : table.entries())
+    watch(x.value, x.field.name);
+}
+
+void in_place_guard::watch(const named_values& message) {
+  for (const auto& x : message.fields())
+    watch(x.value, x.name);
 }
 
 void in_place_guard::check() {

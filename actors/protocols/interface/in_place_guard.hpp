@@ -11,6 +11,9 @@
 
 namespace caps {
 
+class named_values;
+class state_table;
+
 /// Detects in-place operations on tensors that messages may share, such as
 /// `node.weights().add_(x)`. They would change other nodes' data in one process
 /// but not across processes.
@@ -22,6 +25,10 @@ public:
 
   /// Watches a received tensor.
   void watch(const at::Tensor& x, std::string_view name);
+
+  /// Watches every value of a table or message.
+  void watch(const state_table& table);
+  void watch(const named_values& message);
 
   /// Ends all watches.
   /// @throws error naming a tensor that was modified in place

@@ -151,7 +151,7 @@ void peer_runner::take(const generic_message& x) {
     schema_->check(*values);
     auto& from = neighbors_[index];
     from.fresh = true;
-    watch_shared_tensors(*values);
+    guard_.watch(*values);
     algorithm_.receive(*this, from, std::move(*values));
     guard_.check();
   });
@@ -185,26 +185,16 @@ void peer_runner::update() {
 void peer_runner::run_step(std::string_view function,
                            void (peer_algorithm::*member)(peer_node&) const) {
   guard_.watch(weights_buffer(), "weights");
-  watch_shared_tensors(state());
+  guard_.watch(state());
   for (size_t i = 0; i < neighbors_.size(); ++i) {
     neighbors_[i].active = is_active(i);
-    watch_shared_tensors(neighbors_[i].state);
-    watch_shared_tensors(neighbors_[i].message);
+    guard_.watch(neighbors_[i].state);
+    guard_.watch(neighbors_[i].message);
   }
   attributed(algorithm_.name(), function, [&] {
     (algorithm_.*member)(*this);
     guard_.check();
   });
-}
-
-void peer_runner::watch_shared_tensors(const state_table& table) {
-  for (const auto& x : table.entries())
-    guard_.watch(x.value, x.field.name);
-}
-
-void peer_runner::watch_shared_tensors(const named_values& message) {
-  for (const auto& x : message.fields())
-    guard_.watch(x.value, x.name);
 }
 
 /// Momentum, weight decay or Adam would otherwise be ignored silently.

@@ -61,8 +61,6 @@ private:
   named_values example_message();
   named_values checked_message(const peer_neighbor& to);
   void take(const generic_message& x);
-  void watch_shared_tensors(const state_table& table);
-  void watch_shared_tensors(const named_values& message);
   void require_optimizer_use();
 
   const peer_algorithm& algorithm_;

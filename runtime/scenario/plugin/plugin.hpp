@@ -13,6 +13,7 @@
 // flush any output earlier.
 
 #include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/federated/federated_algorithm.hpp"
 #include "actors/protocols/interface/peer_algorithm.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/scenario/plugin/abi.hpp"

@@ -38,6 +38,7 @@ caps_python_test(pip_install REQUIRES python.venv COMMAND
 set(names
   federated_data
   robust
+  federated
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   task_failures task_recordings task_semantics torchscript worker)

@@ -1,0 +1,47 @@
+#include "actors/protocols/federated/fedbuff.hpp"
+
+#include "actors/protocols/federated/federated_algorithm.hpp"
+
+#include <ATen/TensorOperators.h>
+
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+class fedbuff_algorithm final : public federated_algorithm {
+public:
+  fedbuff_algorithm() : federated_algorithm("fedbuff") {
+    defaults().weighting = "uniform";
+  }
+
+  void options(option_visitor& visitor) override {
+    visitor.real(
+      "staleness_exponent", exponent_, non_negative(),
+      "an upload that is tau rounds stale is divided by (1 + tau) to "
+      "this power; 0 disables the scaling");
+  }
+
+  federated_traits traits() const override { return {.asynchronous = true}; }
+
+  void aggregate(federated_server& server) const override {
+    std::vector<at::Tensor> scaled;
+    for (const auto& x : server.uploads())
+      scaled.push_back(
+        x.message["delta"]
+        / std::pow(1 + static_cast<double>(x.staleness), exponent_));
+    server.optimizer_step(server.mean(scaled));
+  }
+
+private:
+  double exponent_ = 0.5;
+};
+
+} // namespace
+
+std::unique_ptr<protocol_factory> fedbuff() {
+  return std::make_unique<fedbuff_algorithm>();
+}
+
+} // namespace caps

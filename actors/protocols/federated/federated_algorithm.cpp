@@ -1,0 +1,96 @@
+#include "actors/protocols/federated/federated_algorithm.hpp"
+
+#include "actors/protocols/federated/client_runner.hpp"
+#include "actors/protocols/federated/server_runner.hpp"
+#include "actors/protocols/server/parameter_server_options.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+void check_fields(const std::vector<state_field>& fields) {
+  for (const auto& x : fields)
+    if (x.per_neighbor || x.copied_on_join)
+      throw input_error(fmt::format(
+        "state '{}': per_neighbor and copied_on_join apply only to peers",
+        x.name));
+}
+
+} // namespace
+
+named_values
+federated_algorithm::broadcast(const federated_server& server) const {
+  return {{"weights", server.weights()}};
+}
+
+void federated_algorithm::local_step(federated_client& client) const {
+  client.optimizer_step(client.gradient());
+}
+
+named_values federated_algorithm::upload(federated_client& client) const {
+  return {{"delta", client.received()["weights"].sub(client.weights())}};
+}
+
+void federated_algorithm::aggregate(federated_server& server) const {
+  server.optimizer_step(server.mean("delta"));
+}
+
+void federated_algorithm::describe(option_visitor& visitor) {
+  options(visitor);
+  common_.describe(visitor, traits());
+}
+
+std::unique_ptr<protocol> federated_algorithm::make(node_context& node) const {
+  if (node.role() == node_role::parameter_server)
+    return attributed(name_, "server_state", [&] {
+      return std::make_unique<server_runner>(node, *this);
+    });
+  return attributed(name_, "client_state", [&] {
+    return std::make_unique<client_runner>(node, *this);
+  });
+}
+
+server_requirements federated_algorithm::servers() const {
+  return {.servers = 1,
+          .shared_steps = true,
+          .workers_update = true,
+          .rounds = federated_rounds{.concurrency = common_.concurrency,
+                                     .uploads = traits().asynchronous
+                                                  ? common_.buffer_size
+                                                  : common_.concurrency,
+                                     .local_epochs = common_.local_epochs,
+                                     .local_steps = common_.local_steps}};
+}
+
+used_settings federated_algorithm::uses(const exchange_plan&) const {
+  return used_with_servers();
+}
+
+round_cost federated_algorithm::cost(const node_setting& node) const {
+  auto clients = node.nodes - 1;
+  auto messages = static_cast<double>(servers().rounds->uploads_of(clients));
+  if (node.role == node_role::parameter_server)
+    return {1, messages, messages * traits().broadcast_vectors};
+  messages /= clients; // on average
+  return {1, messages, messages * traits().upload_vectors};
+}
+
+void federated_algorithm::check(const node_setting& node) const {
+  validate(node);
+  if (node.role != node_role::parameter_server)
+    return;
+  try {
+    common_.check(traits(), node.nodes - 1);
+    check_fields(server_state());
+    check_fields(client_state());
+    if (node.communication->adaptive)
+      throw input_error("communication.timeout cannot be \"adaptive\"; set a "
+                        "duration");
+  } catch (const input_error& e) {
+    throw input_error(fmt::format("{}: {}", name_, e.what()));
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,35 @@
+#include "actors/protocols/federated/fedprox.hpp"
+
+#include "actors/protocols/federated/federated_algorithm.hpp"
+
+#include <ATen/TensorOperators.h>
+
+namespace caps {
+
+namespace {
+
+class fedprox_algorithm final : public federated_algorithm {
+public:
+  fedprox_algorithm() : federated_algorithm("fedprox") {}
+
+  void options(option_visitor& visitor) override {
+    visitor.real("mu", mu_, non_negative(),
+                 "weight of the proximal term; 0 is fedavg");
+  }
+
+  void local_step(federated_client& client) const override {
+    auto drift = client.weights() - client.received()["weights"];
+    client.optimizer_step(client.gradient().add(drift, mu_));
+  }
+
+private:
+  double mu_ = 0.01;
+};
+
+} // namespace
+
+std::unique_ptr<protocol_factory> fedprox() {
+  return std::make_unique<fedprox_algorithm>();
+}
+
+} // namespace caps

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+
+#include <memory>
+
+namespace caps {
+
+/// FedProx (Li et al., MLSys 2020, algorithm 2): `fedavg` whose clients
+/// minimize
+///
+///     F_i(w) + mu / 2 |w - x|^2
+///
+/// where x is the global model of the round.
+std::unique_ptr<protocol_factory> fedprox();
+
+} // namespace caps

@@ -1,0 +1,72 @@
+#include "actors/protocols/federated/scaffold.hpp"
+
+#include "actors/protocols/federated/federated_algorithm.hpp"
+
+#include <ATen/TensorOperators.h>
+
+namespace caps {
+
+namespace {
+
+class scaffold_algorithm final : public federated_algorithm {
+public:
+  scaffold_algorithm() : federated_algorithm("scaffold") {}
+
+  /// c must remain the weighted sum of all c_i, so uploads must be exact.
+  federated_traits traits() const override {
+    return {.broadcast_vectors = 2, .upload_vectors = 2, .compressible = false};
+  }
+
+  /// For the same reason, all restart when a client may have lost its c_i.
+  std::vector<state_field> server_state() const override {
+    return {{.name = "control", .reset_on_view_change = true}};
+  }
+
+  std::vector<state_field> client_state() const override {
+    return server_state();
+  }
+
+  named_values broadcast(const federated_server& server) const override {
+    return {{"weights", server.weights()},
+            {"control", server.state()["control"]}};
+  }
+
+  void local_step(federated_client& client) const override {
+    auto correction = client.received()["control"] - client.state()["control"];
+    client.optimizer_step(client.gradient());
+    client.set_weights(
+      client.weights().sub(correction, client.learning_rate()));
+  }
+
+  named_values upload(federated_client& client) const override {
+    auto delta = client.received()["weights"] - client.weights();
+    auto steps = static_cast<double>(client.steps());
+    auto change
+      = delta / (steps * client.learning_rate()) - client.received()["control"];
+    client.state().set("control", client.state()["control"] + change);
+    return {{"delta", delta}, {"control_change", change}};
+  }
+
+  void aggregate(federated_server& server) const override {
+    server.optimizer_step(server.mean("delta"));
+    double share = 0;
+    for (const auto& x : server.uploads())
+      share += x.weight;
+    server.state().set("control", server.state()["control"]
+                                    + share * server.mean("control_change"));
+  }
+
+  void validate(const node_setting& node) const override {
+    if (node.learning_rate <= 0)
+      throw input_error("scaffold divides by the learning rate, which must be "
+                        "above 0 in every round");
+  }
+};
+
+} // namespace
+
+std::unique_ptr<protocol_factory> scaffold() {
+  return std::make_unique<scaffold_algorithm>();
+}
+
+} // namespace caps
