@@ -186,6 +186,9 @@ alpha = 0.3
 [model]
 name = "logistic"
 
+[training]
+rounds = 5
+
 [optimizer]
 lr = 0.02
 

@@ -46,6 +46,8 @@ foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
 endforeach()
+caps_pytest(new_protocol ${bin}/python ${here}/test_new_protocol.py
+  REQUIRES python.pip_install)
 caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm APPEND PROPERTY ENVIRONMENT_MODIFICATION
