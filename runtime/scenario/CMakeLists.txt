@@ -22,6 +22,7 @@ caps_sources(scenario GROUP python
   python/method_call.cpp
   python/protocol_class.cpp
   python/protocol_worker.cpp
+  python/python_federated.cpp
   python/python_peer.cpp
   python/python_protocol.cpp
   python/shared_arena.cpp)

@@ -2,13 +2,17 @@
 
 # Every worker process imports this package, so its modules import third-party
 # libraries only where they use them.
-from .nodes import Message, Neighbor, PeerNode
-from .protocol import NodeSetting, PeerProtocol, State, option
+from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
+from .protocol import FederatedProtocol, NodeSetting, PeerProtocol, State, option
 from .runs import Run, RunError, load, run
 from .task import Task
 from .viewer import Viewer
 
 __all__ = [
+    "ClientUpload",
+    "FederatedClient",
+    "FederatedProtocol",
+    "FederatedServer",
     "Message",
     "Neighbor",
     "NodeSetting",

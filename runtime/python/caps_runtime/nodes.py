@@ -7,7 +7,7 @@ shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Union
 
 if TYPE_CHECKING:
@@ -211,3 +211,75 @@ class PeerNode(_TrainingNode):
         that the trait ``zero_sum`` names."""
         values = {"own": own, "factor": factor}
         self._link.call("record_flow", values, neighbor=neighbor.id, field=str(field))
+
+
+class FederatedClient(_TrainingNode):
+    """A sampled client of a `FederatedProtocol`, during its round.
+
+    Its optimizer is the scenario's ``[optimizer]``, restarted in every round.
+
+    Attributes:
+        clients: The number of clients in the run, sampled or not.
+        round: The rounds completed before the current one.
+        steps: The local steps completed in this round.
+        received: The server's broadcast. The round starts from its field "weights".
+    """
+
+    clients: int
+    round: int
+    steps: int
+    received: Message
+
+    def __init__(self, link: NodeLink, received: Sequence[str], **rest: Any) -> None:
+        super().__init__(link, received=Message(link, "client.received", received), **rest)
+
+
+class ClientUpload(_Proxy):
+    """A client's result of one round.
+
+    Attributes:
+        id: The client's id.
+        weight: Its fraction of the run's training samples, or 1 / clients with
+            ``protocol.weighting = "uniform"``. Sums to 1 over all clients of the run.
+        steps: The local steps that it took.
+        staleness: The server updates since its broadcast; 0 unless the algorithm is asynchronous.
+        message: The result of its ``upload``.
+    """
+
+    id: int
+    weight: float
+    steps: int
+    staleness: int
+    message: Message
+
+    def __init__(self, link: NodeLink, label: str, names: Sequence[str], **rest: Any) -> None:
+        super().__init__(link, message=Message(link, label, names), **rest)
+
+
+class FederatedServer(Node):
+    """The server of a `FederatedProtocol`.
+
+    Its optimizer is ``protocol.outer``; by default, ``weights = weights - direction``.
+
+    Attributes:
+        clients: The number of clients in the run, sampled or not.
+        round: The rounds completed before the current one.
+        uploads: In ``aggregate``, the uploads by ascending client id; at least one.
+    """
+
+    clients: int
+    round: int
+    uploads: Sequence[ClientUpload]
+
+    def __init__(self, link: NodeLink, uploads: Sequence[dict[str, Any]], **rest: Any) -> None:
+        super().__init__(link, uploads=tuple(ClientUpload(link, **x) for x in uploads), **rest)
+
+    def mean(self, values: str | Iterable[Value]) -> Value:
+        """Return the mean over `uploads`, weighted by their ``weight``.
+
+        Args:
+            values: The name of a field, which is faster, or one value per upload.
+        """
+        if isinstance(values, str):
+            return self._link.call("mean", field=values)
+        return self._link.call("mean", {str(i): x for i, x in enumerate(values)})

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, ClassVar, Literal, TypeVar
 
-from .nodes import Message, Neighbor, PeerNode, Value
+from .nodes import FederatedClient, FederatedServer, Message, Neighbor, PeerNode, Value
 
 _T = TypeVar("_T", bool, int, float, str)
 
@@ -54,7 +54,7 @@ class State:
             reset edge starts with the initial one.
         reset_on_view_change: Whether the value restarts in every membership view.
         copied_on_join: Whether a joining node copies the value from the node that gives it its
-            parameters. Not for per-neighbor state.
+            parameters. Only for a peer's per-node state.
     """
 
     initial: Literal["zeros", "weights", "buffers"] | float = "zeros"
@@ -171,3 +171,57 @@ class PeerProtocol(_Protocol):
     def update(self, node: PeerNode) -> None:
         """The part of a step after the exchange."""
         raise NotImplementedError
+
+
+class FederatedProtocol(_Protocol):
+    """Base class of client/server algorithms. In each round::
+
+        the server samples clients and sends them its broadcast;
+        each client repeats: compute the gradient; local_step
+        each client sends its upload;
+        the server waits for the uploads; aggregate
+
+    The defaults are FedAvg (McMahan et al. 2017) with a server optimizer (Reddi et al. 2021), and
+    ``[protocol]`` has the keys of ``fedavg``. The runtime does the sampling, waiting, deadlines,
+    duplicates, compression, buffer averaging, snapshots and membership changes. Options and traits
+    are declared as in `PeerProtocol`.
+    """
+
+    _kind = "federated"
+
+    #: The server's state by name, available in ``server.state``.
+    server_state: Mapping[str, State] = MappingProxyType({})
+    #: What each client keeps between its rounds, initialized when it is first sampled.
+    client_state: Mapping[str, State] = MappingProxyType({})
+    #: Without rounds in lock step: a client that has uploaded is replaced at once, and the server
+    #: aggregates every ``protocol.buffer_size`` uploads.
+    asynchronous: bool = False
+    #: The sizes of the messages in multiples of the parameters, for cost estimates.
+    broadcast_vectors: float = 1.0
+    upload_vectors: float = 1.0
+    #: Whether ``protocol.compressor`` may compress an upload's fields of shape [P].
+    compressible: bool = True
+    #: Whether the server optimizer, ``protocol.outer``, has an effect.
+    uses_server_optimizer: bool = True
+
+    def broadcast(self, server: FederatedServer) -> Mapping[str, Value]:
+        """Return the message for the clients of a round, without changing the server.
+
+        It must have the field "weights", [P], and the same names and shapes in every call.
+        """
+        return {"weights": server.weights}
+
+    def local_step(self, client: FederatedClient) -> None:
+        """Update the client's parameters after each gradient."""
+        client.optimizer_step(client.gradient)
+
+    def upload(self, client: FederatedClient) -> Mapping[str, Value]:
+        """Return the client's result, with the same names and shapes in every call.
+
+        By default, the field "delta" holds the pseudo-gradient.
+        """
+        return {"delta": client.received["weights"] - client.weights}
+
+    def aggregate(self, server: FederatedServer) -> None:
+        """Update the server from its uploads."""
+        server.optimizer_step(server.mean("delta"))

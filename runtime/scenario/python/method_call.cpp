@@ -78,11 +78,17 @@ void method_call::define(std::string name, function f) {
 
 named_values method_call::run(worker_channel& channel, shared_arena& arena,
                               nlohmann::json request,
-                              std::chrono::nanoseconds timeout) {
+                              std::chrono::nanoseconds timeout,
+                              std::vector<std::string>& first_reads) {
   using clock = std::chrono::steady_clock;
   arena_ = &arena;
   request["method"] = method_;
   request["arguments"] = std::move(arguments_);
+  auto& lent = request["lent"] = nlohmann::json::object();
+  for (const auto& label : first_reads)
+    if (bindings_.contains(label))
+      lent[label] = lend(label);
+  request["free"] = free_;
   auto reply = channel.call("call", {std::move(request)}, timeout).fields;
   for (clock::duration spent{0}; reply.at("request") != "return";) {
     auto start = clock::now();
@@ -94,6 +100,7 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
     if (timeout.count() > 0 && spent > timeout)
       channel.fail_with_timeout();
   }
+  reply.at("first_reads").get_to(first_reads);
   write_back();
   check_loans();
   return unpack(reply.at("values"));

@@ -64,8 +64,11 @@ public:
 
   /// Sends `request` and the arguments, and returns the method's result.
   /// Throws like `worker_channel::call`, or `error` for a refused change.
+  /// @param first_reads the labels that the method's previous call read before
+  ///   it changed the node. Sending their values at once saves round trips.
   named_values run(worker_channel& channel, shared_arena& arena,
-                   nlohmann::json request, std::chrono::nanoseconds timeout);
+                   nlohmann::json request, std::chrono::nanoseconds timeout,
+                   std::vector<std::string>& first_reads);
 
 private:
   struct binding {

@@ -5,6 +5,7 @@
 #include "runtime/scenario/python/python_protocol.hpp"
 
 #include <initializer_list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -75,6 +76,8 @@ private:
   nlohmann::json instance_;
   /// Once the worker is lost, other nodes fail at once instead of in turn.
   mutable std::optional<worker_lost_error> loss_;
+  /// By method; see `method_call::run`.
+  mutable std::map<std::string, std::vector<std::string>> first_reads_;
   mutable std::mutex mutex_;
 };
 

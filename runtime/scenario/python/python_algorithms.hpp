@@ -3,6 +3,7 @@
 #include "runtime/scenario/python/protocol_class.hpp"
 
 #include <memory>
+#include <utility>
 
 // The C++ protocol interfaces, implemented by calls of a Python class.
 
@@ -11,6 +12,35 @@ namespace caps {
 /// Returns a `peer_algorithm` for a subclass of `caps_runtime.PeerProtocol`.
 std::unique_ptr<protocol_factory>
 make_python_peer(std::unique_ptr<protocol_class> code);
+
+/// Returns a `federated_algorithm` for a subclass of
+/// `caps_runtime.FederatedProtocol`.
+std::unique_ptr<protocol_factory>
+make_python_federated(std::unique_ptr<protocol_class> code);
+
+/// Implements the functions that both interfaces have.
+template <class Algorithm>
+class python_algorithm : public Algorithm {
+public:
+  explicit python_algorithm(std::unique_ptr<protocol_class> code)
+    : Algorithm(code->name()), code_(std::move(code)) {}
+
+  void options(option_visitor& visitor) override { code_->describe(visitor); }
+
+  void validate(const node_setting& node) const override {
+    code_->validate(node);
+  }
+
+  std::unique_ptr<protocol> make(node_context& node) const override {
+    code_->start();
+    return Algorithm::make(node);
+  }
+
+protected:
+  using access = method_call::access;
+
+  std::unique_ptr<protocol_class> code_;
+};
 
 /// Offers the members of `Node` in nodes.py, and returns its attributes.
 template <class Node>

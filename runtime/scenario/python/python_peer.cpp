@@ -105,12 +105,9 @@ void add_peer_argument(method_call& call, peer_node& node) {
   call.add_argument("peer", std::move(attributes));
 }
 
-class python_peer final : public peer_algorithm {
+class python_peer final : public python_algorithm<peer_algorithm> {
 public:
-  explicit python_peer(std::unique_ptr<protocol_class> code)
-    : peer_algorithm(code->name()), code_(std::move(code)) {}
-
-  void options(option_visitor& visitor) override { code_->describe(visitor); }
+  using python_algorithm::python_algorithm;
 
   peer_traits traits() const override { return parse_peer_traits(*code_); }
 
@@ -147,26 +144,13 @@ public:
 
   void update(peer_node& node) const override { run_step("update", node); }
 
-  void validate(const node_setting& node) const override {
-    code_->validate(node);
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    code_->start();
-    return peer_algorithm::make(node);
-  }
-
 private:
-  using access = method_call::access;
-
   void run_step(std::string method, peer_node& node) const {
     method_call call{std::move(method), access::read_write,
                      node.weights().device()};
     add_peer_argument(call, node);
     code_->run(call, node.context(), {node.step()});
   }
-
-  std::unique_ptr<protocol_class> code_;
 };
 
 } // namespace

@@ -37,8 +37,10 @@ components with_python_protocol(components known,
     = std::make_shared<registry<protocol_factory>>(*known.protocols);
   known.protocols->add(
     {entry_point_name(source.entry_point), "written in Python", [=] {
-       return make_python_peer(
-         std::make_unique<protocol_class>(worker, defaults));
+       auto code = std::make_unique<protocol_class>(worker, defaults);
+       return worker->description().at("kind") == "peer"
+                ? make_python_peer(std::move(code))
+                : make_python_federated(std::move(code));
      }});
   return known;
 }

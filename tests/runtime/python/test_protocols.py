@@ -9,13 +9,15 @@ from torch.testing import assert_close
 
 EXAMPLES = Path(__file__).parents[3] / "scenarios/examples/protocols"
 DSGD = f"protocol.python={EXAMPLES}/dsgd.py:DSGD"
+FEDPROX = f"protocol.python={EXAMPLES}/fedprox.py:FedProx"
+SCAFFOLD = "protocol.python=federated.py:Scaffold"
 NOISY = "protocol.python=peers.py:Noisy"
 FAULTY = "protocol.python=peers.py:Faulty"
 RESTART = 'fault=[{node=1, at="35ms", kind="restart", duration="30ms"}]'
 
 
-def assert_same_weights(sandbox, a, b, tolerance=0):
-    for node in range(3):
+def assert_same_weights(sandbox, a, b, tolerance=0, nodes=(0, 1, 2)):
+    for node in nodes:
         assert_close(sandbox.weights(a, node), sandbox.weights(b, node), atol=tolerance, rtol=0)
 
 
@@ -40,6 +42,36 @@ def test_changes_in_place_reach_the_node(sandbox):
     sandbox.train("protocols", "protocol.name=gradient_tracking", *settings, out="built_in")
     sandbox.train("protocols", "protocol.python=peers.py:Tracking", *settings)
     assert_same_weights(sandbox, "out", "built_in", tolerance=1e-12)
+
+
+@pytest.mark.parametrize(
+    ("scenario", "name", "python", "settings", "tolerance"),
+    [
+        ("protocols", "fedprox", FEDPROX, ["protocol.mu=0.7", "protocol.compressor=half"], 1e-4),
+        ("ring", "fedprox", FEDPROX, ["protocol.mu=0.7"], 1e-5),
+        ("protocols", "scaffold", SCAFFOLD, ["model.dtype=float64", RESTART], 1e-12),
+    ],
+)
+def test_a_federated_protocol_equals_the_built_in(
+    sandbox, scenario, name, python, settings, tolerance
+):
+    settings = [*settings, "protocol.clients_per_round=2"]
+    sandbox.train(scenario, f"protocol.name={name}", *settings, out="built_in")
+    sandbox.train(scenario, python, *settings)
+    server = 3 if scenario == "ring" else 4
+    assert_same_weights(sandbox, "out", "built_in", tolerance, nodes=[server])
+
+
+def test_a_fork_of_an_asynchronous_federated_run_draws_the_same_noise(sandbox):
+    options = "protocol={python='federated.py:Private', asynchronous=true, buffer_size=2}"
+    sandbox.train("protocols", options, "compute.step_time_std=4ms")
+    sandbox.command("fork", "out/run.caps", "--at=30", "--trust", "--out=fork", "--threads=2")
+    assert_same_weights(sandbox, "out", "fork", nodes=[4])
+
+
+def test_a_broadcast_is_read_only(sandbox):
+    output = sandbox.train("protocols", "protocol.python=federated.py:Overwriting", code=1)
+    assert "in upload: client.received['weights'] is read-only" in output
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ from .errors import TaskError
 from .loading import check_version, import_source, source_code
 
 #: The program's own base classes. A protocol may derive from those of the installed package.
-_BASES = {x._kind: x for x in (protocol.PeerProtocol,)}
+_BASES = {x._kind: x for x in (protocol.PeerProtocol, protocol.FederatedProtocol)}
 _REQUIRED_METHODS = {"peer": ("message", "update")}
 _CHOICES = {
     "order": ("exchange_within_update", "update_then_exchange"),

@@ -47,10 +47,16 @@ class NodeLink:
     comparing that copy, before each request that could observe them.
     """
 
-    def __init__(self, channel: Channel, arena: SharedArena) -> None:
+    def __init__(
+        self, channel: Channel, arena: SharedArena, free: int, lent: dict[str, list]
+    ) -> None:
         self._channel, self._arena = channel, arena
         #: The offset of the arena's unused part.
-        self._free = 0
+        self._free = free
+        #: The places of values that the program sent in advance, until the first `call`.
+        self._lent: dict[str, list] | None = lent
+        #: The labels that were read until then.
+        self._first_reads: list[str] = []
         #: The values that were read since the node last changed, by label.
         self._current: dict[str, Any] = {}
         #: The arena offsets of the program's tensors, by address. Views keep addresses unique.
@@ -63,7 +69,12 @@ class NodeLink:
 
     def get(self, label: str) -> Any:
         if label not in self._current:
-            value = self._request({"request": "get", "label": label})
+            if self._lent is not None:
+                self._first_reads.append(label)
+            if self._lent and label in self._lent:
+                value = self._view(*self._lent[label])
+            else:
+                value = self._request({"request": "get", "label": label})
             if isinstance(value, torch.Tensor):
                 self._read.setdefault(value.data_ptr(), []).append((value, label))
             self._current[label] = value
@@ -80,6 +91,7 @@ class NodeLink:
         """Calls a function of the node with named tensors and numbers, and JSON arguments."""
         request = self._pack(function, {} if values is None else values)
         self._current.clear()
+        self._lent = None
         return self._request({**request, **arguments})
 
     def finish(self, result: Mapping[str, Any]) -> dict[str, Any]:
@@ -90,7 +102,7 @@ class NodeLink:
                     f"a tensor was modified in place after it was assigned to {label}, which "
                     f"stores a copy; modify {label} itself, or compute a new tensor"
                 )
-        return self._pack("return", result)
+        return {**self._pack("return", result), "first_reads": self._first_reads}
 
     def _request(self, fields: dict[str, Any]) -> Any:
         self._channel.send(encode({"fields": json.dumps(fields)}, {}))
@@ -100,9 +112,9 @@ class NodeLink:
         self._free = reply["free"]
         if "error" in reply:
             raise ProtocolError(reply["error"])
-        if "tensor" not in reply:
-            return reply["value"]
-        dtype, shape, offset = reply["tensor"]
+        return self._view(*reply["tensor"]) if "tensor" in reply else reply["value"]
+
+    def _view(self, dtype: str, shape: Sequence[int], offset: int) -> torch.Tensor | float:
         tensor = self._arena.view(DTYPES[dtype], shape, offset)
         if not shape:
             return tensor.item()

@@ -21,6 +21,8 @@ from .wire import Channel
 #: Builds the arguments of methods from their descriptions, by kind.
 _ARGUMENTS = {
     "peer": nodes.PeerNode,
+    "client": nodes.FederatedClient,
+    "server": nodes.FederatedServer,
     "neighbor": nodes.Neighbor,
     "message": nodes.Message,
     "setting": lambda link, **fields: protocol.NodeSetting(**fields),
@@ -51,10 +53,17 @@ class ProtocolWorker(RequestHandler):
         return declarations.describe_instance(self._instance(options).protocol), {}
 
     def call(
-        self, _: Tensors, options: str, method: str, seed: int, arguments: list, returns: bool
+        self,
+        _: Tensors,
+        options: str,
+        method: str,
+        seed: int,
+        arguments: list,
+        returns: bool,
+        **arena: Any,
     ) -> Reply:
         """Runs a method, which sends requests of its own in place of the reply."""
-        instance, link = self._instance(options), NodeLink(self._channel, self._arena)
+        instance, link = self._instance(options), NodeLink(self._channel, self._arena, **arena)
         proxies = _make_arguments(link, arguments)
         instance.generators.seed(seed)
         try:
