@@ -48,7 +48,7 @@ void add_plugin_option(CLI::App& app, common_options& options) {
 void add_consent_options(CLI::App& app, common_options& options) {
   add_plugin_option(app, options);
   app.add_flag("--trust", options.trust,
-               "Run the recording's plugins and Python task without asking");
+               "Run the recording's plugins and Python code without asking");
 }
 
 void add_scheduler_options(CLI::App& app, scheduler_options& options) {

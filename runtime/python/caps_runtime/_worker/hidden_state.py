@@ -60,7 +60,7 @@ class ChangeWatch:
         queue, seen = collections.deque(roots), {}
         while queue and len(self._watched) < _MAX_WATCHED:
             path, value = queue.popleft()
-            if isinstance(value, _SCALARS) or id(value) in seen or _is_foreign(value):
+            if isinstance(value, _SCALARS) or id(value) in seen:
                 continue
             seen[id(value)] = value
             if isinstance(value, GENERATOR_TYPES):
@@ -69,7 +69,8 @@ class ChangeWatch:
             contents = _contents(value)
             if type(value) is not tuple:
                 self._watched.append((path, value, contents))
-            queue.extend((_path(path, value, name), x) for name, x in contents.items())
+            own = ((name, x) for name, x in contents.items() if not _is_foreign(x))
+            queue.extend((_path(path, value, name), x) for name, x in own)
 
     def changed_path(self) -> str | None:
         """Names a value that has changed since construction, if there is one."""
