@@ -40,6 +40,7 @@ caf::behavior peer_runner::behavior() {
 
 bool peer_runner::visit_state(state_visitor& visitor) {
   peer_protocol::visit_state(visitor);
+  shared_message_.reset();
   for (auto& x : neighbors_)
     visit_nested(visitor, fmt::format("message of {}", x.id), x.message);
   if (channel_)
@@ -103,6 +104,17 @@ named_values peer_runner::message_for(node_id id) {
   return checked_message({id, 0, declared().of_neighbor(id)});
 }
 
+/// Except in async mode, a node sends all messages of a step at once.
+named_values peer_runner::message_to_send(size_t index) {
+  auto id = context().out_neighbors()[index];
+  if (!traits_.same_message_to_all
+      || context().communication().mode == communication_mode::async)
+    return message_for(id);
+  if (!shared_message_)
+    shared_message_ = message_for(id);
+  return *shared_message_;
+}
+
 named_values peer_runner::example_message() {
   if (!neighbors_.empty())
     return checked_message(neighbors_.front());
@@ -129,7 +141,7 @@ void peer_runner::send_to(size_t index) {
       send(index, std::move(*repair));
       return;
     }
-  auto values = message_for(context().out_neighbors()[index]);
+  auto values = message_to_send(index);
   auto content = attributed(algorithm_.name(), "message", [&] {
     return channel_ ? channel_->encode(index, values) : to_message({}, values);
   });
@@ -160,6 +172,7 @@ void peer_runner::take(const generic_message& x) {
 // -- steps --------------------------------------------------------------------
 
 void peer_runner::observe(const gradient_ready& x) {
+  shared_message_.reset();
   if (channel_)
     channel_->observe(x.loss, accuracy(x.correct, x.samples));
 }

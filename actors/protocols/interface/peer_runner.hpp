@@ -57,6 +57,7 @@ private:
 
   peer_neighbor make_neighbor(size_t index);
   named_values message_for(node_id id);
+  named_values message_to_send(size_t index);
   /// Returns a message of this node for any neighbor, even if it has none.
   named_values example_message();
   named_values checked_message(const peer_neighbor& to);
@@ -66,6 +67,8 @@ private:
   const peer_algorithm& algorithm_;
   peer_traits traits_;
   std::optional<message_schema> schema_;
+  /// The message of this step, if all neighbors get the same.
+  std::optional<named_values> shared_message_;
   std::optional<compressed_channel> channel_;
   std::optional<flow_repair> flows_;
   in_place_guard guard_;
