@@ -57,6 +57,19 @@ get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)
 list(FILTER changes EXCLUDE REGEX ^LD_LIBRARY_PATH=)
 set_tests_properties(python.private_data PROPERTIES ENVIRONMENT_MODIFICATION "${changes}")
 
+# The conformance and chaos suites on the example protocols.
+set(examples ${PROJECT_SOURCE_DIR}/scenarios/examples/protocols)
+set(program ${CMAKE_COMMAND} -E env CAPS_PYTHON=${bin}/python
+  $<TARGET_FILE:caps_runtime_program>)
+foreach(class DSGD FedProx)
+  string(TOLOWER ${class} name)
+  caps_python_test(conformance_${name} REQUIRES python.venv LABELS long COMMAND
+    ${program} test-protocol ${examples}/${name}.py:${class} --timeout 60 --force
+    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${name})
+  caps_python_test(chaos_${name} REQUIRES python.venv LABELS long COMMAND
+    ${program} chaos ${examples}/${name}.toml --runs 10)
+endforeach()
+
 if(NOT CAPS_SANITIZE)
   add_subdirectory(third_party)
 endif()
