@@ -147,14 +147,15 @@ void open_if_complete(coordinator_pointer self) {
 }
 
 /// Finished and offline nodes are part of a run snapshot, but do not handle the
-/// neighbor messages that would announce it.
+/// neighbor messages that would announce it. An idle client receives none.
 void send_marker_to_inactive(coordinator_pointer self, int64_t state) {
   auto& st = self->state;
   if (state <= st.states)
     return;
   st.states = state;
   for (const auto& node : st.config.nodes)
-    if (!st.running.contains(node.id) || !st.gate.expects(node.id))
+    if (st.config.has_clients || !st.running.contains(node.id)
+        || !st.gate.expects(node.id))
       caf::anon_send(node.handle, snapshot_marker{{}, state});
 }
 

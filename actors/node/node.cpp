@@ -126,7 +126,7 @@ caf::behavior node::make_behavior() {
       if (environment_->events != nullptr)
         environment_->events->end_edge(x.stamp.source, id());
     },
-    [this](const snapshot_marker& x) { save_while_inactive(x.number); },
+    [this](const snapshot_marker& x) { handle_marker(x); },
     [this](resume_node) { end_pause(); },
   };
   if (environment_->is_elastic)
@@ -562,12 +562,26 @@ void node::save(int64_t number) {
 
 void node::save_for_run_snapshot(int64_t number) {
   save(number);
-  reporter_.send_marker({{id(), step(), sequence_, 0}, number});
+  snapshot_marker marker{{id(), step(), sequence_, 0}, number};
+  reporter_.send_marker(marker);
+  if (environment_->unit == progress_unit::round)
+    outbox_.broadcast_control(caf::make_message(marker));
 }
 
-void node::save_while_inactive(int64_t number) {
-  if (phase_ != phase::training && events_.lacks_snapshot(number))
-    save(number);
+void node::handle_marker(const snapshot_marker& x) {
+  auto from = x.stamp.source; // `no_node` for the coordinator
+  auto is_due = events_.lacks_snapshot(x.number);
+  if (phase_ != phase::training) {
+    if (is_due && from == no_node)
+      save(x.number);
+    return;
+  }
+  if (environment_->unit != progress_unit::round)
+    return; // its next event saves it
+  if (is_due)
+    save_for_run_snapshot(x.number);
+  if (from != no_node && environment_->events != nullptr)
+    environment_->events->drain_edge(from, id(), x.number);
 }
 
 void node::announce_end() {

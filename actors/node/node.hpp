@@ -292,10 +292,11 @@ private:
   /// Reports the model and the training, traffic and protocol metrics.
   void report_results(node_reporter::trigger when);
   /// Saves the node's state before the current event for a run snapshot, and
-  /// sends markers to the coordinator and evaluator.
+  /// sends markers to the coordinator, the evaluator and federated neighbors.
   void save_for_run_snapshot(int64_t number);
-  /// Saves a finished or offline node, which has no events, for a run snapshot.
-  void save_while_inactive(int64_t number);
+  /// Saves a node that may have no further events for a run snapshot: one that
+  /// is finished, offline, or part of a federated run.
+  void handle_marker(const snapshot_marker& x);
   /// Waits for the pending computation and passes the state to the event sink.
   void save(int64_t number);
   /// The part of `visit_state` that only elastic runs have.

@@ -193,6 +193,11 @@ public:
   /// that edge.
   virtual void end_edge(node_id /*from*/, node_id /*to*/) {}
 
+  /// Called when `to` receives the marker of run snapshot `number` from `from`,
+  /// after all messages on that edge from before the cut.
+  virtual void drain_edge(node_id /*from*/, node_id /*to*/,
+                          int64_t /*number*/) {}
+
   /// Intercepts a message or timer for `to`. Returns true to take over its
   /// delivery from the links and the clock.
   /// @param delay the timer's delay; 0 for a message

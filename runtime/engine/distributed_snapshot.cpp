@@ -216,6 +216,18 @@ void distributed_snapshot::end_edge(node_id from, node_id to) {
   finish();
 }
 
+void distributed_snapshot::drain_edge(node_id from, node_id to,
+                                      int64_t number) {
+  {
+    std::lock_guard lock{mutex_};
+    if (!state_ || state_->number != number)
+      return;
+    state_->edges.erase({from, to});
+    state_->drained.emplace(from, to);
+  }
+  finish();
+}
+
 void distributed_snapshot::save_membership(membership_state& x,
                                            int64_t number) {
   {

@@ -57,6 +57,10 @@ local_actors all_actors_local(const run_plan& plan, run_observer& observer);
 /// outgoing edges. Edges with injected delays are not closed, so no further
 /// snapshots complete if such an edge crosses processes.
 ///
+/// Federated clients and their edges may be idle indefinitely. In such runs,
+/// the coordinator sends a marker to every node, and each node sends one over
+/// every edge without injected delays.
+///
 /// Under elastic membership, the membership actor is saved after the
 /// coordinator. A snapshot is valid only if it and all members are in the same
 /// view, with no view change, pause or partition in progress. Nodes whose
@@ -87,6 +91,7 @@ public:
   void save_node(saved_node x) override;
   bool end_node(node_id node) override;
   void end_edge(node_id from, node_id to) override;
+  void drain_edge(node_id from, node_id to, int64_t number) override;
   bool take(node_id to, const observed_message& x,
             std::chrono::nanoseconds delay) override;
 

@@ -63,7 +63,8 @@ std::optional<node_id> sender_of(const caf::message& x) {
     state_transfer, node_finished, with_buffers<parameters>, with_buffers<dual>,
     with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
     with_buffers<compressed_difference>, with_buffers<partial_parameters>,
-    running_sum, skip_steps, generic_message, with_buffers<generic_message>>(x);
+    running_sum, skip_steps, snapshot_marker, generic_message,
+    with_buffers<generic_message>>(x);
 }
 
 /// Returns the message inside an envelope; null if `x` is not an envelope.
@@ -164,7 +165,7 @@ std::string authorization_error_at_worker(const placement& where,
   if (is_head_command(content)
       || has_any_type<deadline_tick, all_joined, run_over, process_joined,
                       process_connected, process_lost, link_report,
-                      snapshot_marker, snapshot_chunk>(content))
+                      snapshot_chunk>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
     return authorization_error_at_worker(where, process, from, to, *inner);
