@@ -192,7 +192,8 @@ void training_state::visit_state(state_visitor& visitor) {
     }
   }
   visit_value(visitor, "weights", vectors_.weights());
-  visit_value(visitor, "gradient", vectors_.gradient());
+  if (!is_client_) // it uses each gradient in the event that delivers it
+    visit_value(visitor, "gradient", vectors_.gradient());
   visit_value(visitor, "buffers", vectors_.buffers());
   visit_nested(visitor, "optimizer", *optimizer_);
 }

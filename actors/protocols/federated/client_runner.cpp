@@ -143,13 +143,23 @@ void client_runner::visit_retained_state(state_visitor& visitor) {
     visit_nested(visitor, "compression", *compressor_);
 }
 
+/// Most snapshots are taken as a round begins, when the node's parameters are
+/// still the received ones and need no second copy.
+void client_runner::visit_received(state_visitor& visitor) {
+  if (steps_ == 0)
+    received_.set({"weights", at::Tensor{}});
+  visit_nested(visitor, "received", received_);
+  if (steps_ == 0)
+    received_.set({"weights", weights()});
+}
+
 bool client_runner::visit_state(state_visitor& visitor) {
   visit_retained_state(visitor);
   visit_value(visitor, "training", training_);
   if (!training_)
     return true;
-  visit_nested(visitor, "received", received_);
   visit_value(visitor, "steps", steps_);
+  visit_received(visitor);
   visit_value(visitor, "totals", totals_);
   auto is_canceled = next_.has_value();
   visit_value(visitor, "canceled", is_canceled);

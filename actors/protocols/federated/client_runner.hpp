@@ -41,6 +41,7 @@ private:
   generic_message make_upload();
   void end_round();
   void require_optimizer_use() const;
+  void visit_received(state_visitor& visitor);
 
   const federated_algorithm& algorithm_;
   federated_rounds rounds_;
