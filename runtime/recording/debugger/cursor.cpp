@@ -45,10 +45,6 @@ int64_t round_length(recording_file& file) {
                              round_steps_max);
 }
 
-bool trains(const recorded_node& x) {
-  return x.role != "parameter_server";
-}
-
 } // namespace
 
 std::optional<stride> stride_of(std::string_view text) {
@@ -62,7 +58,12 @@ std::optional<stride> stride_of(std::string_view text) {
 
 cursor::cursor(recording_file& file)
   : file_(file), index_(file), position_(file.first() - 1),
-    steps_per_round_(round_length(file)) {}
+    steps_per_round_(round_length(file)),
+    is_federated_(file.unit() == progress_unit::round) {}
+
+bool cursor::marks_progress(const recorded_node& x) const {
+  return (x.role == "parameter_server") == is_federated_;
+}
 
 int64_t cursor::time() {
   auto event = find_event(file_, position_);
@@ -152,7 +153,7 @@ void cursor::to(int64_t n, stride unit) {
   }
   auto last = index_.at(end());
   for (size_t i = 0; i < last.size(); ++i)
-    if (trains(file_.nodes()[i]) && last[i].step < steps)
+    if (marks_progress(file_.nodes()[i]) && last[i].step < steps)
       throw input_error(
         fmt::format("{} {} was not finished: node {} completed only {} steps",
                     name_of(unit), n, file_.nodes()[i].id, last[i].step));
@@ -182,7 +183,7 @@ int64_t cursor::rounds() {
   auto nodes = index_.at(position_);
   std::optional<int64_t> result;
   for (size_t i = 0; i < nodes.size(); ++i)
-    if (trains(file_.nodes()[i]) && !is_dead(i, nodes[i]))
+    if (marks_progress(file_.nodes()[i]) && !is_dead(i, nodes[i]))
       result = std::min(result.value_or(nodes[i].step), nodes[i].step);
   return result.value_or(0) / steps_per_round_;
 }
@@ -265,7 +266,8 @@ bool cursor::move_epochs(int64_t n) {
 }
 
 std::optional<int64_t> cursor::find_step_completion(int64_t n) {
-  if (std::ranges::none_of(file_.nodes(), trains))
+  if (std::ranges::none_of(file_.nodes(),
+                           [this](const auto& x) { return marks_progress(x); }))
     return std::nullopt;
   return index_.first_where([&](const std::vector<node_progress>& nodes) {
     return have_completed_step(nodes, n);
@@ -277,7 +279,7 @@ bool cursor::have_completed_step(const std::vector<node_progress>& nodes,
   // At least one node must have reached the step, even if all have crashed.
   bool made = false;
   for (size_t i = 0; i < nodes.size(); ++i) {
-    if (!trains(file_.nodes()[i]))
+    if (!marks_progress(file_.nodes()[i]))
       continue;
     made = made || nodes[i].step >= n;
     if (nodes[i].step < n && !is_dead(i, nodes[i]))

@@ -93,6 +93,9 @@ private:
 
   bool forward_steps(int64_t n);
   bool back_steps(int64_t n);
+  /// Whether the node's steps count toward the run's steps and rounds: those of
+  /// the server in a federated run, and otherwise those of the training nodes.
+  bool marks_progress(const recorded_node& x) const;
   bool move_rounds(int64_t n);
   bool move_epochs(int64_t n);
   /// Returns the event at which the last training node completed step `n`.
@@ -106,6 +109,7 @@ private:
   node_index index_;
   int64_t position_;
   int64_t steps_per_round_;
+  bool is_federated_;
   std::optional<std::vector<epoch_end>> epoch_ends_;
   /// The crash event of each crashed node, keyed by node index.
   std::optional<std::map<size_t, int64_t>> deaths_;
