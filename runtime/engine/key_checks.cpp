@@ -360,6 +360,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        "the data has no classes");
   idle("model.initialization", !has_start && x.model.name() == "gpt",
        "gpt has its own initialization");
+  idle("lr_schedule.unit", plan.environment->unit == progress_unit::round,
+       "the schedule of a federated run counts rounds");
   idle("training.drop_last", x.batch_size <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
        "the model has no buffers");

@@ -198,9 +198,23 @@ void reject_elastic_keys(const source_map& places) {
                                   places.where(key), key));
 }
 
+/// Every node gets the list of all members with each view, which takes 3.6 GB
+/// for this many.
+constexpr int64_t elastic_nodes_max = 30'000;
+
+void reject_large_views(const scenario& x, const source_map& places) {
+  if (x.nodes > elastic_nodes_max)
+    throw input_error(fmt::format(
+      "{}: nodes.count: elastic membership supports at most {} nodes; disable "
+      "it, and use only faults that crash a single node",
+      places.where("nodes.count"), elastic_nodes_max));
+}
+
 /// Returns why the scenario cannot be assumed to support elastic membership;
 /// empty if it can.
 std::string obstacle_to_elasticity(const scenario& x) {
+  if (x.nodes > elastic_nodes_max)
+    return fmt::format("there are more than {} nodes", elastic_nodes_max);
   if (x.mixing == "fastest")
     return "topology.mixing is \"fastest\"";
   if (std::ranges::any_of(x.link_overrides,
@@ -299,6 +313,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
     set_crashes(faults, plan.nodes);
     return;
   }
+  reject_large_views(x, places);
   reject_static_weights(x, places);
   reject_joining_servers(plan, places);
   auto rules = std::make_shared<membership_rules>();

@@ -85,9 +85,10 @@ void federated_algorithm::check(const node_setting& node) const {
     common_.check(traits(), node.nodes - 1);
     check_fields(server_state());
     check_fields(client_state());
-    if (node.communication->adaptive)
-      throw input_error("communication.timeout cannot be \"adaptive\"; set a "
-                        "duration");
+    if (node.communication->adaptive
+        || node.communication->timeout.count() == 0)
+      throw input_error("communication.timeout is the server's polling "
+                        "interval; set a duration above 0");
   } catch (const input_error& e) {
     throw input_error(fmt::format("{}: {}", name_, e.what()));
   }

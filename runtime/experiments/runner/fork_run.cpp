@@ -60,7 +60,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   if (auto length = take_length_settings(changes); !length.empty())
     if (auto last = extend_run(file, plan, length, known); at > last)
       throw input_error(fmt::format(
-        "--at {}: training.steps cannot change in the run's final rounds, "
+        "--at {}: the run's length cannot change in its final rounds, "
         "which begin at event {}; choose an earlier event, or use 'resume'",
         options.at, last + 1));
   report_options reports;

@@ -164,9 +164,10 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto others = options.settings;
   auto length = take_length_settings(others);
   if (!others.empty())
-    throw input_error(fmt::format(
-      "--set {}: resume can change only training.steps; use 'fork' instead",
-      others.front()));
+    throw input_error(
+      fmt::format("--set {}: resume can change only training.steps or "
+                  "training.rounds; use 'fork' instead",
+                  others.front()));
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
