@@ -20,6 +20,10 @@ foreach(protocol typed_dsgd scaled_dsgd)
   caps_set_test_environment(plugins.conformance_${protocol})
 endforeach()
 
+caps_add_plugin(test_federated test_federated.cpp)
+target_link_libraries(test_federated PRIVATE caps_options)
+target_compile_options(test_federated PRIVATE -O0)
+
 # An emulated GPU for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
 target_link_libraries(far_device PRIVATE caps_options)

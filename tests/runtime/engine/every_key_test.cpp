@@ -431,6 +431,12 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
         || name == "async_diloco" || name == "streaming_diloco"
         || name == "easgd")
       continue;
+    if (built_in_protocols().at(name).factory()->servers().rounds) {
+      check_keys({{"protocol.name=" + name, "topology.kind=ring", "link.drop=0",
+                   "training.epochs=5"},
+                  own_tables});
+      continue;
+    }
     words settings{fmt::format("protocol.name={}", name), "link.drop=0"};
     if (auto x = more.find(name); x != more.end())
       settings.insert(settings.end(), x->second.begin(), x->second.end());

@@ -52,6 +52,8 @@ caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
+set_property(TEST python.federated APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)
 # This one needs the real OpenCV.
 get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)
 list(FILTER changes EXCLUDE REGEX ^LD_LIBRARY_PATH=)

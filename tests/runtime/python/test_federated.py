@@ -2,6 +2,7 @@
 
 import copy
 import json
+import os
 from collections import OrderedDict
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from safetensors.torch import save_file
 from torch import nn
 from torch.nn.utils import parameters_to_vector
 
-from test_recovery import query, results, summary
+from test_recovery import query, results, running, summary, wait_for_snapshots
 
 # Written by tests/peer/flower_rounds.py.
 FLOWER = json.loads((Path(__file__).parents[2] / "peer" / "flower_rounds.json").read_text())
@@ -286,6 +287,12 @@ def test_compression_reduces_only_the_uploads(tiny):
     torch.testing.assert_close(tiny.weights(node=6), tiny.weights("full", 6), rtol=0, atol=0.01)
 
 
+def test_the_debugger_moves_by_server_rounds(tiny):
+    tiny.train("s", "protocol.clients_per_round=2")
+    moves = ["--command=goto round 3", "--command=step 1 round"]
+    assert "node 6 is at step 4" in tiny.command("replay", "out/run.caps", *moves)
+
+
 def test_python_task(sandbox):
     settings = ["protocol={name='scaffold', clients_per_round=2}", "training.rounds=4"]
     assert "round 4/4" in sandbox.train("ring", *settings)
@@ -305,10 +312,54 @@ def test_python_task(sandbox):
         (["protocol={name='fedbuff', deadline='1s'}"], "deadline"),
         (["protocol.name=scaffold", "optimizer.lr=0"], "divides by the learning rate"),
         (["communication.timeout=adaptive"], "set a duration"),
+        (["communication.timeout=0s"], "set a duration above 0"),
+        (
+            [
+                "nodes.count=30001",
+                "data.train=30001",
+                "partition.kind=iid",
+                "membership.elastic=true",
+            ],
+            "at most 30000 nodes",
+        ),
     ],
 )
 def test_invalid_settings(tiny, settings, message):
     assert message in tiny.train("s", *settings, code=2)
+
+
+# -- plugins -----------------------------------------------------------------------------------
+
+
+def train_plugin(sandbox, options, code=0):
+    flags = [f"--plugin={os.environ['CAPS_TEST_FEDERATED']}"]
+    protocol = f"protocol={{name='model_averaging', {options}}}"
+    return sandbox.train("s", protocol, flags=flags, code=code)
+
+
+def test_a_plugin_matches_flower(sandbox):
+    write_problem(sandbox, SHARDS)
+    train_plugin(sandbox, "local_epochs=4")
+    assert_close(sandbox, 3, flat(FLOWER["results"]["fedavg"]))
+
+
+@pytest.mark.parametrize(
+    ("options", "text"),
+    [
+        ("mistake='per_neighbor'", "state 'rounds': per_neighbor"),
+        ("mistake='no_weights'", "in broadcast: the message has no field 'weights'"),
+        ("mistake='in_place'", "in local_step: message field 'weights' was modified in place"),
+        ("mistake='no_optimizer'", "did not call optimizer_step in local_step"),
+        ("mistake='upload_shape'", "in upload: message field 'model' is float32 ["),
+        ("mistake='header'", "in upload: message field '@steps' must not start with '@'"),
+        ("mistake='unknown_field'", "in aggregate: the message has no field 'delta'"),
+        ("outer_lr=0.5", "did not call optimizer_step in aggregate"),
+    ],
+)
+def test_errors_name_the_protocol_and_the_field(tiny, options, text):
+    output = train_plugin(tiny, options, code=2 if "per_neighbor" in options else 1)
+    assert "model_averaging" in output.splitlines()[-1]
+    assert text in output
 
 
 # -- faults and snapshots ----------------------------------------------------------------------
@@ -389,6 +440,32 @@ def test_snapshots_and_threads_under_faults(tiny, name):
         tiny.command("fork", "out/run.caps", f"--at={position + 1}", "--out=fork", "--force")
         assert "resuming from the run snapshot" in (tiny.path / "fork/log.txt").read_text()
         assert results(tiny, "fork") == results(tiny, "out")
+
+
+# Some of these clients are never sampled, so no message tells them of a run snapshot.
+SPARSE = [
+    "nodes.count=60",
+    "partition.kind=iid",
+    "protocol={name='scaffold', clients_per_round=2}",
+    "training.rounds=40",
+    "recording.snapshot_steps=3",
+]
+
+
+def test_real_clock_snapshots_include_idle_clients(tiny):
+    tiny.train("s", *SPARSE, "compute.delay=10ms", flags=["--clock=real"])
+    assert len(summary(tiny)["nodes"]) < 61
+    assert query(tiny.path / "out/run.caps", "SELECT id FROM snapshot WHERE kind = 'run'")
+
+
+def test_a_killed_run_resumes_in_processes(tiny):
+    tiny.train("s", *SPARSE, out="simulated")
+    settings = [f"--set={x}" for x in [*SPARSE, "compute.delay=150ms"]]
+    with running(tiny, "--scenario=s.toml", "--out=out", "--processes=3", *settings) as run:
+        wait_for_snapshots(tiny, run, 3, count=1)
+    tiny.command("resume", "out", "--processes=2")
+    assert "resuming from the run snapshot" in (tiny.path / "out/log.txt").read_text()
+    assert results(tiny, "out")[0] == results(tiny, "simulated")[0]
 
 
 def test_resume_adds_rounds(tiny):
