@@ -25,6 +25,8 @@ caps_sources(actors GROUP protocols
   protocols/local_update/local_rounds.cpp
   protocols/local_update/local_sgd.cpp
   protocols/local_update/local_worker.cpp
+  protocols/local_update/neighbor_rounds.cpp
+  protocols/local_update/round_rule.cpp
   protocols/local_update/round_server.cpp
   protocols/local_update/round_worker.cpp
   protocols/local_update/slowmo.cpp
@@ -69,6 +71,15 @@ caps_sources(actors GROUP federated
   protocols/federated/scaffold.cpp
   protocols/federated/server_runner.cpp
   protocols/federated/upload_compressor.cpp)
+
+caps_sources(actors GROUP collective
+  protocols/collective/allreduce_sgd.cpp
+  protocols/collective/ring_allreduce.cpp
+  protocols/collective/ring_channel.cpp
+  protocols/collective/ring_protocol.cpp
+  protocols/collective/ring_replica.cpp
+  protocols/collective/ring_roster.cpp
+  protocols/local_update/ring_rounds.cpp)
 
 caps_sources(actors GROUP node
   clock/virtual_clock.cpp

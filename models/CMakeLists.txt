@@ -170,6 +170,7 @@ caps_sources(models GROUP compression
   compression/magnitude_filter.cpp
   compression/packed_indices.cpp
   compression/packed_ranges.cpp
+  compression/parts.cpp
   compression/powersgd.cpp
   compression/quantize8.cpp
   compression/replica.cpp

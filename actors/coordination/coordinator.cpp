@@ -104,13 +104,14 @@ void lose_worker(coordinator_pointer self, const node_failed& x) {
   caf::anon_send(st.config.evaluator, node_offline{x.stamp});
 }
 
-void finished(coordinator_pointer self, node_id id) {
+void finished(coordinator_pointer self, const message_stamp& last) {
   auto& st = self->state;
+  auto id = last.source;
   if (st.running.erase(id) == 0)
     return;
   st.config.observer->notify(node_done{id});
   if (st.config.membership)
-    caf::anon_send(st.config.membership, node_finished{{id, 0, 0, 0}});
+    caf::anon_send(st.config.membership, node_finished{last});
   if (!st.running.empty())
     return;
   if (!st.survived && st.end.code == exit_code::success)
@@ -160,9 +161,10 @@ void send_marker_to_inactive(coordinator_pointer self, int64_t state) {
 }
 
 /// Handles a node's final message.
-void leave(coordinator_pointer self, node_id id) {
+void leave(coordinator_pointer self, const message_stamp& last) {
   auto& st = self->state;
-  finished(self, id);
+  auto id = last.source;
+  finished(self, last);
   st.gate.leave(id);
   if (st.states > 0)
     for (const auto& node : st.config.nodes)
@@ -271,7 +273,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         state.config.observer->notify(
           step_progress{last.stamp.source, last.stamp.step});
         state.survived = true;
-        leave(self, last.stamp.source);
+        leave(self, last.stamp);
         if (is_server(state, last.stamp.source))
           end_workers(self);
       });
@@ -281,7 +283,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         receive_report(self, x, [self](const node_failed& last) {
           report_loss(self, last);
           end_clients_of(self, last);
-          leave(self, last.stamp.source);
+          leave(self, last.stamp);
         });
         return;
       }
@@ -294,7 +296,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
           && !servers.empty() && x.stamp.source != no_node
           && !is_server(self->state, x.stamp.source)) {
         lose_worker(self, x);
-        finished(self, x.stamp.source);
+        finished(self, x.stamp);
         return;
       }
       self->state.config.observer->notify(node_failure{event_of(self, x)});
@@ -302,7 +304,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       if (end.code == exit_code::success) // the first failure is the cause
         end = {exit_code_of(x.code), x.text};
       stop(self);
-      finished(self, x.stamp.source);
+      finished(self, x.stamp);
     },
     [self](stop_training) {
       auto& end = self->state.end;

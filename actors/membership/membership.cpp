@@ -1,5 +1,6 @@
 #include "actors/membership/membership.hpp"
 
+#include "actors/node/view_tracker.hpp"
 #include "messages/error_code.hpp"
 #include "models/base/options.hpp"
 
@@ -290,6 +291,28 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
   lose(id, x.permanent ? member_status::gone : member_status::offline, cause);
   if (!x.permanent)
     readmit(id);
+}
+
+void membership_state::handle_finish(const message_stamp& last) {
+  auto id = last.source;
+  auto is_on_ring = [this](node_id x) {
+    return edges[static_cast<size_t>(x)].self_weight > 0;
+  };
+  auto was_on_ring = config.rules->graph.ring && is_on_ring(id);
+  ending.erase(id);
+  if (auto& it = nodes[static_cast<size_t>(id)]; it != member_status::gone)
+    it = member_status::finished;
+  if (config.servers.contains(id))
+    stop_partitioned_workers(id);
+  abandon_offline_nodes();
+  if (!was_on_ring)
+    return;
+  // The ring of a view that the node has not entered would wait for it. After
+  // the whole ring has finished, the nodes outside of it get their turn.
+  auto view = last.sequence / view_tracker::sequences_per_view;
+  if (static_cast<int64_t>(view) < number
+      || std::ranges::none_of(active_senders(), is_on_ring))
+    change(fmt::format("node {} has finished", id));
 }
 
 void membership_state::handle_process_change(const process_change& x) {
@@ -890,15 +913,7 @@ membership(membership_actor::stateful_pointer<membership_state> self,
       self->state.start(caf::actor_cast<caf::actor>(self->current_sender()),
                         std::chrono::nanoseconds{x.elapsed});
     },
-    [self](const node_finished& x) {
-      auto& it = self->state.nodes[static_cast<size_t>(x.stamp.source)];
-      self->state.ending.erase(x.stamp.source);
-      if (it != member_status::gone)
-        it = member_status::finished;
-      if (self->state.config.servers.contains(x.stamp.source))
-        self->state.stop_partitioned_workers(x.stamp.source);
-      self->state.abandon_offline_nodes();
-    },
+    [self](const node_finished& x) { self->state.handle_finish(x.stamp); },
     [self](const view_bound& x) { self->state.handle_bound(x); },
     [self](const node_joined& x) {
       auto& st = self->state;

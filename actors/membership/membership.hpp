@@ -129,6 +129,7 @@ struct membership_state : membership_record {
   /// Handles a node's request to rejoin with a donor's state.
   void handle_rejoin_request(node_id id);
   void handle_rejected_update(const update_rejected& x);
+  void handle_finish(const message_stamp& last);
   void abandon_offline_nodes();
   /// Stops the workers that are partitioned from a finished server.
   void stop_partitioned_workers(node_id server);

@@ -85,6 +85,50 @@ void heal(adjacency& out, adjacency& in, const std::set<node_id>& live_nodes,
     }
 }
 
+/// Inserts `x` at the last position where it reaches both of its neighbors.
+/// Returns false if there is none.
+bool insert_into_ring(std::vector<node_id>& ring, node_id x,
+                      const partition_predicate& partitioned) {
+  for (auto i = ring.size(); i > 0; --i)
+    if (!partitioned(ring[i - 1], x)
+        && !partitioned(x, ring[i % ring.size()])) {
+      ring.insert(ring.begin() + static_cast<std::ptrdiff_t>(i), x);
+      return true;
+    }
+  return false;
+}
+
+/// Builds a ring greedily and removes its nodes from `left`.
+std::vector<node_id> take_ring(std::set<node_id>& left,
+                               const partition_predicate& partitioned) {
+  std::vector<node_id> ring{left.extract(left.begin()).value()};
+  auto insert
+    = [&](node_id x) { return insert_into_ring(ring, x, partitioned); };
+  // An insertion can make room for a node that was passed over.
+  while (std::erase_if(left, insert) > 0) {}
+  return ring;
+}
+
+std::vector<node_edges> ring_edges(size_t nodes, std::set<node_id> left,
+                                   const partition_predicate& partitioned) {
+  std::vector<node_id> ring;
+  while (left.size() > ring.size())
+    if (auto next = take_ring(left, partitioned); next.size() > ring.size())
+      ring = std::move(next);
+  std::vector<node_edges> result(nodes,
+                                 {.in = {}, .out = {}, .self_weight = 0});
+  for (size_t i = 0; i < ring.size(); ++i) {
+    auto& own = result[static_cast<size_t>(ring[i])];
+    if (ring.size() == 1)
+      own.self_weight = 1;
+    else
+      own = {{{ring[(i + ring.size() - 1) % ring.size()], 0.5}},
+             {ring[(i + 1) % ring.size()]},
+             0.5};
+  }
+  return result;
+}
+
 mixing_matrix view_mixing_matrix(const full_graph& all, const adjacency& in) {
   auto result = all.uniform || all.directed ? uniform_mixing(in)
                                             : metropolis_hastings_mixing(in);
@@ -96,6 +140,8 @@ mixing_matrix view_mixing_matrix(const full_graph& all, const adjacency& in) {
 std::vector<node_edges> edges_among(const full_graph& all,
                                     const std::set<node_id>& live_nodes,
                                     const partition_predicate& partitioned) {
+  if (all.ring)
+    return ring_edges(all.out.size(), live_nodes, partitioned);
   auto out = edges_left(all.out, live_nodes, partitioned);
   auto in = edges_left(all.in, live_nodes, [&](node_id to, node_id from) {
     return partitioned(from, to);

@@ -24,6 +24,8 @@ struct full_graph {
   bool lazy = false;
   /// Whether edges are added to reconnect a disconnected view.
   bool heals = true;
+  /// Whether the edges of each view are a directed ring through its nodes.
+  bool ring = false;
 };
 
 /// The edges of one node, by ascending neighbor id.
@@ -45,6 +47,10 @@ using partition_predicate = std::function<bool(node_id, node_id)>;
 /// Healing orders the components by smallest id and connects each to its
 /// predecessor, choosing the node of lowest degree (then lowest id) on either
 /// side. Fully partitioned components stay disconnected.
+///
+/// With `full_graph::ring`, the ring ascends by id unless it must avoid a
+/// partitioned edge. If several rings result, only the largest is kept. The
+/// nodes outside of it have no edges and a self weight of 0.
 std::vector<node_edges> edges_among(const full_graph& all,
                                     const std::set<node_id>& live_nodes,
                                     const partition_predicate& partitioned);

@@ -121,6 +121,8 @@ struct round_cost {
   /// Total volume of these messages, in multiples of the parameter vector's
   /// size.
   double vectors = 0;
+  /// The same for averaged buffers; unset if each message carries all of them.
+  std::optional<double> buffers{};
 };
 
 /// The rounds of a federated protocol. Its workers are clients: they train only
@@ -198,6 +200,11 @@ public:
   /// workers, connected to every server but not to each other.
   virtual server_requirements servers() const { return {}; }
 
+  /// Whether the peers form a directed ring in place of [topology]. Each
+  /// membership view then closes the ring and takes effect immediately. See
+  /// `ring_protocol`.
+  virtual bool forms_ring() const { return false; }
+
   /// Local updates per round. The [communication] schedule advances once per
   /// round.
   virtual int64_t local_steps() const { return 1; }
@@ -207,12 +214,14 @@ public:
   /// `peer_protocol::send_to` can be called at any time and any number of times
   /// per step.
   virtual std::vector<communication_mode> modes() const {
+    if (forms_ring())
+      return {communication_mode::sync};
     return {communication_mode::sync, communication_mode::overlap};
   }
 
   /// Whether the protocol tolerates dropped messages. If false, edges that
   /// dropped messages are reset in the next view.
-  virtual bool tolerates_drops() const { return true; }
+  virtual bool tolerates_drops() const { return !forms_ring(); }
 
   /// Returns the keys used with the given communication settings, whose
   /// schedule is null in a run with servers. A scenario that changes an unused

@@ -1,4 +1,5 @@
 #include "actors/node/protocol.hpp"
+#include "actors/protocols/collective/allreduce_sgd.hpp"
 #include "actors/protocols/federated/fedavg.hpp"
 #include "actors/protocols/federated/fedbuff.hpp"
 #include "actors/protocols/federated/fedprox.hpp"
@@ -73,6 +74,10 @@ registry<protocol_factory> built_in_protocols() {
               "gradient tracking: steps along an estimate of the global mean "
               "gradient (Nedic et al. 2017)",
               gradient_tracking});
+  result.add({"allreduce_sgd",
+              "synchronous data-parallel SGD with a ring all-reduce, as in "
+              "PyTorch DDP (Li et al. 2020)",
+              allreduce_sgd});
   result.add({"local_sgd",
               "local SGD: local steps with periodic averaging (Stich 2019); "
               "FedAvg when run with a server (McMahan et al. 2017)",

@@ -1,14 +1,13 @@
 #include "models/compression/caps_skipping.hpp"
 
 #include "models/compression/change_detection.hpp"
-#include "models/compression/packed_ranges.hpp"
+#include "models/compression/parts.hpp"
 #include "models/compression/value_format.hpp"
 #include "models/kernels/fused_pass.hpp"
 #include "models/kernels/nearest_half.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/clone.h>
-#include <ATen/ops/empty.h>
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/zeros.h>
 #include <ATen/ops/zeros_like.h>
@@ -16,7 +15,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <utility>
 
 namespace caps {
@@ -137,26 +135,6 @@ private:
   std::vector<double> metrics_;
 };
 
-/// Gathers `ranges` of `x` into a compressed vector.
-compressed_vector pack(const at::Tensor& x,
-                       const std::vector<element_range>& ranges,
-                       const value_format& format) {
-  int64_t numel = 0;
-  for (const auto& range : ranges)
-    numel += range.numel;
-  auto here = host_vector(x);
-  auto values = at::empty({numel}, here.options());
-  auto size = here.itemsize();
-  auto from = static_cast<const std::byte*>(here.data_ptr());
-  auto to = static_cast<std::byte*>(values.data_ptr());
-  for (const auto& range : ranges)
-    to = std::copy_n(from + range.offset * size, range.numel * size, to);
-  return {.kind = compression_kind::parts,
-          .numel = here.numel(),
-          .values = format.encode(values),
-          .indices = pack_ranges(ranges)};
-}
-
 class caps_compressor final : public stream_compressor {
 public:
   caps_compressor(const caps_options& options, const parameter_layout& layout,
@@ -191,7 +169,7 @@ private:
       unsent_ = at::zeros_like(x.values);
     auto sent = counted(
       selector_.select(unsent_, {x.values, x.weights, x.learning_rate}));
-    auto result = pack(unsent_, sent, format_);
+    auto result = pack_parts(unsent_, sent, format_);
     add_decompressed(result, -1, unsent_);
     return result;
   }
@@ -203,14 +181,14 @@ private:
                     ? selector_.select(copy_, previous_, wire_precision::exact)
                     : std::vector<bool>(selector_.parts().size(), true);
     previous_ = std::exchange(copy_, at::clone(x.weights));
-    return pack(x.values, counted(active), format_);
+    return pack_parts(x.values, counted(active), format_);
   }
 
   compressed_vector compress_parameters(const at::Tensor& weights,
                                         random_stream&) override {
     auto sent
       = counted(selector_.select(weights, residual_ ? copy_ : previous_));
-    auto result = pack(weights, sent, format_);
+    auto result = pack_parts(weights, sent, format_);
     place_decompressed(result, copy_);
     if (!residual_)
       save_previous(weights);
@@ -318,6 +296,8 @@ public:
   make(const parameter_layout& layout, random_stream& stream) const override {
     return std::make_unique<caps_compressor>(options_, layout, stream);
   }
+
+  bool only_skips_ranges() const override { return !options_.values.rounds(); }
 
   void check() const override {
     const auto& x = options_.threshold;

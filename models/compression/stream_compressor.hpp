@@ -83,12 +83,10 @@ protected:
 
 private:
   virtual compressed_vector compress_gradient(const gradient_to_send& x,
-                                              random_stream& stream)
-    = 0;
+                                              random_stream& stream) = 0;
 
   virtual compressed_vector compress_parameters(const at::Tensor& weights,
-                                                random_stream& stream)
-    = 0;
+                                                random_stream& stream) = 0;
 
   virtual void visit_own_state(state_visitor& visitor) = 0;
 
@@ -113,6 +111,10 @@ public:
   /// Whether the receiver must accumulate all messages to reconstruct a
   /// gradient (EF21).
   virtual bool sums_gradients() const { return false; }
+
+  /// Whether it only omits whole ranges and sends the other values exactly, so
+  /// that a sum of its outputs can be sent in the same way.
+  virtual bool only_skips_ranges() const { return false; }
 };
 
 /// The built-in stream compressors: none, each `compressor` with error

@@ -41,7 +41,7 @@ membership_config make_membership_config(const run_plan& plan,
   result.nodes = all_nodes.nodes;
   result.servers = {all_nodes.servers.begin(), all_nodes.servers.end()};
   result.synchronous
-    = result.servers.empty()
+    = result.servers.empty() && !plan.content.protocol.factory()->forms_ring()
       && plan.environment->communication.mode == communication_mode::sync;
   // Workers block on replies, so they do not tolerate drops.
   result.tolerates_drops

@@ -24,10 +24,20 @@ graph connect_servers(int64_t workers, int64_t servers) {
   return result;
 }
 
+graph directed_ring(int64_t nodes) {
+  auto result = empty_graph(nodes, true);
+  if (nodes > 1)
+    for (int64_t i = 0; i < nodes; ++i)
+      add_edge(result, i, (i + 1) % nodes);
+  return result;
+}
+
 graph build_topology(const scenario& x, const source_map& places) {
   auto servers = x.protocol.factory()->servers().servers;
   if (servers > 0)
     return connect_servers(x.nodes, servers);
+  if (x.protocol.factory()->forms_ring())
+    return directed_ring(x.nodes);
   return places.locate("topology.kind", [&] {
     auto seed = static_cast<uint64_t>(x.seed);
     random_stream stream{seed, no_node, "topology"};
@@ -97,6 +107,11 @@ exchange_plan make_exchange_plan(const scenario& x, const graph& topology,
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = x.dual_relaxation;
   result.adaptive = x.exchange_timeout == "adaptive";
+  if (result.adaptive && factory->forms_ring())
+    throw input_error(fmt::format(
+      "{}: communication.timeout: ring all-reduce cannot continue without a "
+      "late message, so it does not support \"adaptive\"; set a duration",
+      places.where("communication.timeout")));
   result.timeout = x.exchange_timeout_max;
   if (!result.adaptive)
     places.locate("communication.timeout",
@@ -111,7 +126,7 @@ std::pair<graph, exchange_plan> plan_communication(scenario& x,
                                                    const source_map& places) {
   auto factory = x.protocol.factory();
   exchange_plan communication;
-  if (factory->servers().servers > 0)
+  if (factory->servers().servers > 0 || factory->forms_ring())
     reset_unused_keys(x, factory->uses(communication), places);
   auto topology = build_topology(x, places);
   communication = make_exchange_plan(x, topology, places);

@@ -325,7 +325,13 @@ void plan_membership(run_plan& plan, const source_map& places) {
                   plan.topology.directed,
                   x.mixing == "uniform",
                   x.lazy,
-                  x.heals && peers && uses_all_edges};
+                  x.heals && peers && uses_all_edges,
+                  x.protocol.factory()->forms_ring()};
+  places.locate("membership.heal", [&] {
+    if (rules->graph.ring && !x.heals)
+      throw input_error("membership.heal: cannot be false, because ring "
+                        "all-reduce needs a closed ring; remove this key");
+  });
   for (const auto& y : faults)
     if (y.kind == fault_kind::join)
       rules->absent.insert(y.nodes.begin(), y.nodes.end());

@@ -211,8 +211,8 @@ traffic traffic_of(const run_plan& plan) {
     auto cost
       = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
     result.messages_per_round += cost.messages;
-    result.bytes_per_round
-      += cost.vectors * vector_bytes(plan) + cost.messages * added;
+    result.bytes_per_round += cost.vectors * vector_bytes(plan)
+                              + cost.buffers.value_or(cost.messages) * added;
     result.steps_per_round = cost.steps;
   }
   // An incomplete last round of local steps sends as much as a complete one.

@@ -71,6 +71,12 @@ changed_protocol(const scenario& original, const run_plan& plan,
   if (own->servers().shared_steps
       != original.protocol.factory()->servers().shared_steps)
     throw input_error("protocol.shared_steps: cannot change during a run");
+  if (own->forms_ring() != original.protocol.factory()->forms_ring())
+    throw input_error("protocol.collective: cannot change during a run");
+  if (own->forms_ring()
+      && own->local_steps() != original.protocol.factory()->local_steps())
+    throw input_error(
+      "protocol.local_steps: cannot change during a run with ring all-reduce");
   return own;
 }
 

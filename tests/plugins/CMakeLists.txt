@@ -46,6 +46,7 @@ caps_test(PROGRAM tests_plugins FILE far_device_test.cpp LABELS plugins device
 # Conformance suite for every built-in protocol.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     fedavg fedprox scaffold fedbuff
+    allreduce_sgd
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)
@@ -67,9 +68,26 @@ foreach(protocol local_sgd diloco)
   caps_set_test_environment(plugins.conformance_served_${protocol})
 endforeach()
 
+# Local updates with a ring all-reduce.
+foreach(protocol local_sgd diloco slowmo)
+  set(name plugins.conformance_ring_${protocol})
+  add_test(NAME ${name} COMMAND caps_runtime_program
+    test-protocol --protocol ${protocol} --timeout 60 --set protocol.collective=ring --force
+    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/ring_${protocol})
+  add_test(NAME plugins.chaos_ring_${protocol} COMMAND caps_runtime_program
+    chaos ${PROJECT_SOURCE_DIR}/scenarios/allreduce_sgd.toml --runs 40
+    --set "protocol={name='${protocol}', collective='ring', local_steps=3}")
+  foreach(test ${name} plugins.chaos_ring_${protocol})
+    caps_test_timeout(${test} 120)
+    set_tests_properties(${test} PROPERTIES LABELS plugins)
+    caps_set_test_environment(${test})
+  endforeach()
+endforeach()
+
 # Chaos tests: invariants must hold under random faults.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     fedavg fedprox scaffold fedbuff
+    allreduce_sgd
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)

@@ -8,34 +8,24 @@ namespace caps {
 
 namespace {
 
-class diloco_peer final : public local_rounds {
+class diloco_rule final : public round_rule {
 public:
-  diloco_peer(node_context& node, int64_t steps, bool final_sync,
-              const aggregation_rule& aggregation,
-              std::unique_ptr<optimizer> outer)
-    : local_rounds(node, steps, final_sync, aggregation),
-      outer_(std::move(outer)) {}
+  explicit diloco_rule(std::unique_ptr<optimizer> outer)
+    : outer_(std::move(outer)) {}
 
-  void share_state(state_visitor& visitor) override {
-    outer_.visit_state(visitor);
+  void begin(node_context& node) override {
+    outer_.begin(node.parameters().weights().read());
   }
 
-  bool visit_state(state_visitor& visitor) override {
-    local_rounds::visit_state(visitor);
+  void end_round(node_context& node) override {
+    outer_.step(node.parameters().weights(), node.parameters().gradient());
+  }
+
+  void visit_outer_state(state_visitor& visitor) override {
     outer_.visit_state(visitor);
-    return true;
   }
 
 private:
-  void begin_rounds() override {
-    outer_.begin(context().parameters().weights().read());
-  }
-
-  void end_round() override {
-    auto& own = context().parameters();
-    outer_.step(own.weights(), own.gradient());
-  }
-
   outer_step outer_;
 };
 
@@ -54,10 +44,9 @@ public:
   }
 
 private:
-  std::unique_ptr<protocol> make_peer(node_context& node) const override {
+  std::unique_ptr<round_rule> make_rule(node_context& node) const override {
     auto& own = node.parameters();
-    return std::make_unique<diloco_peer>(
-      node, local_steps(), final_sync(), aggregation(),
+    return std::make_unique<diloco_rule>(
       outer_.make(own.layout_ptr(), own.weights().read().options()));
   }
 

@@ -9,9 +9,8 @@ namespace {
 
 class local_sgd_factory final : public local_rounds_factory {
 private:
-  std::unique_ptr<protocol> make_peer(node_context& node) const override {
-    return std::make_unique<local_rounds>(node, local_steps(), final_sync(),
-                                          aggregation());
+  std::unique_ptr<round_rule> make_rule(node_context&) const override {
+    return std::make_unique<round_rule>();
   }
 
   /// SGD with learning rate 1 yields the mean of the workers' parameters.

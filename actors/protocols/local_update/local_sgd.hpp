@@ -7,8 +7,8 @@ namespace caps {
 /// Local SGD (Stich, "Local SGD converges fast and communicates little", ICLR
 /// 2019), or FedAvg (McMahan et al., AISTATS 2017) when run with a server.
 /// Nodes average their parameters every H local steps. Peers use the mixing
-/// matrix, which gives the exact mean on a complete graph. Optimizer state
-/// stays local.
+/// matrix, which gives the exact mean on a complete graph, or a ring
+/// all-reduce. Optimizer state stays local.
 ///
 /// Cost per node and H steps: one parameter vector per neighbor; with servers,
 /// one pseudo-gradient sent and one parameter vector received.

@@ -1,6 +1,5 @@
 #include "actors/protocols/local_update/slowmo.hpp"
 
-#include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/local_update/local_rounds.hpp"
 #include "models/optim/outer_step.hpp"
 #include "models/optim/sgd.hpp"
@@ -11,91 +10,72 @@ namespace caps {
 namespace {
 
 struct slowmo_options {
-  int64_t local_steps = 10;
-  bool final_sync = true;
   /// Slow learning rate alpha.
   double rate = 1;
   /// Slow momentum beta.
   double momentum = 0.7;
-  aggregation_rule aggregation;
 };
 
-class slowmo_protocol final : public local_rounds {
+class slowmo_rule final : public round_rule {
 public:
-  slowmo_protocol(node_context& node, const slowmo_options& options)
-    : local_rounds(node, options.local_steps, options.final_sync,
-                   options.aggregation),
-      options_(options),
+  explicit slowmo_rule(const slowmo_options& options)
+    : options_(options),
       slow_(std::make_unique<sgd>(sgd_options{.momentum = options.momentum})) {}
 
-  void share_state(state_visitor& visitor) override {
-    slow_.visit_state(visitor);
-    visit_value(visitor, "gamma", gamma_);
+  void begin(node_context& node) override {
+    slow_.begin(node.parameters().weights().read());
   }
 
-  bool visit_state(state_visitor& visitor) override {
-    local_rounds::visit_state(visitor);
-    share_state(visitor);
-    return true;
+  void begin_round(node_context& node) override {
+    gamma_ = node.optimizer().learning_rate();
   }
 
-private:
-  void begin_rounds() override {
-    slow_.begin(context().parameters().weights().read());
-  }
-
-  void begin_round() override {
-    gamma_ = context().optimizer().learning_rate();
-  }
-
-  void end_round() override {
+  void end_round(node_context& node) override {
     // The parameters did not change at learning rate 0.
     if (gamma_ == 0)
       return;
-    auto& own = context().parameters();
+    auto& own = node.parameters();
     slow_.rule().learning_rate(options_.rate * gamma_);
     slow_.step(own.weights(), own.gradient(), 1 / gamma_);
   }
 
+  void visit_outer_state(state_visitor& visitor) override {
+    slow_.visit_state(visitor);
+  }
+
+  void visit_state(state_visitor& visitor) override {
+    visit_outer_state(visitor);
+    visit_value(visitor, "gamma", gamma_);
+  }
+
+private:
   slowmo_options options_;
   outer_step slow_;
   /// Learning rate at the start of the round.
   double gamma_ = 0;
 };
 
-class slowmo_factory final : public protocol_factory {
+class slowmo_factory final : public peer_rounds_factory {
 public:
   void describe(option_visitor& visitor) override {
-    describe_local_steps(visitor, options_.local_steps);
-    describe_final_sync(visitor, options_.final_sync);
+    peer_rounds_factory::describe(visitor);
     visitor.real(
       "slow_lr", options_.rate, positive(),
       "slow learning rate alpha, relative to the inner learning rate");
     visitor.real("slow_momentum", options_.momentum, between_open(0, 1),
                  "slow momentum beta; 0 with slow_lr = 1 equals local_sgd");
-    options_.aggregation.describe(visitor);
-  }
-
-  int64_t local_steps() const override { return options_.local_steps; }
-
-  used_settings uses(const exchange_plan& communication) const override {
-    return used_in_local_rounds(communication, options_.aggregation);
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<slowmo_protocol>(node, options_);
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 1);
-  }
-
-  void check(const node_setting& node) const override {
-    check_aggregation(options_.aggregation, node);
+    aggregation_.describe(visitor);
   }
 
 private:
+  const aggregation_rule& aggregation() const override { return aggregation_; }
+
+  std::unique_ptr<round_rule> make_rule(node_context&) const override {
+    return std::make_unique<slowmo_rule>(options_);
+  }
+
   slowmo_options options_;
+  aggregation_rule aggregation_;
 };
 
 } // namespace

@@ -55,7 +55,10 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto plan
     = plan_of(file, known, consent_of(options, options.recording), &setup);
   setup.begin("preparing the fork");
-  auto [at, from] = find_fork_point(file, plan, options.at, options.from_start);
+  check_fork(file, options.at);
+  auto latest
+    = last_with_equal_replicas(file, plan, options.at, options.settings);
+  auto [at, from] = find_fork_point(file, plan, latest, options.from_start);
   auto changes = options.settings;
   if (auto length = take_length_settings(changes); !length.empty())
     if (auto last = extend_run(file, plan, length, known); at > last)
@@ -85,7 +88,11 @@ exit_code fork_run(const fork_options& options, const components& known) {
     if (!options.quiet)
       std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
   };
-  if (at < options.at)
+  if (at == latest && at < options.at)
+    warn(fmt::format("--at {}: forking after event {} instead, so that all "
+                     "replicas get the new settings in the same step",
+                     options.at, at));
+  if (at < latest)
     warn(fmt::format("--at {}: forking after event {} instead, because the "
                      "membership changes next; to keep that change, choose an "
                      "event after the following run snapshot",

@@ -5,6 +5,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -12,6 +13,16 @@
 #include <algorithm>
 
 namespace caps {
+
+namespace {
+
+bool changes_update_rule(const std::string& setting) {
+  return std::ranges::any_of(tables_of_setting(setting), [](const auto& x) {
+    return x == "optimizer" || x == "lr_schedule" || x == "protocol";
+  });
+}
+
+} // namespace
 
 replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from) {
@@ -102,6 +113,29 @@ fork_point find_fork_point(recording_file& file, const run_plan& plan,
       return {after, std::move(from)};
     after = *change - 1;
   }
+}
+
+int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
+                                 int64_t at,
+                                 const std::vector<std::string>& settings) {
+  const auto& e = *plan.environment;
+  if (!e.protocol->forms_ring()
+      || std::ranges::none_of(settings, changes_update_rule))
+    return at;
+  query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
+  furthest.bind(at);
+  auto step = furthest.next() ? furthest.integer(0).value_or(0) : 0;
+  // A node may apply the last all-reduce long before it counts that step.
+  auto last = e.steps_total() - 1;
+  auto is_ending = step >= last;
+  auto boundary = is_ending ? last : step - step % e.protocol->local_steps();
+  query reached{file, "SELECT min(first), max(first) FROM (SELECT "
+                      "min(sequence) AS first FROM event WHERE node_step >= ? "
+                      "GROUP BY destination)"};
+  reached.bind(boundary);
+  if (!reached.next() || (!is_ending && reached.integer(1) <= at))
+    return at;
+  return std::max<int64_t>(1, reached.integer(0).value_or(at + 1) - 1);
 }
 
 std::vector<scenario_change>

@@ -53,6 +53,13 @@ struct fork_point {
 fork_point find_fork_point(recording_file& file, const run_plan& plan,
                            int64_t at, bool from_start);
 
+/// Returns the last event up to `at` after which `settings` reach all replicas
+/// of a ring in the same step. It is earlier than `at` only if they change the
+/// update rule while some nodes have applied an all-reduce and others have not.
+int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
+                                 int64_t at,
+                                 const std::vector<std::string>& settings);
+
 /// Schedules `settings` to take effect after event `after`. Returns all changes
 /// of the new run, including those inherited from the recording.
 /// @param plan the plan of the recorded run, or of its calibrated simulation

@@ -126,7 +126,8 @@ TEST_CASE("the dropped-neighbor tests cover every peer protocol",
   auto known = built_in_protocols();
   for (const auto& x : known.entries()) {
     CAPTURE(x.name);
-    if (x.factory()->servers().servers == 0)
+    // A ring cannot drop a neighbor.
+    if (x.factory()->servers().servers == 0 && !x.factory()->forms_ring())
       CHECK(std::ranges::count(variants, x.name, &variant::protocol) > 0);
   }
 }

@@ -429,7 +429,7 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
   for (const auto& name : built_in_components().protocols->names()) {
     if (name == "dsgd" || name == "sync_sgd" || name == "async_sgd"
         || name == "async_diloco" || name == "streaming_diloco"
-        || name == "easgd")
+        || name == "easgd" || name == "allreduce_sgd")
       continue;
     if (built_in_protocols().at(name).factory()->servers().rounds) {
       check_keys({{"protocol.name=" + name, "topology.kind=ring", "link.drop=0",
@@ -443,6 +443,10 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
     check_keys(
       {settings, own_tables, {{"edge", "from = 0, to = 1, drop = 0.1"}}});
   }
+  // A dropped message would end this run.
+  check_keys({{"protocol.name=allreduce_sgd", "link.drop=0"},
+              {"protocol", "topology", "optimizer", "lr_schedule", "training",
+               "model.shared_init"}});
 }
 
 TEST_CASE("no component silently ignores a key", "[every_key]") {

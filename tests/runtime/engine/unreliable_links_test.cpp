@@ -106,12 +106,12 @@ std::vector<std::string> settings_of(const std::string& protocol) {
   return result;
 }
 
-/// Returns all peer-to-peer protocols.
+/// Returns the peer-to-peer protocols that can continue without a message.
 std::vector<std::string> peer_protocols() {
   std::vector<std::string> result;
   auto known = built_in_protocols();
   for (const auto& x : known.entries())
-    if (x.factory()->servers().servers == 0)
+    if (x.factory()->servers().servers == 0 && !x.factory()->forms_ring())
       result.push_back(x.name);
   return result;
 }

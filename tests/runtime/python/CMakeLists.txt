@@ -39,6 +39,7 @@ set(names
   federated_data
   robust
   federated
+  allreduce
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   task_failures task_recordings task_semantics torchscript worker)

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+
+namespace caps {
+
+/// Synchronous data-parallel SGD, as in PyTorch's DistributedDataParallel (Li
+/// et al., "PyTorch Distributed: experiences on accelerating data parallel
+/// training", VLDB 2020). Every node applies its optimizer to the unweighted
+/// mean of all gradients, which a ring all-reduce computes.
+///
+/// With CaPS, the blocks that a node skips count as zero in the mean, and a
+/// message omits those that all of its terms skip.
+///
+/// Cost per node and step: 2 (n - 1) messages, 2 (n - 1) / n gradients in all.
+std::unique_ptr<protocol_factory> allreduce_sgd();
+
+} // namespace caps

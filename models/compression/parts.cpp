@@ -1,0 +1,62 @@
+#include "models/compression/parts.hpp"
+
+#include "models/compression/packed_ranges.hpp"
+
+#include <ATen/ops/empty.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+
+namespace caps {
+
+namespace {
+
+/// Shorter runs of zeros save too little to pay for another range.
+constexpr int64_t zero_run_min = 8;
+
+template <class T>
+std::vector<element_range> nonzero_ranges(const at::Tensor& x) {
+  std::vector<element_range> result;
+  const auto* values = x.data_ptr<T>();
+  int64_t end = 0;
+  for (int64_t i = 0, numel = x.numel(); i < numel; ++i) {
+    if (values[i] == 0 && !std::signbit(values[i]))
+      continue;
+    if (result.empty() || i - end >= zero_run_min)
+      result.push_back({i, 0});
+    end = i + 1;
+    result.back().numel = end - result.back().offset;
+  }
+  return result;
+}
+
+} // namespace
+
+compressed_vector pack_parts(const at::Tensor& x,
+                             const std::vector<element_range>& ranges,
+                             const value_format& format) {
+  int64_t numel = 0;
+  for (const auto& range : ranges)
+    numel += range.numel;
+  auto here = host_vector(x);
+  auto values = at::empty({numel}, here.options());
+  auto size = here.itemsize();
+  auto from = static_cast<const std::byte*>(here.data_ptr());
+  auto to = static_cast<std::byte*>(values.data_ptr());
+  for (const auto& range : ranges)
+    to = std::copy_n(from + range.offset * size, range.numel * size, to);
+  return {.kind = compression_kind::parts,
+          .numel = here.numel(),
+          .values = format.encode(values),
+          .indices = pack_ranges(ranges)};
+}
+
+compressed_vector omit_zero_runs(const at::Tensor& x) {
+  auto here = host_vector(x);
+  auto ranges = here.scalar_type() == at::kFloat ? nonzero_ranges<float>(here)
+                                                 : nonzero_ranges<double>(here);
+  return pack_parts(here, ranges, {});
+}
+
+} // namespace caps
