@@ -138,7 +138,9 @@ def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name
             assert summary(sandbox, "fork")[key] == summary(sandbox)[key]
 
 
-@pytest.mark.parametrize(("name", "budget"), [("pdmm_sgd", 0), ("sync_sgd", 2**30)])
+@pytest.mark.parametrize(
+    ("name", "budget"), [("pdmm_sgd", 0), ("sync_sgd", 2**30), ("allreduce_sgd", 0)]
+)
 def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name, budget):
     settings = [*protocol(name), "training.epochs=60", "compute.delay=20ms"]
     settings += ["membership.elastic=false", f"recording.budget={budget}"]
