@@ -7,7 +7,7 @@ set(modules_models
 set(modules_actors
   links clock compute observation node membership evaluation coordination
   protocols/base protocols/gossip protocols/primal_dual protocols/server
-  protocols/local_update protocols)
+  protocols/collective protocols/local_update protocols)
 
 set(modules_runtime
   os
