@@ -1,7 +1,8 @@
 #include "runtime/engine/membership_plan.hpp"
 
+#include "actors/protocols/federated/federated_algorithm.hpp"
+#include "actors/protocols/interface/peer_algorithm.hpp"
 #include "runtime/os/heartbeat.hpp"
-#include "runtime/scenario/python/python_protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -220,9 +221,13 @@ std::string obstacle_to_elasticity(const scenario& x) {
   if (std::ranges::any_of(x.link_overrides,
                           [](const auto& edge) { return edge.weight >= 0; }))
     return "edge.weight is set";
-  // A protocol tells whether it supports views only when it enters one.
+  // Other protocols tell whether they support views only when they enter one.
+  auto factory = x.protocol.factory();
+  auto declares_state
+    = dynamic_cast<const peer_algorithm*>(&*factory) != nullptr
+      || dynamic_cast<const federated_algorithm*>(&*factory) != nullptr;
   if (built_in_protocols().find(x.protocol.name()) == nullptr
-      && !names_python_protocol(x.protocol.name()))
+      && !declares_state)
     return fmt::format("protocol '{}' is not built in (set it to true if the "
                        "protocol implements neighbors_changed)",
                        x.protocol.name());

@@ -180,6 +180,13 @@ public:
   /// Throws `input_error` for unknown keys. Options of a component are ignored
   /// if a source with higher precedence selects another component.
   void finish() const {
+    // With the wrong selector, all options of the component would be unknown.
+    for (auto [wrong, right] : {std::pair{"name", "kind"}, {"kind", "name"}})
+      if (auto x = source_.get(wrong); x != nullptr && !path_.empty()
+                                       && !known_.contains(wrong)
+                                       && known_.contains(right))
+        fail(*x, fmt::format("unknown key '{}'; did you mean '{}'?",
+                             full(wrong), right));
     for (const auto& [key, x] : source_) {
       if (known_.count(std::string{key.str()}) > 0 || is_overruled(key))
         continue;

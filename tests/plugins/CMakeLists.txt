@@ -24,6 +24,11 @@ caps_add_plugin(test_federated test_federated.cpp)
 target_link_libraries(test_federated PRIVATE caps_options)
 target_compile_options(test_federated PRIVATE -O0)
 
+caps_add_plugin(relay_sgd
+  ${PROJECT_SOURCE_DIR}/scenarios/examples/protocols/relay_sgd/relay_sgd.cpp)
+target_link_libraries(relay_sgd PRIVATE caps_options)
+target_compile_options(relay_sgd PRIVATE -O0)
+
 # An emulated GPU for machines without one.
 caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
 target_link_libraries(far_device PRIVATE caps_options)
@@ -144,10 +149,9 @@ foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,
   caps_set_test_environment(${name})
 endforeach()
 
-# Builds and runs the example plugin against a fresh installation.
+# Builds and runs new projects against a fresh installation.
 add_test(NAME plugins.out_of_tree COMMAND ${CMAKE_COMMAND}
   -D BUILD=${PROJECT_BINARY_DIR}
-  -D EXAMPLE=${CMAKE_CURRENT_SOURCE_DIR}/momentum_gossip
   -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/out_of_tree
   -D GENERATOR=${CMAKE_GENERATOR}
   -D COMPILER=${CMAKE_CXX_COMPILER}

@@ -1,12 +1,12 @@
-# Installs to an empty directory, builds the example plugin against it, and
-# runs it. (guides.plug_in does so with the commands of actors/protocols/tutorial.md.)
+# Installs to an empty directory, then builds and runs the C++ projects of
+# `new protocol` against it. guides.plug_in does so for the tutorial's example.
 cmake_minimum_required(VERSION 3.25)
 
 set(prefix ${SCRATCH}/installed)
-set(folder ${SCRATCH}/momentum_gossip)
+set(folder ${SCRATCH})
 set(caps_runtime ${prefix}/bin/caps_runtime)
 
-# Runs a command in the example's directory and stores its output in `out`.
+# Runs a command in `folder` and stores its output in `out`.
 function(run out)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${folder}
     OUTPUT_VARIABLE text ERROR_VARIABLE problem RESULT_VARIABLE code)
@@ -30,38 +30,46 @@ function(expect_same_file a b)
   endif()
 endfunction()
 
-file(STRINGS ${EXAMPLE}/momentum_gossip.cpp lines)
-list(LENGTH lines length)
-if(length GREATER 50)
-  message(FATAL_ERROR "the example has ${length} lines, but the limit is 50")
-endif()
-
 file(REMOVE_RECURSE ${SCRATCH})
-file(COPY ${EXAMPLE} DESTINATION ${SCRATCH})
+file(MAKE_DIRECTORY ${SCRATCH})
 if(SANITIZE)
   set(flags -DCMAKE_CXX_FLAGS=-fsanitize=${SANITIZE}\ -fno-sanitize=null,vptr)
 endif()
 run(out ${CMAKE_COMMAND} --install ${BUILD} --prefix ${prefix})
-run(out ${CMAKE_COMMAND} -B build -G ${GENERATOR} -DCMAKE_PREFIX_PATH=${prefix}
-  -DCMAKE_CXX_COMPILER=${COMPILER} -DCMAKE_BUILD_TYPE=${BUILD_TYPE} ${flags})
-run(out ${CMAKE_COMMAND} --build build)
 
-run(out ${caps_runtime} list protocols --plugin build/momentum_gossip.so)
-expect("${out}" "\nmomentum_gossip\n    SGD whose .*\n    beta = 0.9 ")
+# Creates and builds a project, and changes `folder` to it.
+macro(new_project name)
+  set(folder ${SCRATCH}/${name})
+  file(MAKE_DIRECTORY ${folder})
+  run(out ${caps_runtime} new protocol ${name} --out . ${ARGN})
+  run(out ${CMAKE_COMMAND} -B build -G ${GENERATOR} -DCMAKE_PREFIX_PATH=${prefix}
+    -DCMAKE_CXX_COMPILER=${COMPILER} -DCMAKE_BUILD_TYPE=${BUILD_TYPE} ${flags})
+  run(out ${CMAKE_COMMAND} --build build)
+  run(out ${caps_runtime} test-protocol build/${name}.so --protocol ${name} --out kit)
+  expect("${out}" "\n0 of 16 checks failed")
+endmacro()
+
+new_project(my_fedavg --federated)
+run(out ${caps_runtime} --scenario scenario.toml --out own)
+run(out ${caps_runtime} --scenario baseline.toml --out baseline)
+expect_same_file(own/8.safetensors baseline/8.safetensors)
+
+new_project(my_sgd)
+run(out ${caps_runtime} list protocols --plugin build/my_sgd.so)
+expect("${out}" "\nmy_sgd\n    a new peer-to-peer protocol\n    gamma = 1")
 
 # The plugin loads from the scenario, from the resolved scenario in another
 # directory, and in worker processes.
-run(out ${caps_runtime} --scenario ring4.toml --out first --threads 1)
-expect("${out}" "ring4: 4 nodes \\(ring\\), momentum_gossip")
+run(out ${caps_runtime} --scenario scenario.toml --out first --threads 1)
+expect("${out}" "my_sgd: 8 nodes \\(ring\\), my_sgd")
 run(out ${caps_runtime} --scenario first/scenario.toml --out second --threads 2)
-foreach(node 0 1 2 3)
+foreach(node RANGE 7)
   expect_same_file(first/${node}.safetensors second/${node}.safetensors)
 endforeach()
-run(out ${caps_runtime} --scenario ring4.toml --out processes --processes 2
+run(out ${caps_runtime} --scenario scenario.toml --out processes --processes 2
   --set training.epochs=1)
-expect("${out}" "2 processes, fixed membership")
-
-run(out ${caps_runtime} test-protocol build/momentum_gossip.so
-  --protocol momentum_gossip --out kit)
-expect("${out}" "\n0 of 16 checks failed")
+expect("${out}" "2 processes")
+if(out MATCHES "fixed membership")
+  message(FATAL_ERROR "a peer_algorithm supports elastic membership:\n${out}")
+endif()
 file(REMOVE_RECURSE ${SCRATCH})

@@ -9,6 +9,24 @@
 
 namespace caps {
 
+namespace {
+
+/// Graphs are connected, so n - 1 edges make a tree.
+void require_tree(const node_setting& node, std::string_view protocol) {
+  if (node.id != 0 || node.mixing == nullptr) // all nodes share the graph
+    return;
+  size_t degrees = 0;
+  for (const auto& neighbors : node.mixing->graph)
+    degrees += neighbors.size();
+  if (degrees != 2 * (node.mixing->graph.size() - 1))
+    throw input_error(fmt::format(
+      "{} requires a tree, but this topology has a cycle; set topology.kind "
+      "to \"chain\" or \"star\", or list the edges of a tree",
+      protocol));
+}
+
+} // namespace
+
 peer_traits zero_sum_traits(std::string name) {
   return {.modes = {communication_mode::sync},
           .compressible = false,
@@ -68,8 +86,10 @@ void peer_algorithm::check(const node_setting& node) const {
   } catch (const error& e) {
     throw input_error(fmt::format("protocol '{}': {}", name_, e.what()));
   }
-  if (own.needs_undirected_graph || !own.zero_sum.empty())
+  if (own.needs_undirected_graph || own.needs_tree || !own.zero_sum.empty())
     require_undirected(node, name_);
+  if (own.needs_tree)
+    require_tree(node, name_);
   if (own.needs_every_step || !own.zero_sum.empty())
     require_every_step(node, name_);
   check_compression(node);

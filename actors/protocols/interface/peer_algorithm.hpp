@@ -36,6 +36,9 @@ struct peer_traits {
   /// that lost messages are reset in the next view.
   bool tolerates_drops = true;
   bool needs_undirected_graph = false;
+  /// Whether the graph must be undirected and without cycles. Membership views
+  /// reconnect a tree as a tree.
+  bool needs_tree = false;
   /// Whether every edge must exchange in every step.
   bool needs_every_step = false;
   /// Whether the mixing weights have an effect.

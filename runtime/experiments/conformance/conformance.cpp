@@ -34,12 +34,13 @@ const setting_list jitter_settings{"link.latency=\"4ms\"",
                                    "link.jitter=\"3ms\"",
                                    "compute.step_time_std=\"3ms\""};
 
-/// Exchange schedules to try, in order. The options of some protocols require
-/// several local steps between exchanges.
+/// Exchange schedules and graphs to try, in order. Some protocols require
+/// several local steps between exchanges, or a tree.
 const std::vector<setting_list> rounds{
   {},
   {"communication.kind=\"round\"", "communication.steps=2"},
   {"communication.kind=\"round\"", "communication.steps=8"},
+  {"topology.kind=\"chain\""},
 };
 
 /// The exit status and output paths of one run.
@@ -118,8 +119,8 @@ private:
                           all, known_);
   }
 
-  /// Selects the first exchange schedule that the protocol accepts. Falls back
-  /// to the default, whose error is then reported.
+  /// Selects the first exchange schedule or graph that the protocol accepts.
+  /// Falls back to the default, whose error is then reported.
   void choose_round() {
     for (const auto& x : rounds) {
       round_ = x;

@@ -140,6 +140,8 @@ class PeerProtocol(_Protocol):
     #: are reset in the next view.
     tolerates_drops: bool = True
     needs_undirected_graph: bool = False
+    #: Whether the graph must be undirected and without cycles.
+    needs_tree: bool = False
     #: Whether every edge must exchange in every step.
     needs_every_step: bool = False
     #: Whether the mixing weights have an effect.

@@ -27,6 +27,7 @@ peer_traits parse_peer_traits(const protocol_class& code) {
           .only_averages = code.trait("only_averages"),
           .tolerates_drops = code.trait("tolerates_drops"),
           .needs_undirected_graph = code.trait("needs_undirected_graph"),
+          .needs_tree = code.trait("needs_tree"),
           .needs_every_step = code.trait("needs_every_step"),
           .uses_mixing = code.trait("uses_mixing"),
           .uses_optimizer = code.trait("uses_optimizer"),

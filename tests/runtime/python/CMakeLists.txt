@@ -49,6 +49,10 @@ foreach(name IN LISTS names)
 endforeach()
 caps_pytest(new_protocol ${bin}/python ${here}/test_new_protocol.py
   REQUIRES python.pip_install)
+caps_pytest(example_protocols ${bin}/python ${here}/test_example_protocols.py
+  REQUIRES python.pip_install)
+set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  CAPS_RELAY_SGD=set:$<TARGET_FILE:relay_sgd>)
 caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm APPEND PROPERTY ENVIRONMENT_MODIFICATION
