@@ -49,14 +49,14 @@ void aggregation_rule::describe(option_visitor& visitor) {
   auto why = fmt::format("aggregation is \"{}\"", name_);
   if (name_ != "trimmed_mean")
     visitor.idle("trim", why);
-  if (name_ != "centered_clipping")
+  if (!needs_center())
     for (auto key : {"clip_radius", "clip_iterations"})
       visitor.idle(key, why);
 }
 
 aggregation_rule aggregation_rule::for_buffers() const {
   auto result = *this;
-  if (name_ == "centered_clipping")
+  if (needs_center())
     result.name_ = "median";
   return result;
 }
@@ -71,8 +71,19 @@ void aggregation_rule::check(int64_t inputs, std::string_view who) const {
     name_, 2 * trim + 1, who, inputs, trim > 1 ? "lower protocol.trim, " : ""));
 }
 
-int64_t aggregation_rule::trim_for(size_t inputs) const {
-  return name_ == "median" ? static_cast<int64_t>(inputs) : trim_;
+void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
+                                 std::span<const double> weights,
+                                 const at::Tensor& center,
+                                 const at::Tensor& next) const {
+  if (is_mean())
+    average(vectors[0], weights[0], vectors.subspan(1), weights.subspan(1),
+            next);
+  else if (is_order_statistic())
+    trimmed_mean(vectors, name_ == "median" ? std::ssize(vectors) : trim_,
+                 next);
+  else
+    for (int64_t i = 0; i < clip_iterations_; ++i)
+      clip_around(i == 0 ? center : next, vectors, weights, clip_radius_, next);
 }
 
 void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
@@ -93,11 +104,7 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
   for (auto& x : shares)
     x /= total;
   result.renew([&](const at::Tensor& next) {
-    if (is_order_statistic())
-      return trimmed_mean(inputs, trim_for(inputs.size()), next);
-    for (int64_t i = 0; i < clip_iterations_; ++i)
-      clip_around(i == 0 ? result.read() : next, inputs, shares, clip_radius_,
-                  next);
+    aggregate(inputs, shares, result.read(), next);
   });
 }
 
@@ -108,17 +115,11 @@ void aggregation_rule::mix(const at::Tensor& own,
   auto self_weight = 1 - std::accumulate(weights.begin(), weights.end(), 0.0);
   if (is_mean())
     return average(own, self_weight, received, weights, next);
-  // Later iterations read the own vector after `next` was written.
-  auto is_overwritten = clip_iterations_ > 1 && next.is_alias_of(own);
-  std::vector inputs{is_overwritten ? own.clone() : own};
+  std::vector inputs{next.is_alias_of(own) ? own.clone() : own};
   inputs.insert(inputs.end(), received.begin(), received.end());
-  if (is_order_statistic())
-    return trimmed_mean(inputs, trim_for(inputs.size()), next);
   std::vector shares{self_weight};
   shares.insert(shares.end(), weights.begin(), weights.end());
-  clip_around(own, received, weights, clip_radius_, next);
-  for (int64_t i = 1; i < clip_iterations_; ++i)
-    clip_around(next, inputs, shares, clip_radius_, next);
+  aggregate(inputs, shares, own, next);
 }
 
 } // namespace caps

@@ -37,6 +37,8 @@ public:
     return name_ == "median" || name_ == "trimmed_mean";
   }
 
+  bool needs_center() const noexcept { return name_ == "centered_clipping"; }
+
   /// The rule for model buffers. A clipping radius has the unit of the
   /// parameters, so buffers get the median instead.
   aggregation_rule for_buffers() const;
@@ -45,6 +47,14 @@ public:
   /// @param who names the aggregating node in the error, such as "node 3"
   /// @throws input_error if that is too few for the rule to reject any
   void check(int64_t inputs, std::string_view who) const;
+
+  /// Writes the aggregate of `vectors`, at least one, to `next`.
+  /// @param weights one per vector; they sum to 1
+  /// @param center where clipping starts; other rules do not read it
+  /// @param next may alias `center`, but none of `vectors`
+  void aggregate(std::span<const at::Tensor> vectors,
+                 std::span<const double> weights, const at::Tensor& center,
+                 const at::Tensor& next) const;
 
   /// Aggregates at a server. Makes the aggregate of the defined `vectors` the
   /// next version of `result`, or leaves it unchanged if none is defined.
@@ -61,9 +71,6 @@ public:
            std::span<const double> weights, const at::Tensor& next) const;
 
 private:
-  /// Values to discard at each end of `inputs` sorted values.
-  int64_t trim_for(size_t inputs) const;
-
   std::string name_ = "mean";
   int64_t trim_ = 1;
   double clip_radius_ = 1;

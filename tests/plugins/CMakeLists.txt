@@ -106,17 +106,18 @@ endforeach()
 # Both suites with robust aggregation: protocol, rule and one more setting.
 # Median and trimmed mean converge to the minimizer only on IID data.
 foreach(case "sync_sgd trimmed_mean protocol.trim=1"
+    "fedavg centered_clipping protocol.clip_iterations=2"
     "dsgd centered_clipping protocol.clip_radius=0.5"
     "local_sgd median topology.kind=full")
   string(REPLACE " " ";" case "${case}")
   list(POP_FRONT case protocol rule setting)
   set(settings --set protocol.aggregation=${rule} --set ${setting})
-  add_test(NAME plugins.conformance_${rule} COMMAND caps_runtime_program
+  add_test(NAME plugins.conformance_${protocol}_${rule} COMMAND caps_runtime_program
     test-protocol --protocol ${protocol} ${settings} --set partition.kind=iid
-    --timeout 60 --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${rule})
-  add_test(NAME plugins.chaos_${rule} COMMAND caps_runtime_program
+    --timeout 60 --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol}_${rule})
+  add_test(NAME plugins.chaos_${protocol}_${rule} COMMAND caps_runtime_program
     chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml ${settings} --runs 40)
-  foreach(name plugins.conformance_${rule} plugins.chaos_${rule})
+  foreach(name plugins.conformance_${protocol}_${rule} plugins.chaos_${protocol}_${rule})
     caps_test_timeout(${name} 120)
     set_tests_properties(${name} PROPERTIES LABELS plugins)
     caps_set_test_environment(${name})

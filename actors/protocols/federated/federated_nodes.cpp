@@ -1,11 +1,12 @@
 #include "actors/protocols/federated/federated_nodes.hpp"
 
-#include "models/kernels/linear_sum.hpp"
 #include "models/optim/update.hpp"
 
 #include <ATen/ops/empty.h>
 
 #include <fmt/format.h>
+
+#include <algorithm>
 
 namespace caps {
 
@@ -28,6 +29,17 @@ at::Tensor federated_server::mean(std::string_view field) const {
 }
 
 at::Tensor federated_server::mean(const std::vector<at::Tensor>& values) const {
+  auto call = means_++;
+  if (!aggregation_.needs_center())
+    return combine(aggregation_, values, {});
+  centers_.resize(std::max(centers_.size(), means_));
+  centers_[call] = combine(aggregation_, values, centers_[call]);
+  return centers_[call].clone(); // the caller may modify it
+}
+
+at::Tensor federated_server::combine(const aggregation_rule& rule,
+                                     const std::vector<at::Tensor>& values,
+                                     const at::Tensor& center) const {
   if (values.size() != uploads_.size() || values.empty())
     throw error(fmt::format("mean needs one tensor per upload, but got {} for "
                             "{} uploads",
@@ -45,11 +57,17 @@ at::Tensor federated_server::mean(const std::vector<at::Tensor>& values) const {
     flat.push_back(values[i].contiguous().view(-1));
     total += uploads_[i].weight;
   }
-  std::vector<linear_term> terms;
-  for (size_t i = 0; i < flat.size(); ++i)
-    terms.push_back({uploads_[i].weight / total, flat[i]});
+  std::vector<double> shares;
+  for (const auto& x : uploads_)
+    shares.push_back(x.weight / total);
   auto result = at::empty({first.numel()}, first.options());
-  linear_sum(result, terms);
+  if (center.defined()) {
+    require_like(center, first, "the result of mean in the previous round");
+    result.copy_(center.view(-1));
+  } else if (rule.needs_center()) {
+    result.zero_();
+  }
+  rule.aggregate(flat, shares, result, result);
   return first.dim() == 1 ? result : result.view(first.sizes());
 }
 

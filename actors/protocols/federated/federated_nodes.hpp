@@ -5,6 +5,7 @@
 #include "actors/protocols/interface/in_place_guard.hpp"
 #include "actors/protocols/interface/named_values.hpp"
 #include "actors/protocols/interface/state_table.hpp"
+#include "models/consensus/aggregation.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -125,18 +126,30 @@ public:
   std::span<const client_upload> uploads() const noexcept { return uploads_; }
 
   /// Returns the mean of one field over `uploads`, weighted by their `weight`.
+  /// `protocol.aggregation` may replace it with a robust rule.
   /// @throws error if there is no such field
   at::Tensor mean(std::string_view field) const;
 
   /// Returns the mean of `values`, one tensor per upload, with the same
-  /// weights. All means of uploads are computed here.
+  /// weights. Centered clipping starts from the result of the corresponding
+  /// call in the previous round.
   /// @throws error if their number, dtypes or shapes differ
   at::Tensor mean(const std::vector<at::Tensor>& values) const;
 
 protected:
   using federated_node::federated_node;
 
+  /// Implements `mean` for any rule.
+  /// @param center where clipping starts; undefined for zero
+  at::Tensor combine(const aggregation_rule& rule,
+                     const std::vector<at::Tensor>& values,
+                     const at::Tensor& center) const;
+
   std::vector<client_upload> uploads_;
+  aggregation_rule aggregation_;
+  /// Calls of `mean` in this round and, for clipping, the last result of each.
+  mutable size_t means_ = 0;
+  mutable std::vector<at::Tensor> centers_;
 };
 
 } // namespace caps

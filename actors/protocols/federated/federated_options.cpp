@@ -42,6 +42,9 @@ void federated_options::describe(option_visitor& visitor,
   visitor.choice("weighting", weighting, {"samples", "uniform"},
                  "weight of a client in the mean of the uploads: proportional "
                  "to its number of training samples, or equal for all clients");
+  aggregation.describe(visitor);
+  if (aggregation.is_order_statistic())
+    visitor.idle("weighting", aggregation.name() + " is unweighted");
   if (traits.uses_server_optimizer)
     outer.describe(visitor);
   if (traits.compressible)
@@ -54,6 +57,8 @@ void federated_options::check(const federated_traits& traits,
     throw input_error(fmt::format(
       "{} is {}, but there are only {} clients; increase nodes.count",
       concurrency_key(traits), concurrency, clients));
+  auto per_round = concurrency > 0 ? concurrency : clients;
+  aggregation.check(traits.asynchronous ? buffer_size : per_round, "a round");
   outer.check();
   compression.factory().check();
   if (compression.factory().sums_gradients())

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "models/compression/stream_compressor.hpp"
+#include "models/consensus/aggregation.hpp"
 #include "models/optim/outer_optimizer.hpp"
 
 #include <chrono>
@@ -37,6 +38,7 @@ struct federated_options {
   std::chrono::nanoseconds deadline{0};
   /// "samples" or "uniform".
   std::string weighting = "samples";
+  aggregation_rule aggregation{};
   outer_optimizer_choice outer{{.learning_rate = 1}};
   compressor_choice compression{};
 

@@ -57,6 +57,10 @@ public:
   }
 
   void validate(const node_setting& node) const override {
+    if (!common_options().aggregation.is_mean())
+      throw input_error(
+        "scaffold needs the exact mean of its control variates; "
+        "remove protocol.aggregation");
     if (node.learning_rate <= 0)
       throw input_error("scaffold divides by the learning rate, which must be "
                         "above 0 in every round");

@@ -32,7 +32,9 @@ server_runner::server_runner(node_context& node,
     optimizer_(
       options_.outer.make(node.parameters().layout_ptr(), weights().options())),
     pool_(node), poll_timer_(node, node.communication().timeout),
-    round_timer_(node, options_.deadline) {}
+    round_timer_(node, options_.deadline) {
+  aggregation_ = options_.aggregation;
+}
 
 caf::behavior server_runner::behavior() {
   return {
@@ -201,8 +203,13 @@ void server_runner::aggregate() {
   call(algorithm_.name(), "aggregate", [&] { algorithm_.aggregate(*this); });
   if (round() == 0)
     require_optimizer_use();
+  if (std::exchange(means_, 0) == 0 && !aggregation_.is_mean())
+    throw error(fmt::format("protocol '{}' did not call mean in aggregate, so "
+                            "it would ignore protocol.aggregation",
+                            algorithm_.name()));
   if (buffers.front().defined())
-    context_.parameters().buffers().adopt(mean(buffers));
+    context_.parameters().buffers().adopt(
+      combine(aggregation_.for_buffers(), buffers, {}));
   uploads_.clear();
   if (pool_.take_membership_change()) {
     ++generation_;
@@ -227,6 +234,7 @@ void server_runner::visit_training_state(state_visitor& visitor) {
   visit_state_except_lr(visitor, *optimizer_);
   visitor.leave();
   pool_.visit_retained_state(visitor);
+  visit_value(visitor, "centers", centers_);
   visit_value(visitor, "generation", generation_);
   visit_value(visitor, "aggregated", aggregated_);
   visit_value(visitor, "staleness_sum", staleness_sum_);

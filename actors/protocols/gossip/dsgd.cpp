@@ -35,17 +35,6 @@ public:
 
   void update(peer_node& node) const override { node.average_weights(); }
 
-  /// Among older vectors, a node's own update would be trimmed as an outlier.
-  void validate(const node_setting& node) const override {
-    const auto& schedule = *node.communication->schedule;
-    if (aggregation().is_order_statistic()
-        && (mix_ != "fresh"
-            || (schedule.round() > 1 && !schedule.averages_in_groups())))
-      throw input_error("dsgd with " + aggregation().name()
-                        + " needs vectors of the same step; set protocol.mix = "
-                          "\"fresh\" and exchange in every step");
-  }
-
 private:
   std::string mix_ = "last";
 };

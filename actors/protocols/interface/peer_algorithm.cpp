@@ -94,7 +94,21 @@ void peer_algorithm::check(const node_setting& node) const {
     require_every_step(node, name_);
   check_compression(node);
   check_aggregation(aggregation_, node);
+  check_staleness(node);
   validate(node);
+}
+
+/// Among older vectors, a node's own update would be trimmed as an outlier.
+void peer_algorithm::check_staleness(const node_setting& node) const {
+  const auto& schedule = *node.communication->schedule;
+  auto are_fresh = traits().order == exchange_order::exchange_within_update
+                   && (schedule.round() == 1 || schedule.averages_in_groups());
+  if (aggregation_.is_order_statistic() && !are_fresh)
+    throw input_error(fmt::format(
+      "{} with {} needs vectors of the same step; exchange in every step, in "
+      "the order exchange_within_update (for dsgd, set protocol.mix = "
+      "\"fresh\")",
+      name_, aggregation_.name()));
 }
 
 void peer_algorithm::check_compression(const node_setting& node) const {

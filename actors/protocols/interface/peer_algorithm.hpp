@@ -120,6 +120,7 @@ public:
 
 private:
   void check_compression(const node_setting& node) const;
+  void check_staleness(const node_setting& node) const;
 
   std::string name_;
   compressor_choice compression_;

@@ -25,6 +25,7 @@ mean = [0]
 std = [1]
 """
 PEERS = "protocol={name='dsgd'}"
+FEDAVG = ["protocol={name='fedavg', clients_per_round=1}", "training.steps=0", "training.rounds=2"]
 FOLDER = "data.node_path=clients", "data.path=tables/test.csv"
 
 
@@ -92,9 +93,9 @@ def test_a_column_an_array_and_a_folder_give_the_same_shards(users):
         assert_close(users.weights(out, SERVER), users.weights("column", SERVER), atol=0, rtol=0)
 
 
-@pytest.mark.parametrize("flags", [[], ["--processes=2"]])
-def test_the_global_model_is_evaluated_on_each_client(users, flags):
-    assert "per-client test acc %: mean" in users.train("users", flags=flags, threads=2)
+@pytest.mark.parametrize(("settings", "flags"), [([], []), ([], ["--processes=2"]), (FEDAVG, [])])
+def test_the_global_model_is_evaluated_on_each_client(users, settings, flags):
+    assert "per-client test acc %: mean" in users.train("users", *settings, flags=flags, threads=2)
     found = results(users)
     assert list(found.index) == [*SIZES, "dan"]
     assert found.test_samples.to_dict() == {**TEST.user.value_counts(), "bob, jr": 0}

@@ -26,6 +26,8 @@ training = { steps = 200, batch_size = 32 }
 evaluation.every_steps = 100
 optimizer.lr = 0.2
 """
+ROUNDS = ["training.steps=0", "training.rounds=40", "evaluation.every_steps=0"]
+FEDAVG = ["protocol={name='fedavg', clients_per_round=5, local_steps=5}", *ROUNDS]
 PEERS = ["topology.kind=full", "protocol.mix=fresh"]
 ATTACKER = 'fault=[{kind="byzantine", node=2, scale=1e6, at="50ms"}]'
 
@@ -94,6 +96,17 @@ def test_rules_match_byzfl(sandbox, problem, options, role):
         assert weights(sandbox, node) == pytest.approx(problem["results"][options][role], rel=1e-12)
 
 
+@pytest.mark.parametrize("options", BYZFL[0]["results"])
+def test_fedavg_matches_byzfl(sandbox, options):
+    """After one local step with lr = 1, the pseudo-gradient is the gradient."""
+    problem = BYZFL[0]
+    write_quadratic(sandbox, problem["x"])
+    protocol = f'protocol={{name="fedavg", outer_lr={problem["lr"]}, {options}}}'
+    sandbox.train("quadratic", protocol, f"training.rounds={problem['steps']}", "optimizer.lr=1")
+    expected = problem["results"][options]["server"]
+    assert weights(sandbox, len(problem["x"])) == pytest.approx(expected, rel=1e-12)
+
+
 @pytest.mark.parametrize("rule", RULES)
 def test_rules_leave_out_non_finite_values(sandbox, rule):
     random = np.random.default_rng(1)
@@ -126,8 +139,9 @@ def test_rules_leave_out_non_finite_values(sandbox, rule):
         ["protocol={name='local_sgd', servers=1, local_steps=5}"],
         ["protocol={name='local_sgd', local_steps=5}", "topology.kind=full"],
         PEERS,
+        FEDAVG,
     ],
-    ids=["sync_sgd", "server", "local_sgd", "dsgd"],
+    ids=["sync_sgd", "server", "local_sgd", "dsgd", "fedavg"],
 )
 def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batch_norm):
     """With batch normalization, the wrong unit spoils only the running statistics.
@@ -156,6 +170,7 @@ def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batc
         ("protocol.name=slowmo protocol.trim=2", "node 0, with its own, aggregates 3"),
         ("protocol.name=diloco topology.kind=chain", "aggregates 2"),
         ("protocol.name=local_sgd communication.kind=rotation", "aggregates 2"),
+        ("protocol.name=local_sgd protocol.collective=ring", "computes only the mean"),
         ("protocol.name=dsgd", 'set protocol.mix = "fresh"'),
         (
             "protocol.mix=fresh topology.kind=full communication={kind='round',steps=2}",
@@ -167,6 +182,19 @@ def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batc
 def test_a_rule_that_cannot_work_is_refused(blobs, settings, message):
     rule = "protocol.aggregation=trimmed_mean"
     assert message in blobs.train("blobs", *settings.split(), rule, out="no", code=2)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "message"),
+    [
+        ("name='fedavg', clients_per_round=2", "a round aggregates 2"),
+        ("name='fedbuff', buffer_size=2", "a round aggregates 2"),
+        ("name='scaffold'", "remove protocol.aggregation"),
+    ],
+)
+def test_a_rule_that_cannot_work_in_rounds_is_refused(blobs, protocol, message):
+    choice = f"protocol={{{protocol}, aggregation='median'}}"
+    assert message in blobs.train("blobs", choice, *ROUNDS, out="no", code=2)
 
 
 # -- Byzantine nodes ------------------------------------------------------------------------------
@@ -199,11 +227,12 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
     "settings",
     [
         ["protocol={name='sync_sgd', servers=2}"],
+        FEDAVG,
         ["protocol={name='diloco', servers=1, local_steps=5, compressor='quantize8'}"],
         ["protocol={name='slowmo', local_steps=5}", "topology.kind=full", "evaluation.rounds=1"],
         [*PEERS, "membership.elastic=true", "report.html=true"],
     ],
-    ids=["sync_sgd", "diloco", "slowmo", "dsgd"],
+    ids=["sync_sgd", "fedavg", "diloco", "slowmo", "dsgd"],
 )
 @pytest.mark.parametrize("rule", RULES)
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
@@ -231,12 +260,16 @@ def test_an_attack_defeats_protocols_without_a_robust_rule(blobs, protocol):
     assert attacked < train(blobs, *settings)["worst_test_acc"] - 0.2
 
 
-@pytest.mark.parametrize("settings", [PEERS, ["protocol.name=sync_sgd"]], ids=["peers", "server"])
+@pytest.mark.parametrize(
+    "settings",
+    [PEERS, ["protocol.name=sync_sgd"], FEDAVG],
+    ids=["peers", "server", "fedavg"],
+)
 def test_an_attack_is_reproducible(blobs, settings):
     node = 0 if settings == PEERS else 7
     fault = 'fault=[{kind="byzantine", node=2, attack="noise", scale=5}]'
-    settings = [*settings, "protocol.aggregation=centered_clipping", "training.steps=120"]
-    event = train(blobs, *settings, fault, out="first")["recording"]["events"] * 9 // 10
+    settings = [*settings, "protocol.aggregation=centered_clipping"]
+    event = train(blobs, *settings, fault, out="first")["recording"]["events"] * 6 // 10
     expected = weights(blobs, node, "first")
     for flags, threads in [([], 2), (["--clock=real"], 1), (["--processes=2"], 1)]:
         train(blobs, *settings, fault, flags=flags, threads=threads)
@@ -248,7 +281,7 @@ def test_an_attack_is_reproducible(blobs, settings):
         return weights(blobs, node, "fork")
 
     assert np.array_equal(fork(), expected)
-    later = fault.replace("]", ', {kind="byzantine", node=4, at="1.15s"}]')
+    later = fault.replace("]", ', {kind="byzantine", node=4, at="1.8s"}]')
     train(blobs, *settings, later)
     assert np.array_equal(fork(f"--set={later}"), weights(blobs, node))
     assert not np.array_equal(weights(blobs, node), expected)
