@@ -44,14 +44,14 @@ caps_sources(actors GROUP algorithms
   protocols/gossip/gradient_tracking.cpp
   protocols/interface/attributed.cpp
   protocols/interface/compressed_channel.cpp
-  protocols/interface/declared_state.cpp
+  protocols/state/declared_state.cpp
   protocols/interface/flow_repair.cpp
   protocols/interface/in_place_guard.cpp
-  protocols/interface/named_values.cpp
+  protocols/state/named_values.cpp
   protocols/interface/peer_algorithm.cpp
   protocols/interface/peer_node.cpp
   protocols/interface/peer_runner.cpp
-  protocols/interface/state_table.cpp
+  protocols/state/state_table.cpp
   protocols/interface/typed_messages.cpp
   protocols/primal_dual/c_admm.cpp
   protocols/primal_dual/isvr.cpp

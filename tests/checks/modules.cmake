@@ -6,8 +6,9 @@ set(modules_models
 
 set(modules_actors
   links clock compute observation node membership evaluation coordination
-  protocols/base protocols/gossip protocols/primal_dual protocols/server
-  protocols/collective protocols/local_update protocols)
+  protocols/state protocols/base protocols/interface protocols/gossip
+  protocols/primal_dual protocols/server
+  protocols/collective protocols/local_update protocols/federated protocols)
 
 set(modules_runtime
   os
@@ -20,4 +21,5 @@ set(modules_runtime
   reporting/report reporting/landscape reporting/viewer
   experiments/calibration experiments/runner experiments/analysis
   experiments/study experiments/chaos experiments/conformance
+  experiments/scaffold
   cli)

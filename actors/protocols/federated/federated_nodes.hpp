@@ -3,8 +3,8 @@
 #include "actors/node/node_context.hpp"
 #include "actors/protocols/interface/attributed.hpp"
 #include "actors/protocols/interface/in_place_guard.hpp"
-#include "actors/protocols/interface/named_values.hpp"
-#include "actors/protocols/interface/state_table.hpp"
+#include "actors/protocols/state/named_values.hpp"
+#include "actors/protocols/state/state_table.hpp"
 #include "models/consensus/aggregation.hpp"
 
 #include <ATen/core/Tensor.h>

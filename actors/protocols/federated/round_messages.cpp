@@ -2,7 +2,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/compressed_payload.hpp"
-#include "actors/protocols/interface/state_table.hpp"
+#include "actors/protocols/state/state_table.hpp"
 
 #include <ATen/ops/empty_like.h>
 

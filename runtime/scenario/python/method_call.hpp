@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/protocols/interface/named_values.hpp"
-#include "actors/protocols/interface/state_table.hpp"
+#include "actors/protocols/state/named_values.hpp"
+#include "actors/protocols/state/state_table.hpp"
 #include "runtime/os/python/worker_channel.hpp"
 #include "runtime/scenario/python/shared_arena.hpp"
 

@@ -1,6 +1,6 @@
-#include "actors/protocols/interface/state_table.hpp"
+#include "actors/protocols/state/state_table.hpp"
 
-#include "actors/protocols/interface/named_values.hpp"
+#include "actors/protocols/state/named_values.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/registry.hpp"
 

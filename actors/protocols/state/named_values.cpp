@@ -1,4 +1,4 @@
-#include "actors/protocols/interface/named_values.hpp"
+#include "actors/protocols/state/named_values.hpp"
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/generic_message.hpp"
