@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <numeric>
 #include <vector>
@@ -56,19 +57,24 @@ void aggregation_rule::describe(option_visitor& visitor) {
 
 aggregation_rule aggregation_rule::for_buffers() const {
   auto result = *this;
+  result.is_for_buffers_ = true;
   if (needs_center())
     result.name_ = "median";
   return result;
 }
 
+int64_t aggregation_rule::min_inputs() const noexcept {
+  return name_ == "trimmed_mean" ? 2 * trim_ + 1 : name_ == "median" ? 3 : 1;
+}
+
 void aggregation_rule::check(int64_t inputs, std::string_view who) const {
-  auto trim = name_ == "trimmed_mean" ? trim_ : 1;
-  if (!is_order_statistic() || inputs > 2 * trim)
+  if (!is_order_statistic() || inputs >= min_inputs())
     return;
   throw input_error(fmt::format(
     "protocol.aggregation: {} needs at least {} vectors, but {} aggregates {}; "
     "{}use more nodes or neighbors, or use centered_clipping",
-    name_, 2 * trim + 1, who, inputs, trim > 1 ? "lower protocol.trim, " : ""));
+    name_, min_inputs(), who, inputs,
+    min_inputs() > 3 ? "lower protocol.trim, " : ""));
 }
 
 void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
@@ -78,6 +84,8 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
   if (is_mean())
     average(vectors[0], weights[0], vectors.subspan(1), weights.subspan(1),
             next);
+  else if (is_for_buffers_ && vectors.size() == 2)
+    trimmed_mean(std::array{vectors[0], vectors[1], center.clone()}, 1, next);
   else if (is_order_statistic())
     trimmed_mean(vectors, name_ == "median" ? std::ssize(vectors) : trim_,
                  next);
@@ -119,7 +127,9 @@ void aggregation_rule::mix(const at::Tensor& own,
   inputs.insert(inputs.end(), received.begin(), received.end());
   std::vector shares{self_weight};
   shares.insert(shares.end(), weights.begin(), weights.end());
-  aggregate(inputs, shares, own, next);
+  auto rule = *this;
+  rule.is_for_buffers_ = false; // `own` is already an input
+  rule.aggregate(inputs, shares, own, next);
 }
 
 } // namespace caps

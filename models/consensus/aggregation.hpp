@@ -40,8 +40,12 @@ public:
   bool needs_center() const noexcept { return name_ == "centered_clipping"; }
 
   /// The rule for model buffers. A clipping radius has the unit of the
-  /// parameters, so buffers get the median instead.
+  /// parameters, so buffers get the median instead. The median of two would be
+  /// their mean, so a server then adds its previous buffers as a third vector.
   aggregation_rule for_buffers() const;
+
+  /// The fewest vectors among which the rule can reject one.
+  int64_t min_inputs() const noexcept;
 
   /// @param inputs the number of vectors that are aggregated if none is lost
   /// @param who names the aggregating node in the error, such as "node 3"
@@ -50,7 +54,7 @@ public:
 
   /// Writes the aggregate of `vectors`, at least one, to `next`.
   /// @param weights one per vector; they sum to 1
-  /// @param center where clipping starts; other rules do not read it
+  /// @param center the previous result: where clipping starts
   /// @param next may alias `center`, but none of `vectors`
   void aggregate(std::span<const at::Tensor> vectors,
                  std::span<const double> weights, const at::Tensor& center,
@@ -75,6 +79,7 @@ private:
   int64_t trim_ = 1;
   double clip_radius_ = 1;
   int64_t clip_iterations_ = 1;
+  bool is_for_buffers_ = false;
 };
 
 } // namespace caps

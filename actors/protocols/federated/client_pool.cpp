@@ -17,7 +17,7 @@ bool client_pool::is_available(node_id client) const {
 
 std::vector<node_id> client_pool::sample(int64_t count) {
   const auto& members = node_.in_neighbors();
-  auto available = std::ssize(members) - pending() - std::ssize(lost_);
+  auto available = live() - pending();
   count = std::min(count, available);
   std::set<node_id> result;
   for (size_t i = 0; std::ssize(result) < count; ++i) {

@@ -26,6 +26,11 @@ public:
   /// Number of open assignments.
   int64_t pending() const noexcept { return std::ssize(pending_); }
 
+  /// Number of clients in the view that have not been given up.
+  int64_t live() const {
+    return std::ssize(node_.in_neighbors()) - std::ssize(lost_);
+  }
+
   /// Draws up to `count` clients that are members, not lost and without an
   /// assignment, uniformly without replacement. Returns them by ascending id.
   std::vector<node_id> sample(int64_t count);

@@ -1,14 +1,33 @@
 #include "actors/protocols/federated/federated_nodes.hpp"
 
+#include "models/consensus/distance.hpp"
 #include "models/optim/update.hpp"
 
 #include <ATen/ops/empty.h>
+#include <ATen/ops/zeros_like.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 namespace caps {
+
+namespace {
+
+/// Returns where clipping starts in the first round: at the global model if
+/// most values are models, and at zero if they are differences.
+at::Tensor first_center(const std::vector<at::Tensor>& values,
+                        const at::Tensor& weights) {
+  auto zeros = at::zeros_like(values.front());
+  if (zeros.sizes() != weights.sizes() || zeros.dtype() != weights.dtype())
+    return zeros;
+  auto models = std::ranges::count_if(values, [&](const at::Tensor& x) {
+    return distance(x, weights) < distance(x, zeros);
+  });
+  return 2 * models > std::ssize(values) ? weights : zeros;
+}
+
+} // namespace
 
 void federated_node::set_weights(const at::Tensor& value) {
   require_like(value, weights(), "the argument of set_weights");
@@ -65,7 +84,7 @@ at::Tensor federated_server::combine(const aggregation_rule& rule,
     require_like(center, first, "the result of mean in the previous round");
     result.copy_(center.view(-1));
   } else if (rule.needs_center()) {
-    result.zero_();
+    result.copy_(first_center(flat, weights()));
   }
   rule.aggregate(flat, shares, result, result);
   return first.dim() == 1 ? result : result.view(first.sizes());

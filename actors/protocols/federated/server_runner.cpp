@@ -121,6 +121,10 @@ void server_runner::take_upload(const generic_message& x) {
     upload.message = algorithm_values(x, context_);
     check_schema(upload_schema_, upload.message);
   });
+  // A fast attacker could otherwise hold the majority of a buffer.
+  if (!aggregation_.is_mean())
+    std::erase_if(buffered_,
+                  [&](const auto& y) { return y.upload.id == upload.id; });
   buffered_.push_back({std::move(upload), sender_buffers(x, context_)});
   context_.count_gradient({x.stamp,
                            real_header(x, "loss"),
@@ -133,9 +137,14 @@ void server_runner::take_upload(const generic_message& x) {
 // -- rounds -------------------------------------------------------------------
 
 bool server_runner::is_round_complete() const {
-  if (asynchronous_)
-    return std::ssize(buffered_) >= options_.buffer_size;
-  return !buffered_.empty() && (pool_.pending() == 0 || overdue_);
+  auto count = std::ssize(buffered_);
+  if (count == 0)
+    return false;
+  if (!asynchronous_)
+    return pool_.pending() == 0
+           || (overdue_ && count >= aggregation_.min_inputs());
+  return count >= options_.buffer_size
+         || (!aggregation_.is_mean() && count >= pool_.live());
 }
 
 void server_runner::proceed() {
@@ -209,7 +218,8 @@ void server_runner::aggregate() {
                             algorithm_.name()));
   if (buffers.front().defined())
     context_.parameters().buffers().adopt(
-      combine(aggregation_.for_buffers(), buffers, {}));
+      combine(aggregation_.for_buffers(), buffers,
+              context_.parameters().buffers().read()));
   uploads_.clear();
   if (pool_.take_membership_change()) {
     ++generation_;

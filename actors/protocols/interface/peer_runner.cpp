@@ -186,6 +186,7 @@ void peer_runner::update() {
     prepare();
   run_step("update", &peer_algorithm::update);
   require_optimizer_use();
+  require_average_use();
   auto was_due = context().communication().mode == communication_mode::sync
                  && (expected_step() >= 0 || !context().shared_init());
   for (size_t i = 0; i < neighbors_.size(); ++i) {
@@ -221,6 +222,16 @@ void peer_runner::require_optimizer_use() {
     algorithm_.name()));
 }
 
+void peer_runner::require_average_use() {
+  if (used_average_ || context().step() > 0
+      || algorithm_.aggregation().is_mean())
+    return;
+  throw error(fmt::format(
+    "protocol '{}' did not call average in its first step, so it would "
+    "ignore protocol.aggregation",
+    algorithm_.name()));
+}
+
 void peer_runner::record_flow(const peer_neighbor& j, std::string_view field,
                               const at::Tensor& own, double factor) {
   if (!flows_)
@@ -233,6 +244,7 @@ void peer_runner::record_flow(const peer_neighbor& j, std::string_view field,
 void peer_runner::mix(const at::Tensor& own,
                       const std::vector<at::Tensor>& values,
                       const std::vector<bool>& fresh, const at::Tensor& next) {
+  used_average_ = true;
   mix_with(algorithm_.aggregation(), own, values, fresh, next);
 }
 

@@ -63,6 +63,7 @@ private:
   named_values checked_message(const peer_neighbor& to);
   void take(const generic_message& x);
   void require_optimizer_use();
+  void require_average_use();
 
   const peer_algorithm& algorithm_;
   peer_traits traits_;
@@ -72,6 +73,7 @@ private:
   std::optional<compressed_channel> channel_;
   std::optional<flow_repair> flows_;
   in_place_guard guard_;
+  bool used_average_ = false;
 };
 
 } // namespace caps

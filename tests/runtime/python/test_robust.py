@@ -302,3 +302,60 @@ def test_an_attack_is_reproducible(blobs, settings):
 def test_an_invalid_fault_is_refused(blobs, protocol, fault, message):
     settings = f"protocol.name={protocol}", f"fault=[{{kind='byzantine', {fault}}}]"
     assert message in blobs.train("blobs", *settings, out="no", code=2)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "more"),
+    [
+        ("name='fedavg', aggregation='median', deadline='20ms'", []),
+        ("name='fedbuff', aggregation='median', buffer_size=3", []),
+        (
+            "name='fedavg', aggregation='centered_clipping', clients_per_round=2",
+            ["model.batch_norm=true", "training.drop_last=true"],
+        ),
+    ],
+    ids=["deadline", "buffer", "batch_norm_in_pairs"],
+)
+def test_a_fast_attacker_cannot_take_over_a_round(blobs, protocol, more):
+    attack = ['fault=[{kind="byzantine", node=2, scale=1000}]', "node=[{id=2, slowdown=0.1}]"]
+    train(blobs, f"protocol={{{protocol}, local_steps=5}}", *ROUNDS, *attack, *more)
+    rows = [x for x in blobs.metrics() if x["node"] == "7"]
+    assert float(rows[-1]["test_acc"]) > 0.8
+
+
+PROTOCOLS = """
+import caps_runtime as caps
+
+
+class Weights(caps.FederatedProtocol):
+    def upload(self, client):
+        return {"weights": client.weights}
+
+    def aggregate(self, server):
+        server.weights = server.mean("weights")
+
+
+class ByHand(caps.PeerProtocol):
+    only_averages = True
+
+    def message(self, node, neighbor):
+        return {"weights": node.weights}
+
+    def update(self, node):
+        node.weights = node.neighbors[0].message["weights"]
+"""
+
+
+def test_clipping_models_equals_clipping_their_differences(blobs):
+    (blobs.path / "own.py").write_text(PROTOCOLS)
+    rule = "aggregation='centered_clipping', clip_radius=0.5, local_steps=5"
+    one_round = [*ROUNDS, "training.rounds=1"]
+    train(blobs, f"protocol={{name='fedavg', {rule}}}", *one_round, out="first")
+    train(blobs, f"protocol={{python='own.py:Weights', {rule}}}", *one_round)
+    assert weights(blobs, 7) == pytest.approx(weights(blobs, 7, "first"), abs=1e-5)
+
+
+def test_a_peer_cannot_ignore_the_rule(blobs):
+    (blobs.path / "own.py").write_text(PROTOCOLS)
+    protocol = "protocol={python='own.py:ByHand', aggregation='median'}"
+    assert "did not call average" in blobs.train("blobs", protocol, out="refused", code=1)
