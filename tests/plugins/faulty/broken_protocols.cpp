@@ -180,7 +180,7 @@ public:
 
   caf::behavior behavior() override {
     return handlers_for<parameters>([this](const parameters& x) {
-      received_[index_of(x.stamp.source)]
+      received_.at(index_of(x.stamp.source))
         = context().accept(x.stamp, x.weights);
     });
   }
