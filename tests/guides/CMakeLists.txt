@@ -53,9 +53,8 @@ endif()
 # The plugin uses this build's settings. Installing writes to the build
 # directory, hence the lock.
 if(TEST guides.plug_in)
-  set_tests_properties(guides.plug_in PROPERTIES
-    RESOURCE_LOCK installation
-    ENVIRONMENT "OMP_NUM_THREADS=1;OPENBLAS_NUM_THREADS=1;\
-CMAKE_GENERATOR=${CMAKE_GENERATOR};CMAKE_BUILD_TYPE=${CMAKE_BUILD_TYPE};\
-CXX=${CMAKE_CXX_COMPILER}")
+  set_tests_properties(guides.plug_in PROPERTIES RESOURCE_LOCK installation)
+  set_property(TEST guides.plug_in APPEND PROPERTY ENVIRONMENT
+    CMAKE_GENERATOR=${CMAKE_GENERATOR} CMAKE_BUILD_TYPE=${CMAKE_BUILD_TYPE}
+    CXX=${CMAKE_CXX_COMPILER})
 endif()
