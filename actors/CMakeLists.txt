@@ -81,6 +81,15 @@ caps_sources(actors GROUP collective
   protocols/collective/ring_roster.cpp
   protocols/local_update/ring_rounds.cpp)
 
+caps_sources(actors GROUP network
+  network/bandwidth.cpp
+  network/flow_model.cpp
+  network/network_injector.cpp
+  network/network_model.cpp
+  network/network_port.cpp
+  network/network_topology.cpp
+  network/tcp_model.cpp)
+
 caps_sources(actors GROUP node
   clock/virtual_clock.cpp
   clock/virtual_scheduler.cpp

@@ -262,6 +262,8 @@ struct peer_table {
   /// resolves the handles of future neighbors.
   caf::actor membership{};
   std::function<caf::actor(node_id)> resolve_peer{};
+  /// Receives the `transfer`s to other hosts; null to send them directly.
+  caf::actor network{};
 };
 
 template <class Inspector>

@@ -2,6 +2,7 @@
 
 #include <caf/actor_clock.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 
 namespace caps {
 
@@ -31,9 +32,13 @@ caf::behavior delay_injector(injector_pointer self,
   return {
     [self](const envelope& x) {
       auto now = self->clock().now().time_since_epoch();
-      auto send_outcome = self->state.traffic->send(now, x.bytes);
-      for (size_t i = 0; i < send_outcome.copies; ++i)
-        deliver(self, x, send_outcome.delays[i]);
+      auto outcome = self->state.traffic->send(now, x.bytes);
+      for (size_t i = 0; i < outcome.copies; ++i)
+        deliver(self, x, outcome.delays[i]);
+    },
+    [self](transfer& x, const caf::actor& network) {
+      self->state.traffic->apply_to(x, self->clock().now().time_since_epoch());
+      caf::anon_send(network, std::move(x));
     },
     [self](const link_model& x) { self->state.traffic->change(x); },
   };

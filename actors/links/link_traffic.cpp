@@ -18,7 +18,7 @@ constexpr link_traffic::duration forever = std::chrono::hours{24 * 365 * 30};
 link_traffic::link_traffic(link_model link, random_stream stream)
   : link_(std::move(link)), stream_(stream) {}
 
-link_traffic::send_outcome link_traffic::send(duration now, size_t bytes) {
+send_outcome link_traffic::send(duration now, size_t bytes) {
   auto left = leave(now, bytes);
   // Draw every random value for every message, so that one message's outcome
   // does not shift the stream for later ones.
@@ -34,6 +34,13 @@ link_traffic::send_outcome link_traffic::send(duration now, size_t bytes) {
       = left + (link_.trace_latencies ? latency : draw_latency());
   result.copies = lost ? 0 : twice ? 2 : 1;
   return result;
+}
+
+void link_traffic::apply_to(transfer& x, duration now) {
+  x.outcome = send(now, 0);
+  x.request.edge_latency = link_.latency;
+  if (link_.bandwidth > 0)
+    x.request.edge_bandwidth = link_.bandwidth;
 }
 
 void link_traffic::visit_state(state_visitor& visitor) {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "actors/links/link_model.hpp"
+#include "actors/network/transfer.hpp"
 #include "models/base/random_stream.hpp"
 
-#include <array>
 #include <cstddef>
 #include <utility>
 
@@ -18,13 +18,6 @@ class link_traffic {
 public:
   using duration = link_model::duration;
 
-  /// Delays after which copies of a message are delivered: none if it is
-  /// lost, two if it is duplicated.
-  struct send_outcome {
-    std::array<duration, 2> delays{};
-    size_t copies = 0;
-  };
-
   /// @pre `link` has passed `check` and its trace is loaded
   link_traffic(link_model link, random_stream stream);
 
@@ -32,6 +25,10 @@ public:
   /// is the sum of queueing, transmission and latency. Dropped messages still
   /// consume bandwidth.
   send_outcome send(duration now, size_t bytes);
+
+  /// Adds this link's properties and faults to a message that crosses the
+  /// network, whose model then determines the transmission time.
+  void apply_to(transfer& x, duration now);
 
   /// Replaces the link model for subsequent messages.
   void change(link_model link) { link_ = std::move(link); }

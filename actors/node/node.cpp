@@ -76,6 +76,7 @@ void node::handle(const event_origin& origin, const caf::message& content,
   if (std::exchange(ends_, false))
     report_end();
   cached_payload_.reset();
+  outbox_.end_event();
   events_.end(origin, content, step(), weights, weights.version() != version);
   if (entered_)
     process_deferred();
@@ -237,6 +238,7 @@ void node::connect_peers(const peer_table& x) {
   membership_ = x.membership;
   resolve_peer_ = x.resolve_peer;
   outbox_.open(x.neighbors, node_config_.links);
+  outbox_.connect({id(), x.network, environment_->network});
 }
 
 void node::start(const start_training& x) {
@@ -484,12 +486,13 @@ void node::route(node_id to, outgoing x) {
     return;
   }
   outbox_.count(*link, x.bytes);
+  auto transmitted = outbox_.bytes_to_transmit(to, x.content, x.bytes);
   if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
     return;
   // The receiver needs to know the view in which the message was sent.
   if (environment_->is_elastic && !events_.is_traced())
     x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
-  outbox_.deliver(*link, std::move(x.content), x.bytes);
+  outbox_.deliver(*link, std::move(x.content), transmitted);
 }
 
 void node::schedule(duration delay, caf::message content) {

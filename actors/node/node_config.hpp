@@ -22,6 +22,7 @@
 namespace caps {
 
 class initial_weights;
+class network_topology;
 struct node_config;
 
 /// The data needed to redistribute the samples of absent nodes.
@@ -78,6 +79,9 @@ struct node_environment {
   /// Nodes report to the evaluator at the multiples of these positions.
   std::vector<int64_t> evaluation_intervals{1};
   exchange_plan communication;
+  /// The simulated network; ideal without [network]. A fork replaces it while
+  /// no actor is running.
+  std::shared_ptr<const network_topology> network;
   /// Rounds between two reports of the parameters for the consensus distance;
   /// 0 for none.
   int64_t report_every = 0;

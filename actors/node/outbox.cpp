@@ -6,6 +6,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 
 #include <fmt/format.h>
 
@@ -57,22 +58,42 @@ outbox::link* outbox::find(node_id to) {
   return i != links_.end() ? &*i : nullptr;
 }
 
+size_t outbox::bytes_to_transmit(node_id to, const caf::message& content,
+                                 size_t bytes) {
+  if (!network_.carries(to) || partitioned_.contains(to))
+    return bytes;
+  return bytes - network_.repeated_bytes(owner_.home_system(), to, content);
+}
+
 void outbox::deliver(const link& target, caf::message&& content, size_t bytes) {
   if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
-  if (target.injector)
+  if (network_.carries(target.to)) {
+    transfer x{{id_, target.to, bytes}, target.handle, std::move(content)};
+    if (target.injector)
+      caf::anon_send(target.injector, std::move(x), network_.injector());
+    else
+      caf::anon_send(network_.injector(), std::move(x));
+  } else if (target.injector) {
     owner_.send(target.injector,
                 envelope{target.handle, std::move(content), bytes});
-  else // the stamp identifies the sender
+  } else { // the stamp identifies the sender
     target.handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
                            owner_.context());
+  }
 }
 
 void outbox::broadcast_control(const caf::message& content) const {
-  for (const auto& x : links_)
-    if (!x.injector)
+  for (const auto& x : links_) {
+    if (x.injector)
+      continue;
+    if (network_.carries(x.to))
+      caf::anon_send(network_.injector(),
+                     transfer{{id_, x.to}, x.handle, content});
+    else
       x.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
                         owner_.context());
+  }
 }
 
 void outbox::change(const std::map<node_id, link_model>& models,

@@ -2,6 +2,7 @@
 
 #include "actors/links/link_model.hpp"
 #include "actors/links/link_traffic.hpp"
+#include "actors/network/network_port.hpp"
 #include "messages/types.hpp"
 
 #include <caf/actor.hpp>
@@ -45,6 +46,9 @@ public:
   void open(const std::vector<node_handle>& neighbors,
             const std::map<node_id, link_model>& models);
 
+  /// Sends all further messages to other hosts through the simulated network.
+  void connect(network_port network) { network_ = std::move(network); }
+
   /// Adds the missing links to `neighbors`.
   /// @param resolve_peer resolves a node id to its handle
   /// @param default_model the model for links not in `models`
@@ -58,7 +62,10 @@ public:
   void adjust_partitions(const std::vector<node_id>& peers, int64_t by);
 
   /// Releases all handles to break reference cycles between neighbors.
-  void close() { links_.clear(); }
+  void close() {
+    links_.clear();
+    network_ = {};
+  }
 
   /// Returns the link to `to`, or null if it is not a neighbor.
   link* find(node_id to);
@@ -71,11 +78,19 @@ public:
     ++target.messages_sent;
   }
 
+  /// Returns the part of a message's `bytes` that has to be transmitted; see
+  /// `network_port::repeated_bytes`.
+  size_t bytes_to_transmit(node_id to, const caf::message& content,
+                           size_t bytes);
+
+  /// Call after each event of the node.
+  void end_event() noexcept { network_.end_event(); }
+
   /// Sends an already counted message. Its stamp identifies the sender.
   void deliver(const link& target, caf::message&& content, size_t bytes);
 
-  /// Sends an uncounted control message over all ideal links, ordered after
-  /// earlier messages.
+  /// Sends an uncounted control message over all links without a delay
+  /// injector, ordered after earlier messages.
   void broadcast_control(const caf::message& content) const;
 
   /// Counts a neighbor's message that timed out.
@@ -114,6 +129,7 @@ private:
   node_id id_;
   uint64_t seed_;
   std::vector<link> links_;
+  network_port network_;
   /// Number of active partitions per peer.
   std::map<node_id, int64_t> partitioned_;
   uint64_t bytes_sent_ = 0;

@@ -30,6 +30,10 @@ caps_sources(engine GROUP engine
   virtual_compute.cpp
   virtual_run.cpp)
 
+caps_sources(engine GROUP network
+  network_matrix.cpp
+  network_plan.cpp)
+
 caps_sources(engine GROUP python
   python/python_task.cpp
   python/python_worker.cpp

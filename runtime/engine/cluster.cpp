@@ -1,6 +1,7 @@
 #include "runtime/engine/cluster.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"
+#include "actors/network/network_injector.hpp"
 #include "messages/actors.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/resumed_run.hpp"
@@ -57,8 +58,9 @@ void cluster::shut_down() const {
     caf::anon_send_exit(node, caf::exit_reason::user_shutdown);
   caf::anon_send_exit(evaluator, caf::exit_reason::user_shutdown);
   caf::anon_send_exit(coordinator, caf::exit_reason::user_shutdown);
-  if (membership)
-    caf::anon_send_exit(membership, caf::exit_reason::user_shutdown);
+  for (const auto& x : {membership, network})
+    if (x)
+      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
 }
 
 evaluator_config make_evaluator_config(const run_plan& plan,
@@ -145,6 +147,8 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   auto head = system.spawn(coordinator, all_nodes);
   result.coordinator = caf::actor_cast<caf::actor>(head);
   coordinator_address.set_value(result.coordinator.address());
+  result.network = system.spawn<network_injector>(plan.environment->network,
+                                                  plan.environment->seed);
   std::function<caf::actor(node_id)> resolve_peer;
   if (plan.membership != nullptr)
     resolve_peer
@@ -158,6 +162,7 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
     x.evaluator = result.evaluator;
     x.membership = result.membership;
     x.resolve_peer = resolve_peer;
+    x.network = result.network;
     caf::anon_send(result.nodes[i], std::move(x));
   }
   if (services.start)

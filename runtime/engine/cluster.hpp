@@ -25,6 +25,8 @@ struct cluster {
   caf::actor coordinator;
   /// Null if membership is static.
   caf::actor membership;
+  /// The `network_injector`.
+  caf::actor network;
 
   /// Sends an exit message to all actors.
   void shut_down() const;
@@ -42,9 +44,9 @@ struct cluster_services {
   const resumed_run* from = nullptr;
 };
 
-/// Spawns and connects the nodes, evaluator, coordinator and membership actor,
-/// and starts training if `services.start` is set. `plan` must outlive the
-/// actors.
+/// Spawns and connects the nodes, evaluator, coordinator, membership actor and
+/// network injector, and starts training if `services.start` is set. `plan`
+/// must outlive the actors.
 cluster start_cluster(caf::actor_system& system, run_plan& plan,
                       const cluster_services& services);
 

@@ -13,6 +13,7 @@
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/parameter_shards.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -355,6 +356,7 @@ std::shared_ptr<node_environment> make_environment(const run_plan& plan,
   if (auto rounds = x.protocol.factory()->servers().rounds)
     count_rounds(x, *rounds, *result);
   result->report_every = x.rounds_every;
+  result->network = plan_network(x.network, result->nodes, places);
   result->optimizer = x.optimizer.factory();
   result->protocol = x.protocol.factory();
   return result;

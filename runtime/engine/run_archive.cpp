@@ -41,10 +41,12 @@ void visit_due(state_visitor& visitor, caf::actor_system& system,
                visit_value(visitor, "time", x.time);
                visit_value(visitor, "to", x.to);
                visit_value(visitor, "what", x.what);
-               if (x.what == due_delivery::kind::message)
+               if (x.has_message())
                  visit_pending_message(visitor, system, x);
                if (x.what == due_delivery::kind::crash)
                  visit_value(visitor, "crash_at", x.crash_at);
+               if (x.what == due_delivery::kind::transfer)
+                 visit_value(visitor, "ticket", x.ticket);
                visitor.leave();
              });
 }

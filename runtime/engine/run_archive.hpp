@@ -29,6 +29,11 @@ struct due_delivery {
     crash,
     /// A tick of the membership actor; `to` is `no_node`.
     membership_tick,
+    /// A tick of the network injector; `to` is `no_node`.
+    network_tick,
+    /// A message that the network injector holds. `time` exceeds the time of
+    /// the snapshot by the delay that follows its transfer.
+    transfer,
   };
 
   std::chrono::nanoseconds time{0};
@@ -37,6 +42,12 @@ struct due_delivery {
   observed_message msg;
   /// Scheduled time, for `kind::crash`.
   std::chrono::nanoseconds crash_at{0};
+  /// The network model's ticket, for `kind::transfer`.
+  uint64_t ticket = 0;
+
+  bool has_message() const noexcept {
+    return what == kind::message || what == kind::transfer;
+  }
 };
 
 /// Saves or restores pending deliveries. `system` provides the message types.

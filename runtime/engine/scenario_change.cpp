@@ -1,6 +1,7 @@
 #include "runtime/engine/scenario_change.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/scenario/overrides.hpp"
 
@@ -15,9 +16,9 @@ namespace caps {
 
 namespace {
 
-constexpr std::array<std::string_view, 8> changeable{
-  "compute",     "edge", "fault",     "link",
-  "lr_schedule", "node", "optimizer", "protocol"};
+constexpr std::array<std::string_view, 11> changeable{
+  "compute", "edge", "fault",     "host",     "link", "lr_schedule",
+  "network", "node", "optimizer", "protocol", "site"};
 
 bool changes_table(const std::string& setting, std::string_view table) {
   return std::ranges::count(tables_of_setting(setting), table) > 0;
@@ -93,6 +94,15 @@ void check_devices(const scenario& original, const scenario& changed) {
       throw input_error("node.device: cannot change during a run");
 }
 
+/// Throws `input_error` if nodes would move while the network has connections
+/// between their hosts.
+void check_placement(const network_topology& before,
+                     const network_topology& after) {
+  if (before.description().host_of_node != after.description().host_of_node)
+    throw input_error("host.nodes: cannot change during a run with a network; "
+                      "list the same hosts in the same order");
+}
+
 /// Throws `input_error` for faults that must be known from the start of a run.
 void check_changed_faults(const scenario& original, const scenario& changed) {
   if (changed.is_elastic() && !original.is_elastic())
@@ -136,6 +146,11 @@ change_schedule::change_schedule(const std::string& scenario_text,
   if (original.content.is_elastic()) // also without the faults that imply it
     settings.emplace_back("membership.elastic=true");
   std::shared_ptr<const membership_rules> rules;
+  auto nodes = original.content.nodes
+               + original.content.protocol.factory()->servers().servers;
+  // The first network that is not ideal fixes the placement.
+  auto used_network
+    = plan_network(original.content.network, nodes, original.places);
   for (const auto& x : changes) {
     check(x.settings);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
@@ -152,8 +167,16 @@ change_schedule::change_schedule(const std::string& scenario_text,
       rules = plan.membership;
     }
     auto protocol = changed_protocol(original.content, plan, settings);
-    changes_[x.after] = {plan.environment->optimizer, plan.environment->rates,
-                         std::move(protocol), changed_nodes(plan), rules};
+    const auto& network = plan.environment->network;
+    if (used_network->is_ideal())
+      used_network = network;
+    check_placement(*used_network, *network);
+    changes_[x.after] = {plan.environment->optimizer,
+                         plan.environment->rates,
+                         std::move(protocol),
+                         changed_nodes(plan),
+                         rules,
+                         network};
     warnings_ = std::move(plan.warnings);
   }
   std::erase_if(warnings_,
@@ -168,12 +191,24 @@ void change_schedule::up_to(int64_t sequence,
     after(std::prev(next)->first, environment);
 }
 
-std::shared_ptr<const membership_rules>
-change_schedule::rules_in(const node_environment& environment) const {
+const change_schedule::ready_change*
+change_schedule::applied_to(const node_environment& environment) const {
   for (const auto& [sequence, x] : changes_)
     if (x.nodes == environment.changed)
-      return x.rules;
+      return &x;
   return nullptr;
+}
+
+std::shared_ptr<const membership_rules>
+change_schedule::rules_in(const node_environment& environment) const {
+  auto x = applied_to(environment);
+  return x != nullptr ? x->rules : nullptr;
+}
+
+std::shared_ptr<const network_topology>
+change_schedule::network_in(const node_environment& environment) const {
+  auto x = applied_to(environment);
+  return x != nullptr ? x->network : nullptr;
 }
 
 void change_schedule::after(int64_t sequence,

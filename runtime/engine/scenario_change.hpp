@@ -29,9 +29,9 @@ std::string to_json(const std::vector<scenario_change>& changes);
 /// @throws data_error if the text is malformed
 std::vector<scenario_change> parse_changes(std::string_view json);
 
-/// Validated, cumulative mid-run configuration changes. Links, compute models,
-/// faults, the learning rate schedule, and optimizer and protocol options can
-/// change.
+/// Validated, cumulative mid-run configuration changes. Links, the network,
+/// compute models, faults, the learning rate schedule, and optimizer and
+/// protocol options can change.
 class change_schedule {
 public:
   /// Builds a plan for each change.
@@ -52,6 +52,11 @@ public:
   std::shared_ptr<const membership_rules>
   rules_in(const node_environment& environment) const;
 
+  /// Returns the network of the last change applied to `environment`; null if
+  /// there is none.
+  std::shared_ptr<const network_topology>
+  network_in(const node_environment& environment) const;
+
   /// Warnings about settings that have no effect once all changes are applied.
   const std::vector<std::string>& warnings() const noexcept {
     return warnings_;
@@ -66,7 +71,11 @@ private:
     std::shared_ptr<const std::vector<node_config>> nodes;
     /// Null if no change so far has replaced the faults of an elastic run.
     std::shared_ptr<const membership_rules> rules;
+    std::shared_ptr<const network_topology> network;
   };
+
+  /// Returns the last change applied to `environment`; null if there is none.
+  const ready_change* applied_to(const node_environment& environment) const;
 
   std::map<int64_t, ready_change> changes_;
   std::vector<std::string> warnings_;

@@ -3,6 +3,7 @@
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/coordination/coordinator.hpp"
 #include "actors/evaluation/evaluator.hpp"
+#include "actors/network/network_injector.hpp"
 #include "actors/node/actor_object.hpp"
 #include "models/base/errors.hpp"
 #include "models/io/state_archive.hpp"
@@ -56,8 +57,12 @@ node& sim_snapshotter::at(size_t i) const {
   return actor_object<node>(actors_.nodes.at(i));
 }
 
+network_injector& sim_snapshotter::network() const {
+  return actor_object<network_injector>(actors_.network);
+}
+
 std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
-  if (coordinator_of(actors_).stopping
+  if (coordinator_of(actors_).stopping || !network().is_settled()
       || (actors_.membership && !membership_of(actors_).is_settled()))
     return std::nullopt;
   for (size_t i = 0; i < actors_.nodes.size(); ++i)
@@ -112,6 +117,15 @@ void sim_snapshotter::change_faults(
   state.arm();
 }
 
+void sim_snapshotter::change_network(
+  const std::shared_ptr<const network_topology>& next,
+  node_environment& environment) {
+  if (next == nullptr || next == environment.network || !network().is_settled())
+    return;
+  environment.network = next;
+  network().change(next);
+}
+
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   std::vector<due_delivery> result;
   for (const auto* event : clock_.pending_deliveries()) {
@@ -119,6 +133,15 @@ std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
     if (!x)
       return std::nullopt;
     result.push_back(std::move(*x));
+  }
+  for (const auto& [ticket, x] : network().held()) {
+    if (!x.content.match_elements<observed_message>())
+      return std::nullopt;
+    result.push_back({.time = clock_.now().time_since_epoch() + x.delay,
+                      .to = ids_.at(x.destination.id()),
+                      .what = due_delivery::kind::transfer,
+                      .msg = x.content.get_as<observed_message>(0),
+                      .ticket = ticket});
   }
   return result;
 }
@@ -129,6 +152,10 @@ sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
   result.time = x.due.time_since_epoch();
   if (actors_.membership && x.to->id() == actors_.membership.id()) {
     result.what = due_delivery::kind::membership_tick;
+    return result;
+  }
+  if (x.to->id() == actors_.network.id()) {
+    result.what = due_delivery::kind::network_tick;
     return result;
   }
   auto to = ids_.find(x.to->id());
@@ -162,6 +189,8 @@ void sim_snapshotter::visit(state_visitor& visitor,
     visitor.leave();
   }
   visitor.leave();
+  // Snapshots of real-clock runs lack the network.
+  visit_added(visitor, "network", [&] { network().visit_state(visitor); });
   visit_nested(visitor, "coordinator", coordinator_of(actors_));
   visitor.enter("evaluator");
   evaluator_of(actors_).visit_state(visitor, system_);
@@ -204,6 +233,7 @@ void sim_snapshotter::resume_from(const run_snapshot& state,
   for (auto& x : due)
     if (sequencer == nullptr || !sequencer->take_over(x))
       deliver(std::move(x));
+  network().arm();
 }
 
 void sim_snapshotter::deliver(due_delivery x) {
@@ -212,23 +242,28 @@ void sim_snapshotter::deliver(due_delivery x) {
                       caf::make_message(caf::tick_atom::value));
     return;
   }
-  auto content = [&] {
-    switch (x.what) {
-      case due_delivery::kind::message:
-        return caf::make_message(std::move(x.msg));
-      case due_delivery::kind::computation:
-        return computed_message();
-      case due_delivery::kind::crash:
-        return caf::make_message(crash_due{x.crash_at});
-      case due_delivery::kind::membership_tick:
-        break;
-    }
-    throw input_error("snapshot field 'what' is out of range");
-  }();
+  if (x.what == due_delivery::kind::network_tick) {
+    network().schedule_tick(x.time);
+    return;
+  }
   if (x.to < 0 || static_cast<size_t>(x.to) >= actors_.nodes.size())
     throw input_error("snapshot field 'to' is out of range");
-  schedule_on_clock(clock_, x.time, actors_.nodes[static_cast<size_t>(x.to)],
-                    std::move(content));
+  const auto& to = actors_.nodes[static_cast<size_t>(x.to)];
+  auto content = [&] {
+    if (x.has_message())
+      return caf::make_message(std::move(x.msg));
+    if (x.what == due_delivery::kind::computation)
+      return computed_message();
+    if (x.what == due_delivery::kind::crash)
+      return caf::make_message(crash_due{x.crash_at});
+    throw input_error("snapshot field 'what' is out of range");
+  }();
+  if (x.what == due_delivery::kind::transfer)
+    network().held().insert(
+      {x.ticket,
+       {to, std::move(content), x.time - clock_.now().time_since_epoch()}});
+  else
+    schedule_on_clock(clock_, x.time, to, std::move(content));
 }
 
 void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,

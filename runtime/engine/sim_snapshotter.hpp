@@ -14,6 +14,7 @@
 namespace caps {
 
 class event_sequencer;
+class network_injector;
 
 /// Schedules a message for delivery to `to` at the simulated `time`.
 void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
@@ -53,8 +54,14 @@ public:
   /// null or already in effect. Call it when no actor is ready.
   void change_faults(const std::shared_ptr<const membership_rules>& rules);
 
+  /// Makes `next` the network of `environment`, unless it is null or the rates
+  /// of new transfers are still to be computed. Call it when no actor is ready.
+  void change_network(const std::shared_ptr<const network_topology>& next,
+                      node_environment& environment);
+
 private:
   node& at(size_t i) const;
+  network_injector& network() const;
   std::optional<std::vector<due_delivery>> deliveries() const;
   std::optional<due_delivery>
   delivery_of(const virtual_clock::delivery& x) const;

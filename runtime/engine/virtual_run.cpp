@@ -49,6 +49,11 @@ std::shared_ptr<const membership_rules> changed_rules(const run_plan& plan) {
   return plan.changes ? plan.changes->rules_in(*plan.environment) : nullptr;
 }
 
+/// Returns the network of the last change so far; null before the first.
+std::shared_ptr<const network_topology> changed_network(const run_plan& plan) {
+  return plan.changes ? plan.changes->network_in(*plan.environment) : nullptr;
+}
+
 /// Applies all configuration changes up to the resume point to the plan.
 void adopt_changes(run_plan& plan, int64_t position) {
   auto& environment = *plan.environment;
@@ -58,6 +63,8 @@ void adopt_changes(run_plan& plan, int64_t position) {
     return;
   if (auto rules = changed_rules(plan))
     plan.membership = std::move(rules);
+  if (auto network = changed_network(plan))
+    environment.network = std::move(network);
   for (auto& own : plan.nodes) {
     const auto& now = environment.changed->at(static_cast<size_t>(own.id));
     own.compute = now.compute;
@@ -170,6 +177,7 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
       continue;
     }
     states.change_faults(changed_rules(plan));
+    states.change_network(changed_network(plan), *plan.environment);
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
     if (!time.deliver_next())

@@ -5,6 +5,7 @@ caps_library(scenario OPTIMIZE -Og
 caps_sources(scenario GROUP scenario
   aliases.cpp
   documentation.cpp
+  network_options.cpp
   overrides.cpp
   plugin/components.cpp
   plugin/loader.cpp

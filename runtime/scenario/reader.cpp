@@ -134,6 +134,13 @@ void erase_alternatives(toml::table& base, const toml::table& layer) {
   }
 }
 
+/// Removes the digest of a file that `layer` replaces.
+void erase_stale_digests(toml::table& base, const toml::table& layer) {
+  for (auto [name, key] : {std::pair{"network", "matrix"}})
+    if (auto table = base[name].as_table(); table && layer[name][key])
+      table->erase(std::string{key} + "_digest");
+}
+
 /// Returns the chain of included files, innermost first, then `content`.
 /// The number of files is bounded: they may include each other.
 std::vector<toml::table> with_includes(toml::table content,
@@ -304,6 +311,7 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   toml::table source;
   for (auto& layer : layers) {
     erase_alternatives(source, layer);
+    erase_stale_digests(source, layer);
     select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }

@@ -221,8 +221,11 @@ void scenario::visit(scenario_visitor& visitor) {
              "compute device of this node; empty: model.device");
       node_overrides[i].compute.describe(v);
     });
-  visitor.table("link", "Network properties of all edges.",
-                [this](option_visitor& v) { link.describe(v); });
+  network.visit(visitor);
+  visitor.table(
+    "link",
+    "Delays and faults that are injected on every edge, each on its own.",
+    [this](option_visitor& v) { link.describe(v); });
   visitor.tables(
     "edge", "Per-edge overrides of [link].", link_overrides.size(),
     [this](size_t n) { link_overrides.assign(n, {0, 0, true, -1, link}); },

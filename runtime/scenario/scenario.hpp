@@ -8,6 +8,7 @@
 #include "models/nets/loss.hpp"
 #include "models/training/evaluation.hpp"
 #include "runtime/scenario/component.hpp"
+#include "runtime/scenario/network_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/task_options.hpp"
 
@@ -77,6 +78,18 @@ struct node_fault {
   bool is_byzantine() const { return kind == "byzantine"; }
 };
 
+/// A file of times at which nodes become available or unavailable.
+struct availability_trace {
+  std::string file;
+  file_digest digest;
+  /// Simulated time per unit of time in the file.
+  std::chrono::nanoseconds unit = std::chrono::seconds{1};
+  /// The time in the file, in its own unit, at which training starts.
+  double start = 0;
+  /// The kind of fault with which a node becomes unavailable.
+  std::string departure = "crash";
+};
+
 /// The configuration of one distributed training run. `visit` declares and
 /// documents every field, and drives the parser, the writer and the reference
 /// documentation.
@@ -142,6 +155,7 @@ struct scenario {
   std::string clock = "virtual";
   compute_model compute;
   std::vector<node_override> node_overrides;
+  network_options network;
   link_model link;
   std::vector<link_override> link_overrides;
   std::vector<node_fault> faults;
@@ -151,6 +165,7 @@ struct scenario {
   std::string departed_data = "keep";
   std::string state_from = "neighbor";
   int64_t min_nodes = 1;
+  availability_trace availability;
 
   int64_t evaluation_every = 1;
   int64_t evaluation_every_steps = 0;

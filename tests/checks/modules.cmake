@@ -5,7 +5,8 @@ set(modules_models
   base tensor kernels io nets data optim consensus compression training)
 
 set(modules_actors
-  links clock compute observation node membership evaluation coordination
+  network links clock compute observation node membership evaluation
+  coordination
   protocols/state protocols/base protocols/interface protocols/gossip
   protocols/primal_dual protocols/server
   protocols/collective protocols/local_update protocols/federated protocols)

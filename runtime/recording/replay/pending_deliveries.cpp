@@ -106,8 +106,7 @@ void pending_deliveries::take(node_id to, const observed_message& x,
 }
 
 bool pending_deliveries::restore(const due_delivery& x) {
-  if (x.what == due_delivery::kind::crash
-      || x.what == due_delivery::kind::membership_tick)
+  if (!x.has_message() && x.what != due_delivery::kind::computation)
     return false;
   auto due = x.time - virtual_start;
   if (x.what == due_delivery::kind::computation) {

@@ -105,12 +105,18 @@ class Network(contextlib.AbstractContextManager):
         return result.stdout
 
     def _enter(self, host):
+        """`host` is None for the namespace of the bridge."""
         init = f"/proc/{self._init.pid}"
-        return [
+        command = [
             "nsenter",
             f"--mount={init}/ns/mnt",
             f"--pid={init}/ns/pid_for_children",
+            f"--wd={init}/cwd",
+        ]
+        if host is None:
+            return [*command, f"--net={init}/ns/net"]
+        return [
+            *command,
             f"--net={init}/root/run/netns/{host}",
             f"--uts={init}/root/run/uts/{host}",
-            f"--wd={init}/cwd",
         ]

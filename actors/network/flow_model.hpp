@@ -1,0 +1,144 @@
+#pragma once
+
+#include "actors/network/network_topology.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// A link that a flow crosses.
+struct link_use {
+  link_id link = 0;
+  /// Bytes on this link per byte of the flow; below 1 for acknowledgments.
+  double weight = 1;
+};
+
+/// Shares links among concurrent flows by max-min fairness (Bertsekas and
+/// Gallager, "Data Networks", section 6.5), as SimGrid's flow model does (Velho
+/// et al. 2013). Rates are constant between the starts and ends of flows.
+///
+/// A change is solved locally: rates are recomputed for the flows next to it,
+/// and then for every further flow that has lost its bottleneck link.
+class flow_model {
+public:
+  using duration = std::chrono::nanoseconds;
+  /// Chosen by the caller; the model keeps a table up to the largest id.
+  using flow_id = size_t;
+
+  /// The dynamic state of a flow.
+  struct progress {
+    /// Bytes that were left at `updated`.
+    double remaining = 0;
+    /// Bytes per second.
+    double max_rate = unlimited;
+    double rate = 0;
+    duration updated{0};
+    duration finish{0};
+    /// The saturated link on which no flow is faster; `no_link` at `max_rate`.
+    link_id bottleneck = no_link;
+  };
+
+  static constexpr link_id no_link = SIZE_MAX;
+
+  explicit flow_model(const std::vector<link_properties>& links);
+
+  /// Starts a flow. It has no rate until `update_rates`.
+  /// @param route links with a limited capacity, each at most once
+  /// @pre `id` is not running
+  void start(flow_id id, std::vector<link_use> route, double bytes,
+             double max_rate);
+
+  /// Adds a flow exactly as `progress_of` returned it when rates were current.
+  void restore(flow_id id, std::vector<link_use> route, const progress& state);
+
+  /// Removes the flows that finish at `next_finish` and returns them.
+  /// @pre rates are current and a flow is running
+  std::vector<flow_id> finish_next();
+
+  /// Whether no flow has started or finished since `update_rates`.
+  bool are_rates_current() const noexcept {
+    return affected_.empty() && changed_links_.empty();
+  }
+
+  /// Assigns the rates that apply from `now`, the time of all changes since the
+  /// last call.
+  void update_rates(duration now);
+
+  /// Returns the time at which the first flow finishes at the current rates.
+  std::optional<duration> next_finish() const;
+
+  /// @pre `id` is running
+  const progress& progress_of(flow_id id) const { return flows_[id].state; }
+
+  /// Returns the bytes of a running flow that are left at `now`.
+  double remaining(flow_id id, duration now) const;
+
+private:
+  struct flow {
+    std::vector<link_use> route;
+    progress state;
+    /// Whether the flow is in `affected_`.
+    bool is_affected = false;
+    /// Whether `fill` has assigned its rate.
+    bool is_fixed = false;
+  };
+
+  struct link_flow {
+    flow_id id;
+    double weight;
+  };
+
+  struct link {
+    double capacity = unlimited;
+    /// By ascending id, so that rounding does not depend on the history.
+    std::vector<link_flow> flows{};
+    /// During `fill`: the unassigned capacity, the total weight and number of
+    /// the flows without a rate, and whether the link is in `touched_`.
+    double residual = 0;
+    double open_weight = 0;
+    size_t open_flows = 0;
+    bool is_touched = false;
+  };
+
+  /// The rate at which a link saturates or a flow reaches its `max_rate`.
+  struct rate_limit {
+    double rate;
+    bool is_link;
+    size_t index;
+
+    auto operator<=>(const rate_limit&) const = default;
+  };
+
+  void add(flow_id id, std::vector<link_use> route, const progress& state);
+  void mark_affected(flow_id id, duration now);
+  /// Progressive filling for the affected flows; all others keep their rates.
+  void fill();
+  void touch(link_id id);
+  void fix_rate(flow& x, double rate, link_id bottleneck);
+  /// Marks the flows on a link for which the new rates are not max-min fair.
+  void mark_unfair_flows(link_id id, duration now);
+
+  std::vector<link> links_;
+  std::vector<flow> flows_;
+  /// The running flows that are not affected, by finish time.
+  std::set<std::pair<duration, flow_id>> finishes_;
+  /// The flows that need a new rate.
+  std::vector<flow_id> affected_;
+  /// The links on which a flow has started or finished.
+  std::vector<link_id> changed_links_;
+  /// The links of the affected flows, and a min-heap of their limits.
+  std::vector<link_id> touched_;
+  std::vector<rate_limit> limits_;
+};
+
+/// Converts seconds to a duration of at most 30 years, which keeps sums from
+/// overflowing.
+std::chrono::nanoseconds bounded_duration(double seconds);
+
+} // namespace caps

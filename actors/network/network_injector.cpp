@@ -1,0 +1,75 @@
+#include "actors/network/network_injector.hpp"
+
+#include <caf/actor_clock.hpp>
+
+#include <utility>
+
+namespace caps {
+
+network_injector::network_injector(
+  caf::actor_config& config, std::shared_ptr<const network_topology> topology,
+  uint64_t seed)
+  : caf::event_based_actor(config), model_(std::move(topology), seed) {}
+
+caf::behavior network_injector::make_behavior() {
+  return {
+    [this](const transfer& x) {
+      auto ticket = model_.send(now(), x.request);
+      for (size_t i = 0; i < x.outcome.copies; ++i)
+        held_.emplace_hint(
+          held_.end(), ticket,
+          held_message{x.destination, x.content, x.outcome.delays[i]});
+      release_arrivals();
+    },
+    [this](const network_tick& x) {
+      ticks_.erase(x.due);
+      model_.advance(now());
+      release_arrivals();
+    },
+  };
+}
+
+void network_injector::release_arrivals() {
+  for (const auto& x : model_.take_arrivals()) {
+    auto [first, last] = held_.equal_range(x.ticket);
+    for (auto i = first; i != last; ++i)
+      send_at(x.time + i->second.delay, i->second.destination,
+              std::move(i->second.content));
+    held_.erase(first, last);
+  }
+  arm();
+}
+
+void network_injector::change(
+  std::shared_ptr<const network_topology> topology) {
+  model_.change(std::move(topology), now());
+  arm();
+}
+
+void network_injector::visit_state(state_visitor& visitor) {
+  model_.visit_state(visitor, now());
+}
+
+void network_injector::arm() {
+  auto next = model_.next_event();
+  if (next && (ticks_.empty() || *next < *ticks_.begin()))
+    schedule_tick(*next);
+}
+
+void network_injector::schedule_tick(duration due) {
+  ticks_.insert(due);
+  send_at(due, caf::actor_cast<caf::actor>(this),
+          caf::make_message(network_tick{due}));
+}
+
+void network_injector::send_at(duration time, const caf::actor& to,
+                               caf::message content) {
+  // The message's stamp identifies its sender.
+  clock().schedule_message(caf::actor_clock::time_point{time},
+                           caf::actor_cast<caf::strong_actor_ptr>(to),
+                           caf::make_mailbox_element(nullptr,
+                                                     caf::make_message_id(), {},
+                                                     std::move(content)));
+}
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#pragma once
+
+#include "actors/network/network_model.hpp"
+#include "actors/network/transfer.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <map>
+#include <memory>
+#include <set>
+
+namespace caps {
+
+/// The timer of a `network_injector`.
+struct network_tick {
+  std::chrono::nanoseconds due{0};
+};
+
+/// The delay injector of the simulated network, one per run. It holds each
+/// `transfer` for as long as its `network_model` determines, on either clock.
+class network_injector final : public caf::event_based_actor {
+public:
+  using duration = std::chrono::nanoseconds;
+
+  /// One copy of a message that has not left its sender yet.
+  struct held_message {
+    caf::actor destination;
+    caf::message content;
+    /// Added to the arrival time.
+    duration delay{0};
+  };
+
+  network_injector(caf::actor_config& config,
+                   std::shared_ptr<const network_topology> topology,
+                   uint64_t seed);
+
+  const char* name() const override { return "network_injector"; }
+
+  caf::behavior make_behavior() override;
+
+  void on_exit() override { held_.clear(); }
+
+  // -- snapshots and forks; the actor must not be running ---------------------
+
+  bool is_settled() const noexcept { return model_.is_settled(); }
+
+  /// See `network_model::change`.
+  void change(std::shared_ptr<const network_topology> topology);
+
+  /// The held messages by ticket. They are not part of `visit_state`.
+  std::multimap<uint64_t, held_message>& held() noexcept { return held_; }
+
+  /// Saves or restores the model. Pending ticks are restored with
+  /// `schedule_tick`, followed by `arm`.
+  void visit_state(state_visitor& visitor);
+
+  void schedule_tick(duration due);
+
+  /// Schedules a tick for the model's next event, unless an earlier one is
+  /// pending.
+  void arm();
+
+private:
+  duration now() const { return clock().now().time_since_epoch(); }
+  void release_arrivals();
+  void send_at(duration time, const caf::actor& to, caf::message content);
+
+  network_model model_;
+  std::multimap<uint64_t, held_message> held_;
+  /// Due times of the pending ticks, which CAF cannot cancel.
+  std::set<duration> ticks_;
+};
+
+} // namespace caps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::network_tick)

@@ -1,0 +1,53 @@
+#pragma once
+
+#include "actors/network/network_topology.hpp"
+
+#include <caf/actor.hpp>
+#include <caf/fwd.hpp>
+
+#include <cstddef>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+class payload_storage;
+
+/// A node's access to the simulated network. Used by one actor only.
+class network_port {
+public:
+  /// A port without a network.
+  network_port() = default;
+
+  /// @param injector receives `transfer`s; null bypasses the network
+  /// @param topology the run's current topology, which a fork may replace
+  ///   between two events; must outlive this object
+  network_port(node_id own, caf::actor injector,
+               const std::shared_ptr<const network_topology>& topology)
+    : own_(own), injector_(std::move(injector)), topology_(&topology) {}
+
+  /// Whether messages to `to` have to pass the `injector`.
+  bool carries(node_id to) const;
+
+  const caf::actor& injector() const noexcept { return injector_; }
+
+  /// Returns the bytes of the payloads in `content` that have been sent to the
+  /// host of `to` during this event. Like the real transport, the network
+  /// carries a payload only once per host.
+  /// @pre `carries(to)`
+  size_t repeated_bytes(caf::actor_system& system, node_id to,
+                        const caf::message& content);
+
+  /// Releases the payloads of the current event.
+  void end_event() noexcept { sent_.clear(); }
+
+private:
+  node_id own_ = no_node;
+  caf::actor injector_;
+  const std::shared_ptr<const network_topology>* topology_ = nullptr;
+  /// Receiving hosts and their payloads.
+  std::set<std::pair<size_t, std::shared_ptr<const payload_storage>>> sent_;
+};
+
+} // namespace caps

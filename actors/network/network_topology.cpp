@@ -1,0 +1,95 @@
+#include "actors/network/network_topology.hpp"
+
+#include "models/base/checksums.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+uint64_t digest_of(const network_description& x,
+                   const std::vector<link_properties>& links) {
+  std::vector<uint64_t> words{
+    checksum(std::as_bytes(std::span{links})),
+    static_cast<uint64_t>(x.transport.algorithm),
+    static_cast<uint64_t>(x.transport.max_window),
+    static_cast<uint64_t>(x.transport.message_overhead.count())};
+  for (const auto& host : x.hosts)
+    words.insert(words.end(), {host.site.value_or(SIZE_MAX), host.place});
+  words.insert(words.end(), x.host_of_node.begin(), x.host_of_node.end());
+  return checksum(std::as_bytes(std::span{words}));
+}
+
+} // namespace
+
+network_topology::network_topology(network_description description)
+  : description_(std::move(description)),
+    nodes_of_host_(description_.hosts.size()) {
+  for (const auto& x : description_.hosts)
+    links_.insert(links_.end(), {x.link.up, x.link.down});
+  for (const auto& x : description_.sites)
+    links_.insert(links_.end(), {x.link.up, x.link.down});
+  links_.insert(links_.end(), description_.paths.begin(),
+                description_.paths.end());
+  for (auto host : description_.host_of_node)
+    ++nodes_of_host_[host];
+  is_ideal_ = description_.transport.message_overhead.count() == 0
+              && std::ranges::all_of(links_, [](const link_properties& x) {
+                   return x == link_properties{};
+                 });
+  digest_ = digest_of(description_, links_);
+}
+
+link_id network_topology::first_site_link() const noexcept {
+  return 2 * description_.hosts.size();
+}
+
+link_id network_topology::first_path() const noexcept {
+  return first_site_link() + 2 * description_.sites.size();
+}
+
+std::string network_topology::link_name(link_id link) const {
+  auto direction = link % 2 == 0 ? "uplink" : "downlink";
+  if (link < first_site_link())
+    return fmt::format("{} of host {}", direction,
+                       description_.hosts[link / 2].name);
+  if (link < first_path())
+    return fmt::format("{} of site {}", direction,
+                       description_.sites[(link - first_site_link()) / 2].name);
+  const auto& places = description_.places;
+  auto index = link - first_path();
+  return fmt::format("link from {} to {}", places[index / places.size()],
+                     places[index % places.size()]);
+}
+
+network_route network_topology::route(size_t from_host, size_t to_host) const {
+  network_route result;
+  if (from_host == to_host)
+    return result;
+  auto cross = [&](link_id id) {
+    const auto& link = links_[id];
+    auto& total = result.total;
+    if (link.capacity != unlimited)
+      result.links.push_back(id);
+    total.capacity = std::min(total.capacity, link.capacity);
+    total.latency += link.latency;
+    total.packet_loss += (1 - total.packet_loss) * link.packet_loss;
+  };
+  const auto& from = description_.hosts[from_host];
+  const auto& to = description_.hosts[to_host];
+  cross(2 * from_host);
+  if (from.site && from.site != to.site)
+    cross(first_site_link() + 2 * *from.site);
+  cross(first_path() + from.place * description_.places.size() + to.place);
+  if (to.site && from.site != to.site)
+    cross(first_site_link() + 2 * *to.site + 1);
+  cross(2 * to_host + 1);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,146 @@
+#include "actors/network/tcp_model.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+/// Frame and session headers and type names of the tensor transport.
+constexpr double message_header_bytes = 130;
+
+constexpr double tls_record_bytes = 16384;
+constexpr double tls_header_bytes = 22;
+
+/// Beta, C and alpha of RFC 9438.
+constexpr double cubic_decrease = 0.7;
+constexpr double cubic_scale = 0.4;
+constexpr double reno_increase
+  = 3 * (1 - cubic_decrease) / (1 + cubic_decrease);
+
+constexpr double window_min = 2;
+
+/// Linux waits at least 200 ms longer than a round trip.
+double retransmission_timeout(const tcp_path& path) {
+  return path.round_trip + 0.2;
+}
+
+} // namespace
+
+packetized_size packetize(uint64_t message_bytes) {
+  auto bytes = static_cast<double>(message_bytes) + message_header_bytes;
+  bytes += std::ceil(bytes / tls_record_bytes) * tls_header_bytes;
+  auto segments = std::ceil(bytes / segment_payload_bytes);
+  return {static_cast<int64_t>(segments),
+          bytes + segments * packet_header_bytes};
+}
+
+tcp_transmission tcp_window::send(double now, int64_t segments,
+                                  const tcp_path& path,
+                                  const transport_settings& settings) {
+  if (now >= round_end_) {
+    next_round(now, path, settings);
+    if (settings.algorithm == congestion_control::cubic)
+      restart_after_idle(now - last_sent_, path);
+  }
+  tcp_transmission result;
+  auto has_waited = false;
+  for (auto time = now;; next_round(time, path, settings)) {
+    auto room = static_cast<int64_t>(window_) - sent_in_round_;
+    auto burst = std::clamp<int64_t>(room, 0, segments);
+    auto lost = draw_losses(burst, path.packet_loss);
+    sent_in_round_ += burst;
+    lost_in_round_ += lost.count;
+    result.retransmissions += lost.count;
+    time += static_cast<double>(burst) * path.packet_time;
+    if (burst == segments) {
+      result.window_limited_time = has_waited ? time - now : 0;
+      result.recovery_time = draw_recovery_time(lost, path);
+      result.segments_after_loss = lost.trailing;
+      return result;
+    }
+    segments -= burst - lost.count;
+    // Without an acknowledgment, only a timeout reveals the loss.
+    auto resumes = lost_in_round_ == sent_in_round_
+                     ? time + retransmission_timeout(path)
+                     : round_end_;
+    has_waited |= resumes > time;
+    time = std::max(time, resumes);
+  }
+}
+
+tcp_window::losses tcp_window::draw_losses(int64_t segments,
+                                           double probability) {
+  losses result{0, segments};
+  while (probability > 0) {
+    // The number of segments before the next loss is geometric.
+    auto delivered = std::log1p(-stream_.uniform()) / std::log1p(-probability);
+    if (delivered >= static_cast<double>(result.trailing))
+      break;
+    result.trailing -= static_cast<int64_t>(delivered) + 1;
+    ++result.count;
+  }
+  return result;
+}
+
+double tcp_window::draw_recovery_time(const losses& lost,
+                                      const tcp_path& path) {
+  if (lost.count == 0)
+    return 0;
+  // Later segments trigger a fast retransmit.
+  auto result
+    = lost.trailing > 0 ? path.round_trip : retransmission_timeout(path);
+  while (stream_.uniform() < path.packet_loss)
+    result += retransmission_timeout(path);
+  return result;
+}
+
+void tcp_window::next_round(double now, const tcp_path& path,
+                            const transport_settings& settings) {
+  auto sent = static_cast<double>(sent_in_round_);
+  if (lost_in_round_ > 0 && settings.algorithm == congestion_control::cubic) {
+    window_before_loss_ = window_;
+    growth_time_ = 0;
+    window_ = std::max(window_min, window_ * cubic_decrease);
+    slow_start_threshold_ = window_;
+  } else if (window_ < slow_start_threshold_) {
+    window_ = std::clamp(2 * sent, window_, slow_start_threshold_);
+  } else if (sent >= std::floor(window_)) {
+    avoid_congestion(path.round_trip);
+  }
+  window_ = std::min(window_, static_cast<double>(settings.max_window)
+                                / segment_payload_bytes);
+  round_end_ = now + path.round_trip;
+  sent_in_round_ = 0;
+  lost_in_round_ = 0;
+}
+
+void tcp_window::avoid_congestion(double round_trip) {
+  growth_time_ += round_trip;
+  auto plateau
+    = std::cbrt(window_before_loss_ * (1 - cubic_decrease) / cubic_scale);
+  auto cubic
+    = cubic_scale * std::pow(growth_time_ - plateau, 3) + window_before_loss_;
+  window_ = std::clamp(cubic, window_ + reno_increase, 1.5 * window_);
+}
+
+void tcp_window::restart_after_idle(double idle, const tcp_path& path) {
+  auto timeouts = std::floor(idle / retransmission_timeout(path));
+  if (timeouts < 1)
+    return;
+  slow_start_threshold_ = std::max(slow_start_threshold_, 0.75 * window_);
+  window_ = std::max(std::min(window_, initial_window),
+                     window_ * std::exp2(-timeouts));
+}
+
+bool tcp_window::is_valid() const noexcept {
+  constexpr int64_t segments_max = int64_t{1} << 40;
+  return window_ >= window_min && window_ < segments_max
+         && slow_start_threshold_ >= window_min && lost_in_round_ >= 0
+         && sent_in_round_ >= lost_in_round_ && sent_in_round_ < segments_max
+         && std::isfinite(window_before_loss_ + growth_time_ + round_end_
+                          + last_sent_);
+}
+
+} // namespace caps

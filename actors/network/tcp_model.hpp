@@ -1,0 +1,105 @@
+#pragma once
+
+#include "actors/network/network_topology.hpp"
+#include "models/base/random_stream.hpp"
+
+#include <cstdint>
+
+namespace caps {
+
+/// Payload of a full TCP segment on Ethernet with an MTU of 1,500 bytes.
+inline constexpr double segment_payload_bytes = 1448;
+
+/// Ethernet, IPv4 and TCP headers with timestamps; also the size of an
+/// acknowledgment.
+inline constexpr double packet_header_bytes = 66;
+
+inline constexpr double packet_bytes
+  = segment_payload_bytes + packet_header_bytes;
+
+/// Bytes of acknowledgments per byte on the wire: one for every second segment.
+inline constexpr double acknowledgment_ratio
+  = packet_header_bytes / (2 * packet_bytes);
+
+/// The size of a message with the framing of the transport, TLS and TCP/IP.
+struct packetized_size {
+  int64_t segments = 0;
+  double wire_bytes = 0;
+};
+
+packetized_size packetize(uint64_t message_bytes);
+
+/// A connection's path. Times are in seconds.
+struct tcp_path {
+  double round_trip = 0;
+  double packet_loss = 0;
+  /// Transmission time of one packet on the slowest link.
+  double packet_time = 0;
+};
+
+/// The course of one message on an otherwise idle path. Times are in seconds.
+struct tcp_transmission {
+  int64_t retransmissions = 0;
+  /// Time until the last segment is sent; 0 if the sender never has to wait for
+  /// its window.
+  double window_limited_time = 0;
+  /// Time from a loss in the last window until its retransmission; 0 for none.
+  double recovery_time = 0;
+  /// Number of segments that follow this lost one.
+  int64_t segments_after_loss = 0;
+};
+
+/// Models the congestion window of one TCP connection, one round trip at a
+/// time: slow start, its restart after an idle period (RFC 5681), CUBIC (RFC
+/// 9438) and random packet loss. With BBR, neither loss nor idling shrinks the
+/// window. Congestion is not modeled here, but by `flow_model`.
+///
+/// Trivially copyable and without padding, so snapshots store its bytes.
+class tcp_window {
+public:
+  explicit tcp_window(random_stream stream = random_stream{0})
+    : stream_(stream) {}
+
+  /// Sends a message.
+  /// @param now seconds; not before the last call of `finish`
+  /// @pre `segments` > 0 and `path.packet_loss` < 1
+  tcp_transmission send(double now, int64_t segments, const tcp_path& path,
+                        const transport_settings& settings);
+
+  /// Records when the message's last segment was actually sent.
+  void finish(double now) noexcept { last_sent_ = now; }
+
+  /// Whether the state is one that `send` can produce.
+  bool is_valid() const noexcept;
+
+private:
+  static constexpr double initial_window = 10;
+
+  struct losses {
+    int64_t count = 0;
+    /// Number of segments after the last lost one.
+    int64_t trailing = 0;
+  };
+
+  losses draw_losses(int64_t segments, double probability);
+  double draw_recovery_time(const losses& lost, const tcp_path& path);
+  /// Adapts the window to the round that has ended, and starts the next one.
+  void next_round(double now, const tcp_path& path,
+                  const transport_settings& settings);
+  void avoid_congestion(double round_trip);
+  void restart_after_idle(double idle, const tcp_path& path);
+
+  random_stream stream_;
+  /// Windows are in segments.
+  double window_ = initial_window;
+  double slow_start_threshold_ = unlimited;
+  /// The window before the last loss, and the time that it has grown since.
+  double window_before_loss_ = 0;
+  double growth_time_ = 0;
+  double round_end_ = 0;
+  int64_t sent_in_round_ = 0;
+  int64_t lost_in_round_ = 0;
+  double last_sent_ = 0;
+};
+
+} // namespace caps

@@ -1,0 +1,48 @@
+#pragma once
+
+#include "actors/network/bandwidth.hpp"
+#include "messages/fwd.hpp"
+
+#include <caf/actor.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/message.hpp>
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+namespace caps {
+
+/// A message between two nodes, as the network sees it.
+struct transfer_request {
+  node_id from = 0;
+  node_id to = 0;
+  /// Serialized size, without payloads that the receiving host already has.
+  uint64_t bytes = 0;
+  /// The edge's own limit (`link.bandwidth`), in bytes per second.
+  double edge_bandwidth = unlimited;
+  /// The edge's own latency. It lengthens TCP's round trips, but is added to
+  /// the arrival time by the caller.
+  std::chrono::nanoseconds edge_latency{0};
+};
+
+/// Delays after which copies of a message are delivered: none if it is lost,
+/// two if it is duplicated.
+struct send_outcome {
+  std::array<std::chrono::nanoseconds, 2> delays{};
+  size_t copies = 1;
+};
+
+/// Asks the `network_injector` to deliver a message.
+struct transfer {
+  transfer_request request;
+  caf::actor destination;
+  caf::message content;
+  /// Relative to the arrival that the network determines.
+  send_outcome outcome{};
+};
+
+} // namespace caps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::transfer)

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "actors/network/network_topology.hpp"
+#include "runtime/scenario/reader.hpp"
+
+#include <memory>
+
+namespace caps {
+
+/// Builds the simulated network of a scenario.
+/// @param nodes number of nodes, including parameter servers
+/// @throws input_error with the location of an invalid key or matrix entry
+std::shared_ptr<const network_topology>
+plan_network(const network_options& options, int64_t nodes,
+             const source_map& places);
+
+} // namespace caps

@@ -1,0 +1,78 @@
+#include "runtime/scenario/network_options.hpp"
+
+#include "runtime/scenario/scenario.hpp"
+
+namespace caps {
+
+namespace {
+
+/// TCP makes hardly any progress with more loss.
+const auto packet_loss_range = between(0, 0.5);
+
+} // namespace
+
+void access_options::describe(option_visitor& visitor) {
+  visitor.text("uplink", uplink, "capacity that all outgoing transfers share");
+  visitor.text("downlink", downlink,
+               "capacity that all incoming transfers share");
+  visitor.time("latency", latency,
+               "one-way delay of this link, added to network.latency");
+  visitor.real("packet_loss", packet_loss, packet_loss_range,
+               "packet loss of this link, in addition to network.packet_loss");
+}
+
+void network_options::describe(option_visitor& visitor) {
+  visitor.text("uplink", uplink,
+               "capacity that the outgoing transfers of each host share, such "
+               "as \"20Mbit/s\" or \"2.5MB/s\"");
+  visitor.text("downlink", downlink,
+               "capacity that the incoming transfers of each host share");
+  visitor.time("latency", latency, "one-way delay between two hosts");
+  visitor.real("packet_loss", packet_loss, packet_loss_range,
+               "probability that a packet between two hosts is lost; TCP "
+               "retransmits it and slows down, and no message is lost");
+  visitor.file("matrix", matrix,
+               "CSV file with the latency, bandwidth and packet loss between "
+               "pairs of hosts or sites");
+  matrix_digest.describe(visitor, "matrix_digest", "network.matrix", matrix);
+  visitor.time("message_overhead", message_overhead,
+               "processing time per message at the sending host");
+  visitor.choice("congestion_control", congestion_control, {"cubic", "bbr"},
+                 "TCP algorithm; cubic, the default of Linux, shrinks its "
+                 "window after a loss or an idle period, and bbr does not");
+  visitor.integer("max_window", max_window, {.min = 4096, .max = 1 << 30},
+                  "bytes that a connection can send per round trip; the "
+                  "default corresponds to the socket buffers of Linux");
+}
+
+void network_options::visit(scenario_visitor& visitor) {
+  visitor.table("network",
+                "The [simulated network](../actors/network/README.md) between "
+                "hosts. Each node is its own host, named after its id, unless "
+                "a [[host]] lists it.",
+                [this](option_visitor& v) { describe(v); });
+  visitor.tables(
+    "host", "A simulated host; its bandwidths default to those of [network].",
+    hosts.size(),
+    [this](size_t n) { hosts.assign(n, {{}, {}, {}, {uplink, downlink}}); },
+    [this](size_t i, option_visitor& v) {
+      auto& x = hosts[i];
+      v.text("name", x.name,
+             "name in network.matrix and in reports; empty: the id of its "
+             "first node");
+      v.integers("nodes", x.nodes, at_least(0),
+                 "the nodes on this host, which share its link and reach each "
+                 "other without it; parameter server ids follow the workers'");
+      v.text("site", x.site, "name of its [[site]]; empty for none");
+      x.link.describe(v);
+    });
+  visitor.tables(
+    "site", "A group of hosts that share a wide-area link to all other hosts.",
+    sites.size(), [this](size_t n) { sites.assign(n, {}); },
+    [this](size_t i, option_visitor& v) {
+      v.text("name", sites[i].name, "name in host.site and network.matrix");
+      sites[i].link.describe(v);
+    });
+}
+
+} // namespace caps

@@ -1,0 +1,58 @@
+#pragma once
+
+#include "models/base/file_digest.hpp"
+#include "models/base/options.hpp"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+class scenario_visitor;
+
+/// The link of a host or a site. Bandwidths are text for `parse_bandwidth`.
+struct access_options {
+  std::string uplink = "unlimited";
+  std::string downlink = "unlimited";
+  std::chrono::nanoseconds latency{0};
+  double packet_loss = 0;
+
+  void describe(option_visitor& visitor);
+};
+
+/// A [[host]] table.
+struct host_options {
+  std::string name;
+  std::vector<int64_t> nodes;
+  std::string site;
+  access_options link;
+};
+
+/// A [[site]] table.
+struct site_options {
+  std::string name;
+  access_options link;
+};
+
+/// The tables [network], [[host]] and [[site]].
+struct network_options {
+  std::string uplink = "unlimited";
+  std::string downlink = "unlimited";
+  std::chrono::nanoseconds latency{0};
+  double packet_loss = 0;
+  std::string matrix;
+  file_digest matrix_digest;
+  std::chrono::nanoseconds message_overhead{0};
+  std::string congestion_control = "cubic";
+  int64_t max_window = int64_t{3} << 20;
+  std::vector<host_options> hosts;
+  std::vector<site_options> sites;
+
+  void visit(scenario_visitor& visitor);
+
+private:
+  void describe(option_visitor& visitor);
+};
+
+} // namespace caps
