@@ -30,6 +30,7 @@ void send_peer_tables(const host_config& own) {
     content.coordinator = own.coordinator;
     content.evaluator = own.evaluator;
     content.membership = own.membership;
+    content.network = own.network;
     caf::anon_send(own.nodes[i].handle, std::move(content));
   }
 }

@@ -35,6 +35,8 @@ struct host_config {
   std::function<void(const std::string& snapshot,
                      std::function<void()> on_success)>
     restore{};
+  /// Receives the nodes' `transfer`s; null if the simulated network is ideal.
+  caf::actor network{};
 };
 
 struct host_state {

@@ -53,6 +53,9 @@ caps_sources(cluster GROUP agents
   control/shard_transfer.cpp
   control/worker_launcher.cpp)
 
+caps_sources(cluster GROUP network
+  control/remote_network.cpp)
+
 caps_sources(cluster GROUP control
   control/authorization.cpp
   control/file_state_store.cpp

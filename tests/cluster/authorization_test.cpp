@@ -5,6 +5,9 @@
 #include "messages/traced_message.hpp"
 #include "messages/types.hpp"
 #include "runtime/cluster/control/authorization.hpp"
+#include "runtime/cluster/control/remote_network.hpp"
+
+#include <cmath>
 
 namespace authorization_test {
 
@@ -75,7 +78,8 @@ TEST_CASE("a process may send only as itself or its nodes", "[authorization]") {
 }
 
 TEST_CASE("only the head may send control messages", "[authorization]") {
-  for (auto to : {to_hub, to_coordinator, to_evaluator, to_membership}) {
+  for (auto to :
+       {to_hub, to_coordinator, to_evaluator, to_membership, to_network}) {
     CHECK(at_head(1, to, stop_training{}) != "");
     CHECK(at_head(1, to, start_training{}) != "");
     CHECK(at_head(1, to, run_over{}) != "");
@@ -98,6 +102,37 @@ TEST_CASE("only the head may send control messages", "[authorization]") {
   CHECK(at_process(head, to_membership, 0, abandon_training{}) == "");
   CHECK(at_process(head, to_membership, 0, nodes_lost{}) != "");
   CHECK(at_process(1, to_hub, to_host, run_over{}) != "");
+}
+
+TEST_CASE("the head checks each transfer", "[authorization]") {
+  using namespace std::chrono_literals;
+  auto error_of = [](transfer_request request, send_outcome outcome) {
+    return at_head(1, to_network, remote_transfer{{}, request, outcome});
+  };
+  const transfer_request valid{3, 0, 1000};
+  CHECK(error_of(valid, {}) == "");
+  CHECK(error_of({1, 2, 0, 1e6, 24h}, {{1ms, 2ms}, 2}) == "");
+  CHECK_THAT(error_of({2, 1}, {}), contains("forged source node 2"));
+  CHECK_THAT(error_of({-1, 1}, {}), contains("forged source node -1"));
+  const transfer_request invalid[]{
+    {3, 4},
+    {3, -1},
+    {3, 0, UINT64_MAX},
+    {3, 0, 8, 0},
+    {3, 0, 8, std::nan("")},
+    {3, 0, 8, 1, -1ns},
+    {3, 0, 8, 1, std::chrono::nanoseconds::max()}};
+  for (const auto& x : invalid)
+    CHECK_THAT(error_of(x, {}), contains("out of range"));
+  CHECK_THAT(error_of(valid, {{}, 3}), contains("out of range"));
+  CHECK_THAT(error_of(valid, {{0ns, -1ns}, 2}), contains("out of range"));
+}
+
+TEST_CASE("only the head may release a transfer", "[authorization]") {
+  CHECK(at_process(head, to_network, to_network, transfer_due{}) == "");
+  CHECK(at_process(head, to_network, to_network, run_over{}) != "");
+  CHECK(at_process(1, 1, to_network, transfer_due{}) != "");
+  CHECK(at_process(1, 1, 0, transfer_due{}) != "");
 }
 
 TEST_CASE("a node cannot impersonate another node", "[authorization]") {

@@ -10,6 +10,7 @@
 #include "messages/traced_message.hpp"
 #include "messages/types.hpp"
 #include "messages/with_buffers.hpp"
+#include "runtime/cluster/control/remote_network.hpp"
 
 #include <caf/type_id.hpp>
 
@@ -123,11 +124,24 @@ std::string wrong_receiver_error(const char* receiver) {
   return fmt::format("a message that the {} does not accept", receiver);
 }
 
+/// Returns why `process` may not send `x` to the network server.
+std::string transfer_error(const placement& where, size_t process,
+                           const caf::message& x) {
+  if (!x.match_elements<remote_transfer>())
+    return wrong_receiver_error("network server");
+  const auto& content = x.get_as<remote_transfer>(0);
+  if (!where.is_placed_on(content.request.from, process))
+    return spoofed_node_error(content.request.from);
+  return is_valid(content, where) ? "" : "a transfer with a field out of range";
+}
+
 } // namespace
 
 std::string authorization_error_at_head(const placement& where, size_t process,
                                         node_id to,
                                         const caf::message& content) {
+  if (to == to_network)
+    return transfer_error(where, process, content);
   if (to == to_hub) {
     auto claimed = process_of(content);
     if (!claimed)
@@ -149,6 +163,10 @@ std::string authorization_error_at_worker(const placement& where,
                                           node_id to,
                                           const caf::message& content) {
   auto from_head = process == where.processes();
+  if (to == to_network)
+    return from_head && content.match_elements<transfer_due>()
+             ? ""
+             : wrong_receiver_error("network client");
   if (from_head) {
     auto known
       = to == to_host
@@ -165,7 +183,7 @@ std::string authorization_error_at_worker(const placement& where,
   if (is_head_command(content)
       || has_any_type<deadline_tick, all_joined, run_over, process_joined,
                       process_connected, process_lost, link_report,
-                      snapshot_chunk>(content))
+                      snapshot_chunk, remote_transfer, transfer_due>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
     return authorization_error_at_worker(where, process, from, to, *inner);

@@ -18,6 +18,8 @@ enum receiver : node_id {
   to_evaluator = -4,
   to_host = -5,
   to_membership = -6,
+  /// The network server at the head, and the network client in a worker.
+  to_network = -7,
 };
 
 /// Returns why `process` may not send this message to the head; empty if it

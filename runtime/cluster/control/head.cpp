@@ -1,8 +1,10 @@
 #include "runtime/cluster/control/head.hpp"
 
 #include "actors/coordination/hub.hpp"
+#include "actors/network/network_injector.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/completion_observer.hpp"
@@ -41,11 +43,13 @@ constexpr size_t head_actor_threads = 2;
 /// Terminates local actors on every exit path, because the actor system's
 /// destructor waits for them.
 struct actor_exit_guard {
+  /// Null handles are skipped.
   std::vector<caf::actor> handles;
 
   ~actor_exit_guard() {
     for (const auto& x : handles)
-      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+      if (x)
+        caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
   }
 };
 
@@ -112,7 +116,37 @@ struct head_actors {
   /// Null unless membership is elastic.
   caf::actor membership;
   caf::actor hub;
+  /// Both are null if the simulated network is ideal.
+  caf::actor network_injector;
+  caf::actor network_server;
+
+  /// Returns the actors that workers can reach, by address.
+  std::map<node_id, caf::actor> receivers() const {
+    std::map<node_id, caf::actor> result{{to_hub, hub},
+                                         {to_coordinator, coordinator},
+                                         {to_evaluator, evaluator},
+                                         {to_membership, membership},
+                                         {to_network, network_server}};
+    std::erase_if(result, [](const auto& x) { return !x.second; });
+    return result;
+  }
 };
+
+/// Spawns the actors of the simulated network, unless it is ideal.
+void spawn_network(caf::actor_system& system, const run_plan& plan,
+                   const placement& where, data_plane& plane,
+                   head_actors& result) {
+  const auto& environment = *plan.environment;
+  if (environment.network->is_ideal())
+    return;
+  result.network_injector
+    = system.spawn<network_injector>(environment.network, environment.seed);
+  std::vector<caf::actor> clients;
+  for (size_t i = 0; i < where.processes(); ++i)
+    clients.push_back(plane.make_proxy(to_network, to_network, i));
+  result.network_server = spawn_network_server(
+    system, {result.network_injector, std::move(clients), where});
+}
 
 head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                          const process_group& all, data_plane& plane,
@@ -159,6 +193,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   own.membership = coordination.membership;
   own.observer = services.observer;
   result.hub = caf::actor_cast<caf::actor>(system.spawn(hub, own));
+  spawn_network(system, plan, all.where(), plane, result);
   return result;
 }
 
@@ -295,19 +330,14 @@ run_end run_head(run_plan& plan, const run_settings& settings,
       {&compute, &watch, true, states ? &*states : nullptr,
        from ? &*from : nullptr},
       snapshot_exchange(all.where(), assembler.get(), settings.from), released);
-    actor_exit_guard here{{own.hub, own.evaluator, own.coordinator}};
-    if (own.membership)
-      here.handles.push_back(own.membership);
+    actor_exit_guard here{{own.hub, own.evaluator, own.coordinator,
+                           own.membership, own.network_server,
+                           own.network_injector}};
     {
       std::lock_guard lock{hub->mutex};
       hub->hub = own.hub;
     }
-    std::map<node_id, caf::actor> receivers{{to_hub, own.hub},
-                                            {to_coordinator, own.coordinator},
-                                            {to_evaluator, own.evaluator}};
-    if (own.membership)
-      receivers[to_membership] = own.membership;
-    plane.start(std::move(receivers));
+    plane.start(own.receivers());
     auto end = supervise_run(watch, settings, all, *hub, plane, released);
     caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
     stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);

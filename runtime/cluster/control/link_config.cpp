@@ -5,6 +5,7 @@
 #include "models/base/file_text.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
+#include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/route_messages.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/os/version.hpp"
@@ -144,6 +145,8 @@ void configure_process(caf::actor_system_config& config, size_t threads,
   config.add_message_type<peer_started>("caps::peer_started");
   config.add_message_type<peer_evicted>("caps::peer_evicted");
   config.add_message_type<route_step>("caps::route_step");
+  config.add_message_type<remote_transfer>("caps::remote_transfer");
+  config.add_message_type<transfer_due>("caps::transfer_due");
   payload_bytes_max(largest_payload(plan));
 }
 

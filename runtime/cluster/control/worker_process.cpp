@@ -6,6 +6,7 @@
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
+#include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/control/retained_states.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
@@ -268,6 +269,13 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
     if (plan.membership != nullptr)
       own.membership = plane->make_proxy(to_host, to_membership, head);
+    if (!plan.environment->network->is_ideal()) {
+      own.network = spawn_network_client(
+        system,
+        {order.incarnation, plane->make_proxy(to_network, to_network, head),
+         own.coordinator});
+      receivers[to_network] = own.network;
+    }
     own.on_over = [over](const run_over& x) { over->set(x); };
     own.resolve_peer = [plane, where = order.where](node_id from, node_id to) {
       return plane->make_proxy(from, to, where.process_of(to));

@@ -40,6 +40,7 @@ set(names
   robust
   federated
   allreduce
+  real_network
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   task_failures task_recordings task_semantics torchscript worker)

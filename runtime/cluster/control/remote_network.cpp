@@ -1,0 +1,122 @@
+#include "runtime/cluster/control/remote_network.hpp"
+
+#include "messages/error_code.hpp"
+#include "messages/types.hpp"
+#include "models/base/exception_message.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <exception>
+#include <unordered_map>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Bounds the work of the TCP model for one message.
+constexpr uint64_t transfer_bytes_max = uint64_t{128} << 30;
+
+/// Far above the delays of any `link_model`, and far from an overflow.
+constexpr std::chrono::hours transfer_delay_max{24 * 365};
+
+bool is_valid_delay(std::chrono::nanoseconds x) {
+  return x.count() >= 0 && x <= transfer_delay_max;
+}
+
+struct network_client_state {
+  static inline const char* name = "network_client";
+
+  void hold(transfer x) {
+    transfer_ticket ticket{config.incarnation, next_ticket++};
+    // A lost message also occupies the network.
+    caf::anon_send(config.server,
+                   remote_transfer{ticket, x.request, x.outcome});
+    if (x.outcome.copies > 0)
+      held.emplace(ticket.number, std::move(x));
+  }
+
+  void release(const transfer_ticket& ticket, caf::execution_unit* context) {
+    auto entry = held.find(ticket.number);
+    // The head also answers the requests of earlier incarnations.
+    if (ticket.incarnation != config.incarnation || entry == held.end())
+      return;
+    deliver(entry->second, context);
+    if (--entry->second.outcome.copies == 0)
+      held.erase(entry);
+  }
+
+  void deliver(const transfer& x, caf::execution_unit* context) const {
+    try {
+      x.destination->enqueue(nullptr, caf::make_message_id(), x.content,
+                             context);
+    } catch (const std::exception& e) { // a proxy serializes on this thread
+      auto from = x.request.from;
+      caf::anon_send(
+        config.coordinator,
+        node_failed{{from, 0, 0, 0},
+                    static_cast<uint8_t>(error_code::fault),
+                    fmt::format("node {}: {}", from, message_of(e))});
+    }
+  }
+
+  network_client_config config;
+  /// By ticket number. `outcome.copies` counts the copies that are not due yet.
+  std::unordered_map<uint64_t, transfer> held;
+  uint64_t next_ticket = 0;
+};
+
+caf::behavior network_client(caf::stateful_actor<network_client_state>* self,
+                             network_client_config config) {
+  self->state.config = std::move(config);
+  return {
+    [self](transfer& x) { self->state.hold(std::move(x)); },
+    [self](const transfer_due& x) {
+      self->state.release(x.ticket, self->context());
+    },
+  };
+}
+
+caf::behavior network_server(network_server_config config) {
+  return {
+    [config = std::move(config)](const remote_transfer& x) {
+      const auto& client
+        = config.clients[config.where.process_of(x.request.from)];
+      caf::anon_send(config.injector,
+                     transfer{x.request, client,
+                              caf::make_message(transfer_due{x.ticket}),
+                              x.outcome});
+    },
+  };
+}
+
+} // namespace
+
+bool is_valid(const remote_transfer& x, const placement& where) {
+  const auto& request = x.request;
+  return where.has(request.from) && where.has(request.to)
+         && request.bytes <= transfer_bytes_max
+         && request.edge_bandwidth > 0 // false for NaN
+         && is_valid_delay(request.edge_latency)
+         && x.outcome.copies <= x.outcome.delays.size()
+         && std::ranges::all_of(x.outcome.delays, is_valid_delay);
+}
+
+caf::actor spawn_network_client(caf::actor_system& system,
+                                network_client_config config) {
+  return system.spawn(network_client, std::move(config));
+}
+
+caf::actor spawn_network_server(caf::actor_system& system,
+                                network_server_config config) {
+  return system.spawn(network_server, std::move(config));
+}
+
+} // namespace caps
