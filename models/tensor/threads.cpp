@@ -31,7 +31,9 @@ void pin_math_to_one_thread() {
 void use_batch_scheduling() {
 #ifdef SCHED_BATCH
   sched_param none{};
-  sched_setscheduler(0, SCHED_BATCH, &none); // best effort
+  // Keep a policy that the user has chosen, for example with chrt.
+  if (sched_getscheduler(0) == SCHED_OTHER)
+    sched_setscheduler(0, SCHED_BATCH, &none); // best effort
 #endif
 }
 
