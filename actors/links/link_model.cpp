@@ -33,10 +33,13 @@ void link_model::describe(option_visitor& visitor) {
                  "latency distribution (clamped at 0): gaussian with jitter as "
                  "standard deviation, or uniform with jitter as half-width");
   visitor.real("bandwidth", bandwidth, non_negative(),
-               "bytes per second; messages queue behind each other; 0 for no "
-               "limit");
-  visitor.real("drop", drop, between(0, 1),
-               "probability that a message is lost");
+               "limit of each edge on its own, in bytes per second or with a "
+               "unit, such as \"20Mbit/s\"; 0 for no limit; for a limit that "
+               "all edges of a host share, use network.uplink");
+  visitor.real("message_loss", drop, between(0, 1),
+               "probability that a whole message is dropped, as an injected "
+               "fault; unlike network.packet_loss, which TCP repairs, it is "
+               "never retransmitted");
   visitor.real("duplicate", duplicate, between(0, 1),
                "probability that a message arrives twice");
   visitor.real("reorder", reorder, between(0, 1),

@@ -42,7 +42,7 @@ Examples:
   caps_runtime landscape runs/ring3 --grid 51 --samples 2000
   caps_runtime verify runs/ring3/run.caps
   caps_runtime resume runs/ring3
-  caps_runtime fork runs/ring3/run.caps --at 5000 --set link.drop=0.2)";
+  caps_runtime fork runs/ring3/run.caps --at 5000 --set link.message_loss=0.2)";
 
 /// Options before a subcommand are those of a plain run; the subcommand would
 /// ignore or overwrite them.

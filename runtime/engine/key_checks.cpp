@@ -185,10 +185,10 @@ void warn_of_lossy_links(const scenario& x, source_map& places) {
     return;
   auto text = x.protocol.name() + " does not tolerate dropped messages";
   if (x.link.drop > 0)
-    return places.warn("link.drop", text);
+    return places.warn("link.message_loss", text);
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     if (x.link_overrides[i].link.drop > 0)
-      places.warn(fmt::format("edge[{}].drop", i), text);
+      places.warn(fmt::format("edge[{}].message_loss", i), text);
 }
 
 /// Warns if peers would time out in every exchange and use stale messages.

@@ -22,7 +22,7 @@ struct scenario_change {
   std::vector<std::string> settings;
 };
 
-/// JSON: [{"after": 118, "set": ["link.drop=0.5"]}].
+/// JSON: [{"after": 118, "set": ["link.message_loss=0.5"]}].
 std::string to_json(const std::vector<scenario_change>& changes);
 
 /// Parses the output of `to_json`.

@@ -61,6 +61,8 @@ constexpr scenario_alias alias_table[] = {
   {"optimizer.trust", "optimizer.trust_coefficient", "optimizer.name=lars"},
   {"protocol.outer_trust", "protocol.outer_trust_coefficient",
    "protocol.outer=lars"},
+  {"link.drop", "link.message_loss"},
+  {"edge.drop", "edge.message_loss"},
 };
 
 constexpr scenario_alias study_alias_table[] = {

@@ -26,8 +26,16 @@ model.name = "least_squares"
 class RunStatus(FolderTest):
     def summary(self, scenario, *settings):
         self.write("s.toml", scenario)
-        command = [os.environ["CAPS_RUNTIME"], "--scenario", "s.toml", "--out", "out",
-                   "--force", "--threads", "1"]
+        command = [
+            os.environ["CAPS_RUNTIME"],
+            "--scenario",
+            "s.toml",
+            "--out",
+            "out",
+            "--force",
+            "--threads",
+            "1",
+        ]
         for setting in settings:
             command += ["--set", setting]
         result = subprocess.run(command, cwd=self.folder, capture_output=True, text=True)
@@ -42,26 +50,34 @@ class RunStatus(FolderTest):
     def test_a_waiting_async_node_does_not_stop_its_neighbors(self):
         undisturbed = self.summary(CLASSIFICATION, "communication.mode=async")
         self.assertEqual(undisturbed["warnings"], "")
-        for fault in "fault=[{node=2, at='3s'}]", "link.drop=0.01":
+        for fault in "fault=[{node=2, at='3s'}]", "link.message_loss=0.01":
             with self.subTest(fault):
                 got = self.summary(CLASSIFICATION, "communication.mode=async", fault)
                 self.assertGreater(got["mean_test_acc"], undisturbed["mean_test_acc"] - 0.05)
                 self.assertIn("excludes stalled node", got["warnings"])
 
     def test_a_steadily_slow_async_node_is_kept(self):
-        got = self.summary(CLASSIFICATION, "communication.mode=async", "training.epochs=3",
-                           "node=[{id=2, slowdown=15}]")
+        got = self.summary(
+            CLASSIFICATION,
+            "communication.mode=async",
+            "training.epochs=3",
+            "node=[{id=2, slowdown=15}]",
+        )
         self.assertEqual(got["warnings"], "")
 
     def test_latency_above_the_timeout(self):
         for mode, warns in ("sync", False), ("async", True), ("overlap", False):
-            got = self.summary(CLASSIFICATION, "training.epochs=1", "link.latency=6s",
-                               f"communication.mode={mode}")
+            got = self.summary(
+                CLASSIFICATION, "training.epochs=1", "link.latency=6s", f"communication.mode={mode}"
+            )
             self.assertEqual("exceeds the communication timeout" in got["warnings"], warns)
 
     def test_classes_without_a_node(self):
-        got = self.summary(CLASSIFICATION, "training.epochs=1",
-                           "partition={kind='class_windows', classes_per_node=3, shift=1}")
+        got = self.summary(
+            CLASSIFICATION,
+            "training.epochs=1",
+            "partition={kind='class_windows', classes_per_node=3, shift=1}",
+        )
         self.assertRegex(got["warnings"], r"assigns the classes \d, \d to no node")
 
     def test_a_finite_exploding_loss_degrades(self):

@@ -82,8 +82,8 @@ public:
     ends("ideal links", "ideal", {});
     ends("high-latency links", "late",
          {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
-    ends("lossy links", "lossy", {"link.drop=0.2", "link.latency=\"2ms\""},
-         true);
+    ends("lossy links", "lossy",
+         {"link.message_loss=0.2", "link.latency=\"2ms\""}, true);
     ends("duplicating links", "duplicating",
          {"link.duplicate=0.5", "link.latency=\"2ms\"", "link.jitter=\"1ms\""});
     ends("reordering links", "reordering",

@@ -34,7 +34,8 @@ std::string scenario_value_text(const toml::node& value) {
   return out.str();
 }
 
-/// Collects all values by their full key: "optimizer.lr", "edge[0].drop".
+/// Collects all values by their full key: "optimizer.lr",
+/// "edge[0].message_loss".
 void flatten_scenario(const toml::table& table, const std::string& prefix,
                       std::map<std::string, std::string>& values) {
   for (const auto& [key, value] : table) {

@@ -21,8 +21,8 @@ struct viewer_hooks {
   /// not outlive the recording.
   std::function<std::unique_ptr<node_states>(recording_file&)> exact_states{};
 
-  /// Forks a recording after an event with new settings ("link.drop=0.2"), and
-  /// returns the path of the new recording.
+  /// Forks a recording after an event with new settings
+  /// ("link.message_loss=0.2"), and returns the path of the new recording.
   std::function<std::filesystem::path(const std::filesystem::path& recording,
                                       int64_t after,
                                       const std::vector<std::string>& settings)>

@@ -119,7 +119,7 @@ TEST_CASE("AD-PSGD does not wait for a straggler", "[ad_psgd]") {
 }
 
 TEST_CASE("AD-PSGD tolerates dropped messages", "[ad_psgd]") {
-  auto x = run({"link.drop=0.3", "link.latency=1ms",
+  auto x = run({"link.message_loss=0.3", "link.latency=1ms",
                 "communication.timeout=20ms", "link.duplicate=0.2"});
   CHECK(x.sum_of("pairs_averaged") > 24);
   CHECK(x.spread() < 1);

@@ -139,7 +139,7 @@ TEST_CASE("statistics use the same mixing weights as parameters",
   // In a protocol that does not mix parameters, isolated nodes keep their own
   // statistics.
   words alone{"protocol={name=\"pdmm_sgd\", mu=50, eta=1}",
-              "link.drop=0.999999", "communication.timeout=1ms"};
+              "link.message_loss=0.999999", "communication.timeout=1ms"};
   auto own = run(alone + "training.buffers=local");
   auto kept = run(alone + "training.buffers=averaged");
   for (size_t i = 0; i < own.buffers.size(); ++i)

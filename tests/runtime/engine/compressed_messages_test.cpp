@@ -210,7 +210,7 @@ TEST_CASE("CaPS reports skipped fractions and its threshold",
 TEST_CASE("dropped pulls are resent in full", "[compressed_messages]") {
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "async_sgd");
   auto lossy = settings_list{"protocol.name=" + protocol,
-                             "link.drop=0.05",
+                             "link.message_loss=0.05",
                              "link.jitter=3ms",
                              "link.duplicate=0.1",
                              "communication.timeout=200ms",

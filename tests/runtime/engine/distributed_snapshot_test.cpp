@@ -92,7 +92,7 @@ TEST_CASE("distributed snapshots are consistent with later events",
                list{"protocol.name=choco_sgd"}, list{"protocol.name=push_sum"},
                list{"protocol.name=async_sgd", "compute.delay=1ms"},
                list{"protocol.name=sync_sgd"},
-               list{"link={latency='2ms', drop=0.1}",
+               list{"link={latency='2ms', message_loss=0.1}",
                     "communication.timeout=5ms", "training.epochs=10"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;

@@ -184,7 +184,7 @@ TEST_CASE("a short run in which no message arrives is degraded",
           "[dropped_neighbor]") {
   trial got{{"dsgd"},
             {"communication.mode=overlap", "communication.timeout=100s",
-             "link.drop=1", "training.epochs=30"}};
+             "link.message_loss=1", "training.epochs=30"}};
   CHECK_THAT(got.log,
              contains("node 3 finishes without any message from node 2"));
   CHECK(got.severity == event_severity::degraded);
@@ -231,7 +231,8 @@ TEST_CASE("a dropped neighbor counts again after it returns",
 }
 
 TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
-  std::string loss = GENERATE("drop=0.3", "drop=1, bidirectional=false");
+  std::string loss
+    = GENERATE("message_loss=0.3", "message_loss=1, bidirectional=false");
   for (auto x : variants) {
     if (x.protocol == "push_sum") // The published step needs reliable links.
       x.settings.push_back("protocol.step_on=ratio");
@@ -274,10 +275,11 @@ TEST_CASE("snapshots restore dropped edges and pending repairs",
     = GENERATE("gradient_tracking", "choco_sgd", "push_sum", "ad_psgd");
   CAPTURE(protocol);
   test::temporary_folder folder;
-  auto original = test::record(folder.path() + "/run.caps",
-                               {"protocol.name=" + protocol, "link.drop=0.3",
-                                "communication.max_missed=1"},
-                               1);
+  auto original
+    = test::record(folder.path() + "/run.caps",
+                   {"protocol.name=" + protocol, "link.message_loss=0.3",
+                    "communication.max_missed=1"},
+                   1);
   auto last = std::ssize(test::events_of(original));
   auto resumed
     = test::fork(original, folder.path() + "/fork.caps", last * 3 / 4, {});

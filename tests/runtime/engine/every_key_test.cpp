@@ -41,7 +41,7 @@ compute.delay = "1ms"
 compute.delay_std = "1ms"
 link.latency = "3ms"
 link.jitter = "2ms"
-link.drop = 0.1
+link.message_loss = 0.1
 )";
 
 /// Keys that are not meant to change what a run computes.
@@ -112,7 +112,7 @@ const std::map<std::string, words> prerequisites{
    {"lr_schedule.unit=step", "lr_schedule.warmup=3"}},
   {"lr_schedule.warmup_multiplier",
    {"lr_schedule.unit=step", "lr_schedule.warmup=3"}},
-  {"communication.max_missed", {"link.drop=0.5"}},
+  {"communication.max_missed", {"link.message_loss=0.5"}},
   {"training.drop_last", {"training.batch_size=7"}},
   {"training.buffers", {"model.name=mlp", "model.batch_norm=true"}},
 };
@@ -193,7 +193,7 @@ private:
 };
 
 /// Collects all scenario keys with alternative values. Keys of the first entry
-/// of an array have the form "edge[0].drop".
+/// of an array have the form "edge[0].message_loss".
 class scenario_changer final : public scenario_visitor {
 public:
   void table(std::string_view name, std::string_view,
@@ -378,17 +378,18 @@ TEST_CASE("the fingerprint identifies equivalent runs", "[every_key]") {
   CHECK(is_same({}));
   CHECK(is_same({"name=x"}));
   CHECK(is_same({"recording.budget=1073741825"}));
-  CHECK_FALSE(is_same({"link.drop=0.2"}));
+  CHECK_FALSE(is_same({"link.message_loss=0.2"}));
 }
 
 TEST_CASE("no key of a peer-to-peer run is silently ignored", "[every_key]") {
   check_keys(
     {{},
-     {"", "nodes", "topology", "communication", "data", "partition", "model",
-      "training", "optimizer", "lr_schedule", "protocol", "compute", "node",
-      "link", "edge", "fault", "evaluation", "recording", "task"},
+     {"",          "nodes",        "topology",   "communication", "data",
+      "partition", "model",        "training",   "optimizer",     "lr_schedule",
+      "protocol",  "compute",      "node",       "link",          "edge",
+      "fault",     "availability", "evaluation", "recording",     "task"},
      {{"node", "id = 1, slowdown = 2"},
-      {"edge", "from = 0, to = 1, drop = 0.5"},
+      {"edge", "from = 0, to = 1, message_loss = 0.5"},
       {"fault", "node = 3, at = \"35ms\""}}});
   check_keys({{"recording.level=payloads"}, {"recording"}});
   // Without waits, the timeout applies to a neighbor that was never heard.
@@ -411,11 +412,11 @@ TEST_CASE("no key of a parameter server run is silently ignored",
         "min_workers=1}",
         "{name=\"easgd\", local_steps=2}"})
     check_keys({{fmt::format("protocol={}", protocol), "topology.kind=ring",
-                 "link.drop=0"},
+                 "link.message_loss=0"},
                 {"", "nodes", "topology", "communication", "data", "training",
                  "optimizer", "lr_schedule", "protocol", "link", "edge",
                  "evaluation", "recording", "model.shared_init"},
-                {{"edge", "from = 0, to = 4, drop = 0.5"}}});
+                {{"edge", "from = 0, to = 4, message_loss = 0.5"}}});
 }
 
 TEST_CASE("no protocol silently ignores a key", "[every_key]") {
@@ -432,19 +433,21 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
         || name == "easgd" || name == "allreduce_sgd")
       continue;
     if (built_in_protocols().at(name).factory()->servers().rounds) {
-      check_keys({{"protocol.name=" + name, "topology.kind=ring", "link.drop=0",
-                   "training.epochs=5"},
+      check_keys({{"protocol.name=" + name, "topology.kind=ring",
+                   "link.message_loss=0", "training.epochs=5"},
                   own_tables});
       continue;
     }
-    words settings{fmt::format("protocol.name={}", name), "link.drop=0"};
+    words settings{fmt::format("protocol.name={}", name),
+                   "link.message_loss=0"};
     if (auto x = more.find(name); x != more.end())
       settings.insert(settings.end(), x->second.begin(), x->second.end());
-    check_keys(
-      {settings, own_tables, {{"edge", "from = 0, to = 1, drop = 0.1"}}});
+    check_keys({settings,
+                own_tables,
+                {{"edge", "from = 0, to = 1, message_loss = 0.1"}}});
   }
   // A dropped message would end this run.
-  check_keys({{"protocol.name=allreduce_sgd", "link.drop=0"},
+  check_keys({{"protocol.name=allreduce_sgd", "link.message_loss=0"},
               {"protocol", "topology", "optimizer", "lr_schedule", "training",
                "model.shared_init"}});
 }
@@ -514,7 +517,7 @@ TEST_CASE("no compressor silently ignores a key", "[every_key]") {
     for (auto protocol : {"dsgd", "sync_sgd"}) {
       words more{fmt::format("protocol.name={}", protocol),
                  "protocol.compressor=" + name, "topology.kind=ring",
-                 "link.drop=0"};
+                 "link.message_loss=0"};
       // A threshold that moves often, to both of its bounds.
       if (name == "caps")
         more.insert(more.end(),

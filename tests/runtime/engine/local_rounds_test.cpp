@@ -172,7 +172,7 @@ TEST_CASE("a dropped fragment is resent promptly", "[local_rounds]") {
     = run({"protocol={name=\"streaming_diloco\", servers=4, "
            "local_steps=10, overlap=5}",
            "nodes.count=4", "data.groups=4", "training.epochs=100",
-           "link.drop=0.05", "link.latency=1ms",
+           "link.message_loss=0.05", "link.latency=1ms",
            "communication.timeout=adaptive", fmt::format("seed={}", seed)});
   CHECK(x.weights.size() == 1);
 }
@@ -190,7 +190,7 @@ TEST_CASE("local SGD with rounds of one update is D-SGD", "[local_rounds]") {
 TEST_CASE("neighbors that time out are excluded from the average",
           "[local_rounds]") {
   // Nodes average every 8 of 24 updates, but almost all messages are dropped.
-  list isolated{"link.drop=0.999999", "communication.timeout=1ms",
+  list isolated{"link.message_loss=0.999999", "communication.timeout=1ms",
                 "communication.max_missed=9"};
   list own{"protocol.name=local_sgd", "protocol.local_steps=8"};
   auto x = run(own + isolated);
@@ -220,9 +220,10 @@ TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
                 "communication.kind=base_k",
                 "model.shared_init=false",
                 "optimizer.lr=0"};
-  auto apart = run(settings
-                   + list{"link.drop=0.999999", "communication.timeout=1ms",
-                          "communication.max_missed=99"});
+  auto apart
+    = run(settings
+          + list{"link.message_loss=0.999999", "communication.timeout=1ms",
+                 "communication.max_missed=99"});
   CHECK(distance(apart.weights[3], apart.weights[0]) > 0.1);
   auto x = run(settings);
   auto mean = at::zeros_like(x.weights[0]);

@@ -306,8 +306,8 @@ TEST_CASE("all outputs of a run agree", "[output_consistency]") {
       settings.push_back(fmt::format("--set=training.epochs={}", 2 + draw(3)));
       settings.push_back(fmt::format("--set=evaluation.every={}", 1 + draw(2)));
       settings.push_back(fmt::format("--seed={}", 1 + draw(1000)));
-      settings.emplace_back(draw(2) == 0 ? "--set=link.drop=0"
-                                         : "--set=link.drop=0.05");
+      settings.emplace_back(draw(2) == 0 ? "--set=link.message_loss=0"
+                                         : "--set=link.message_loss=0.05");
       if (copies)
         settings.emplace_back("--set=link.duplicate=0.1");
       std::string faults;

@@ -37,7 +37,8 @@ TEST_CASE("averaging uses the per-edge weights", "[plan]") {
                           "{from=1, to=2, weight=0}, {from=2, to=0, weight=0}]";
   auto cut_off = run({cut});
   // Dropped messages then have no effect.
-  CHECK(cut_off == run({cut, "communication.mode=overlap", "link.drop=0.5"}));
+  CHECK(cut_off
+        == run({cut, "communication.mode=overlap", "link.message_loss=0.5"}));
   CHECK(cut_off != run({}));
 }
 
@@ -67,8 +68,8 @@ TEST_CASE("duplicate node and edge entries are rejected", "[plan]") {
   CHECK_THROWS_WITH(
     small_plan({"node=[{id=1, slowdown=2}, {id=1, slowdown=3}]"}),
     contains("duplicate [[node]] for node 1; the first is at"));
-  CHECK_THROWS_WITH(small_plan({"edge=[{from=0, to=1, drop=0.1}, "
-                                "{from=1, to=0, drop=0.2}]"}),
+  CHECK_THROWS_WITH(small_plan({"edge=[{from=0, to=1, message_loss=0.1}, "
+                                "{from=1, to=0, message_loss=0.2}]"}),
                     contains("duplicate [[edge]] for the edge from node 1 to "
                              "node 0; the first is at"));
   CHECK_NOTHROW(small_plan({"edge=[{from=0, to=1, bidirectional=false}, "

@@ -89,10 +89,10 @@ TEST_CASE("workers finish even if the server's final message is dropped",
           "[shared_steps]") {
   for (int seed = 1; seed <= 40; ++seed) {
     INFO("seed " << seed);
-    auto run
-      = execute(settings_of("async_sgd"),
-                {fmt::format("seed={}", seed), "link={latency='1ms', drop=0.1}",
-                 "communication.timeout=adaptive"});
+    auto run = execute(settings_of("async_sgd"),
+                       {fmt::format("seed={}", seed),
+                        "link={latency='1ms', message_loss=0.1}",
+                        "communication.timeout=adaptive"});
     CHECK(run.end.text == "");
     CHECK(run.steps[server] == 72);
   }

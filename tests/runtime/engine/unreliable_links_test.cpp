@@ -141,7 +141,7 @@ const std::string dead_edge = R"(
 from = 2
 to = 1
 bidirectional = false
-drop = 1
+message_loss = 1
 )";
 
 } // namespace
@@ -234,7 +234,7 @@ TEST_CASE("every protocol tolerates drops and a straggler",
     INFO(protocol << ", " << mode.second);
     auto got = execute(
       settings_of(protocol)
-        + std::vector<std::string>{"link.drop=0.05", "link.latency=2ms",
+        + std::vector<std::string>{"link.message_loss=0.05", "link.latency=2ms",
                                    std::string{"communication.mode="}
                                      + mode.second},
       "[[node]]\nid = 2\nslowdown = 10\n");
@@ -253,7 +253,7 @@ TEST_CASE("every protocol tolerates drops and a straggler",
 
 TEST_CASE("with adaptive timeouts a drop costs about one step",
           "[unreliable_links]") {
-  std::vector<std::string> lossy{"link.drop=0.1", "training.epochs=200",
+  std::vector<std::string> lossy{"link.message_loss=0.1", "training.epochs=200",
                                  "link.latency=1ms"};
   auto with = [&](std::vector<std::string> more) {
     more.insert(more.end(), lossy.begin(), lossy.end());

@@ -100,7 +100,7 @@ STRATEGIES = {
     "fedprox": "name='fedprox', mu=0.5",
     "scaffold": "name='scaffold'",
 }
-LOSSY = [*JITTER, "link.drop=0.2", "link.duplicate=0.3", "communication.max_missed=30"]
+LOSSY = [*JITTER, "link.message_loss=0.2", "link.duplicate=0.3", "communication.max_missed=30"]
 
 
 @pytest.mark.parametrize("links", [[], LOSSY], ids=["ideal", "lossy"])
@@ -381,7 +381,7 @@ def test_training_continues_without_a_crashed_client(tiny, name):
             ["fault=[{node=6, at='25ms', kind='restart', duration='9ms'}]"],
             "without the global model",
         ),
-        (["link.drop=1"], "has lost its last client"),
+        (["link.message_loss=1"], "has lost its last client"),
     ],
 )
 def test_fatal_faults_end_the_run(tiny, settings, message):

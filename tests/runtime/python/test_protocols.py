@@ -24,7 +24,7 @@ def assert_same_weights(sandbox, a, b, tolerance=0, nodes=(0, 1, 2)):
 @pytest.mark.parametrize(
     ("scenario", "settings"),
     [
-        ("protocols", ["optimizer.momentum=0.9", "link.drop=0.2", RESTART]),
+        ("protocols", ["optimizer.momentum=0.9", "link.message_loss=0.2", RESTART]),
         ("protocols", ["protocol.mix=fresh", "model.dtype=float64", "topology.kind=star"]),
         ("protocols", ["protocol.compressor=random_k", "communication.mode=overlap"]),
         ("protocols", ["communication.mode=async", "link.latency=3ms"]),
@@ -38,7 +38,7 @@ def test_dsgd_equals_the_built_in(sandbox, scenario, settings):
 
 
 def test_changes_in_place_reach_the_node(sandbox):
-    settings = "model.dtype=float64", "link.drop=0.1"
+    settings = "model.dtype=float64", "link.message_loss=0.1"
     sandbox.train("protocols", "protocol.name=gradient_tracking", *settings, out="built_in")
     sandbox.train("protocols", "protocol.python=peers.py:Tracking", *settings)
     assert_same_weights(sandbox, "out", "built_in", tolerance=1e-12)

@@ -78,7 +78,7 @@ latency = "60ms"
 [[edge]]
 from = 1
 to = 2
-drop = 0.25
+message_loss = 0.25
 )"}}) {
     auto once = as_toml(content(text));
     CHECK(as_toml(content(once)) == once);

@@ -74,8 +74,9 @@ TEST_CASE("the fork of a real-clock run continues on the virtual clock",
     setting{{"protocol.name=gossip_sgd", "communication.mode=overlap"}, "3"},
     setting{{"protocol.name=gossip_sgd", "communication.mode=async"}, "3"},
     setting{{"protocol.name=async_sgd", "protocol.servers=2"}, "2"},
-    setting{{"protocol.name=admm_sgd", "link.drop=0.1", "link.latency=2ms",
-             "communication.timeout=50ms", "clock.kind=real"},
+    setting{{"protocol.name=admm_sgd", "link.message_loss=0.1",
+             "link.latency=2ms", "communication.timeout=50ms",
+             "clock.kind=real"},
             "1"});
   CAPTURE(settings, processes);
   cli_sandbox sandbox;

@@ -186,7 +186,7 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
                list{"training.epochs=6", "protocol.name=async_sgd",
                     "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
                list{"training.epochs=6", "protocol.name=choco_sgd",
-                    "link.drop=0.02", "communication.timeout=50ms"},
+                    "link.message_loss=0.02", "communication.timeout=50ms"},
                list{"training.epochs=6", "membership.elastic=true",
                     "communication.timeout=50ms",
                     "fault=[{node=1, at='300ms', kind='crash'}]"});

@@ -170,7 +170,7 @@ TEST_CASE_METHOD(status_fixture, "warnings reach console, reports and forks",
 TEST_CASE_METHOD(status_fixture,
                  "giving up a neighbor in another process degrades",
                  "[status]") {
-  auto summary = run({"link.drop=0.99", "communication.timeout=10ms",
+  auto summary = run({"link.message_loss=0.99", "communication.timeout=10ms",
                       "communication.max_missed=1"},
                      {"--processes", "2", "--threads", "1"});
   CHECK(summary["status"] == "degraded");
@@ -199,11 +199,11 @@ TEST_CASE_METHOD(status_fixture, "the default step size of CHOCO-SGD is stable",
 
 TEST_CASE_METHOD(status_fixture, "push-sum reports a vanishing weight",
                  "[status]") {
-  auto summary
-    = run({"protocol={name='push_sum'}", "training.batch_size=2",
-           "edge=[{from=0, to=1, drop=0.4}]", "communication.max_missed=100"});
+  auto summary = run({"protocol={name='push_sum'}", "training.batch_size=2",
+                      "edge=[{from=0, to=1, message_loss=0.4}]",
+                      "communication.max_missed=100"});
   CHECK_THAT(summary["warnings"].dump(),
-             contains("edge[0].drop: push_sum does not tolerate")
+             contains("edge[0].message_loss: push_sum does not tolerate")
                && contains("set protocol.step_on"));
 }
 

@@ -26,13 +26,13 @@ recording_diff diff_of(const recorded_run& x, const recorded_run& y) {
 
 TEST_CASE("a fork without changes reproduces the run", "[fork]") {
   using list = std::vector<std::string>;
-  const list lossy{"link.drop=0.05",     "link.duplicate=0.05",
-                   "link.latency=4ms",   "link.jitter=3ms",
-                   "link.bandwidth=1e5", "communication.timeout=40ms"};
+  const list lossy{"link.message_loss=0.05", "link.duplicate=0.05",
+                   "link.latency=4ms",       "link.jitter=3ms",
+                   "link.bandwidth=1e5",     "communication.timeout=40ms"};
   auto settings = GENERATE_COPY(
     list{"recording.level=payloads", "evaluation.rounds=1"},
-    list{"protocol.name=async_sgd", "link.drop=0.05", "link.latency=1ms",
-         "link.jitter=1ms", "communication.timeout=40ms"},
+    list{"protocol.name=async_sgd", "link.message_loss=0.05",
+         "link.latency=1ms", "link.jitter=1ms", "communication.timeout=40ms"},
     list{"protocol.name=sync_sgd", "protocol.compressor=caps",
          "protocol.precision=half", "link.latency=4ms"},
     list{"protocol.name=sync_sgd", "protocol.servers=2",
@@ -77,9 +77,9 @@ TEST_CASE("a fork without changes reproduces the run", "[fork]") {
 }
 
 TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
-  auto setting
-    = GENERATE("optimizer.lr=0.001", "link.latency=7ms", "link.drop=0.5",
-               "fault=[{node=1, at='0s'}]", "lr_schedule.kind='exponential'");
+  auto setting = GENERATE("optimizer.lr=0.001", "link.latency=7ms",
+                          "link.message_loss=0.5", "fault=[{node=1, at='0s'}]",
+                          "lr_schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -107,7 +107,7 @@ TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
 TEST_CASE("a fork diverges only after the fork event", "[fork]") {
   auto setting = GENERATE(
     "optimizer.lr=0.001", "optimizer.momentum=0.9", "link.latency=7ms",
-    "link.drop=0.5", "compute.step_time='25ms'",
+    "link.message_loss=0.5", "compute.step_time='25ms'",
     "node=[{id=1,step_time='40ms'}]", "lr_schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
@@ -283,12 +283,12 @@ TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
   CHECK_THAT(unfit.end.text,
              contains("cannot change these protocol options mid-run")
                && contains("node 0"));
-  CHECK_THAT(problem(10, "link.drop=0\n[model]\nname='lenet5'"),
+  CHECK_THAT(problem(10, "link.message_loss=0\n[model]\nname='lenet5'"),
              contains("cannot change during a run"));
   CHECK_THAT(problem(10, "optimizer.name=adam"), contains("optimizer.name"));
-  CHECK_THAT(problem(10, "link.drop=2"), contains("link.drop"));
-  CHECK_THAT(problem(0, "link.drop=1"), contains("has events 1 to"));
-  CHECK_THAT(problem(run.outcome.events + 1, "link.drop=1"),
+  CHECK_THAT(problem(10, "link.message_loss=2"), contains("link.message_loss"));
+  CHECK_THAT(problem(0, "link.message_loss=1"), contains("has events 1 to"));
+  CHECK_THAT(problem(run.outcome.events + 1, "link.message_loss=1"),
              contains("has events 1 to"));
   CHECK_THAT(problem(10, "fault=[{kind='leave', node=1, at='0s'}]"),
              contains("a run with fixed membership"));

@@ -37,7 +37,7 @@ TEST_CASE("a virtual-clock run replays exactly", "[rerun]") {
     std::vector<std::string>{"protocol.name=dsgd"},
     std::vector<std::string>{"protocol.name=gossip_sgd",
                              "communication.kind=rotation"},
-    std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
+    std::vector<std::string>{"protocol.name=pdmm_isvr", "link.message_loss=0.1",
                              "link.latency=5ms", "link.jitter=5ms",
                              "link.duplicate=0.2", "communication.timeout=40ms",
                              "communication.max_missed=2"},
@@ -68,7 +68,7 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
                              "protocol.precision=half"},
     std::vector<std::string>{"protocol.name=gossip_sgd",
                              "communication.kind=rotation"},
-    std::vector<std::string>{"protocol.name=pdmm_isvr", "link.drop=0.1",
+    std::vector<std::string>{"protocol.name=pdmm_isvr", "link.message_loss=0.1",
                              "link.duplicate=0.2", "communication.timeout=40ms",
                              "communication.max_missed=2"},
     std::vector<std::string>{"protocol.name=admm_sgd", "protocol.rho=0.1"},
@@ -97,8 +97,8 @@ TEST_CASE("restored nodes continue identically", "[rerun]") {
       "protocol.name=streaming_diloco", "protocol.local_steps=3",
       "protocol.overlap=2", "protocol.servers=2",
       "protocol.compressor=quantize4", "protocol.compress_pulls=true"},
-    std::vector<std::string>{"communication.timeout=adaptive", "link.drop=0.1",
-                             "link.latency=1ms"},
+    std::vector<std::string>{"communication.timeout=adaptive",
+                             "link.message_loss=0.1", "link.latency=1ms"},
     std::vector<std::string>{"protocol.name=easgd", "protocol.local_steps=3",
                              "protocol.servers=2"},
     std::vector<std::string>{"protocol.name=sync_sgd", "protocol.servers=2",
@@ -150,11 +150,12 @@ TEST_CASE("a real-clock run replays in its recorded order", "[rerun]") {
 
 TEST_CASE("a real-clock run with dropped messages replays", "[rerun]") {
   temporary_folder folder;
-  auto run = record(folder / "run.caps",
-                    {"clock.kind=real", "protocol.name=dsgd", "link.drop=0.1",
-                     "link.latency=2ms", "link.jitter=2ms",
-                     "link.duplicate=0.2", "communication.timeout=20ms"},
-                    4);
+  auto run
+    = record(folder / "run.caps",
+             {"clock.kind=real", "protocol.name=dsgd", "link.message_loss=0.1",
+              "link.latency=2ms", "link.jitter=2ms", "link.duplicate=0.2",
+              "communication.timeout=20ms"},
+             4);
   REQUIRE(run.end.text == "");
   auto report = replay(run);
   INFO(report.text());
@@ -191,7 +192,7 @@ TEST_CASE("nodes can be inspected after every event", "[rerun]") {
   auto clock = GENERATE("virtual", "real");
   auto run = record(folder / "run.caps",
                     {fmt::format("clock.kind={}", clock),
-                     "protocol.name=async_sgd", "link.drop=0.05",
+                     "protocol.name=async_sgd", "link.message_loss=0.05",
                      "link.latency=1ms", "communication.timeout=40ms"},
                     2);
   REQUIRE(run.end.text == "");
@@ -275,7 +276,7 @@ TEST_CASE("inspecting a late event starts from a run snapshot", "[rerun]") {
   auto settings = GENERATE(
     std::vector<std::string>{},
     std::vector<std::string>{
-      "protocol.name=pdmm_isvr", "link.drop=0.1", "link.latency=5ms",
+      "protocol.name=pdmm_isvr", "link.message_loss=0.1", "link.latency=5ms",
       "link.jitter=5ms", "link.duplicate=0.2", "communication.timeout=40ms"},
     std::vector<std::string>{"protocol.name=async_sgd", "link.latency=3ms"});
   temporary_folder folder;

@@ -30,7 +30,7 @@ TEST_CASE("virtual-clock recordings are deterministic", "[recording]") {
     std::vector<std::string>{},
     std::vector<std::string>{"protocol.name=async_sgd", "protocol.servers=2",
                              "compute.step_time_std=2ms"},
-    std::vector<std::string>{"protocol.name=pdmm_sgd", "link.drop=0.05",
+    std::vector<std::string>{"protocol.name=pdmm_sgd", "link.message_loss=0.05",
                              "link.latency=2ms", "link.duplicate=0.1",
                              "communication.timeout=50ms"});
   settings.push_back("recording.level=payloads");
@@ -123,10 +123,10 @@ TEST_CASE("payloads are recorded with elastic membership", "[recording]") {
 
 TEST_CASE("recording does not affect the results", "[recording]") {
   temporary_folder folder;
-  auto settings
-    = GENERATE(std::vector<std::string>{"link.latency=1ms", "link.drop=0.1",
-                                        "communication.timeout=40ms"},
-               std::vector<std::string>{"protocol.name=async_sgd"});
+  auto settings = GENERATE(
+    std::vector<std::string>{"link.latency=1ms", "link.message_loss=0.1",
+                             "communication.timeout=40ms"},
+    std::vector<std::string>{"protocol.name=async_sgd"});
   auto with = record(folder / "run.caps", settings, 2);
   settings.push_back("recording.level=off");
   auto without = record(folder / "none.caps", settings, 2);
@@ -207,10 +207,11 @@ TEST_CASE("a missing directory fails only the recording", "[recording]") {
 TEST_CASE("node failures are recorded at every level", "[recording]") {
   auto level = GENERATE("metrics", "events");
   temporary_folder folder;
-  auto run = record(folder / "run.caps",
-                    {fmt::format("recording.level={}", level), "link.drop=0.9",
-                     "communication.max_missed=0", "communication.timeout=5ms"},
-                    1);
+  auto run
+    = record(folder / "run.caps",
+             {fmt::format("recording.level={}", level), "link.message_loss=0.9",
+              "communication.max_missed=0", "communication.timeout=5ms"},
+             1);
   REQUIRE(run.end.code == exit_code::lost);
   auto notes = contents(run, "note");
   CHECK(std::ranges::any_of(notes, [&](const std::string& x) {

@@ -265,15 +265,17 @@ TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
                            const std::vector<std::string>& settings) {
     CHECK(from == made.file());
     CHECK(after == 9);
-    CHECK(settings == std::vector<std::string>{"link.drop=0.5"});
+    CHECK(settings == std::vector<std::string>{"link.message_loss=0.5"});
     return fork.file();
   };
-  auto made_one = ask("fork", R"({"event": 9, "settings": ["link.drop=0.5"]})");
+  auto made_one
+    = ask("fork", R"({"event": 9, "settings": ["link.message_loss=0.5"]})");
   CHECK(made_one["recording"] == 1);
   CHECK(ask("run", R"({"recording": 1})")["events"] == 21);
   CHECK(ask("recordings", "{}")["recordings"].size() == 2);
-  CHECK_THAT(refusal("fork", R"({"event": 9, "settings": "link.drop=1"})"),
-             contains("expected an array"));
+  CHECK_THAT(
+    refusal("fork", R"({"event": 9, "settings": "link.message_loss=1"})"),
+    contains("expected an array"));
 }
 
 TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[view_api]") {

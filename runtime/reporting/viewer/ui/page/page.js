@@ -568,13 +568,13 @@ event:o}=e.state,r=n.at(-1),i=un.get(r)??[];return g("ol",{class:"chain","aria-l
 "button",{type:"button",class:"row","aria-current":s.sequence===o,onClick:()=>void t.go(`goto ${s.sequence}`),children:[g("span",{class:"time",children:de(s.time)}),
 g("span",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.destination}`:s.destination," ",Ne(s.kind)]})]})})),i.length>fs&&g("li",{class:"\
 muted",children:["and ",i.length-fs," earlier events"]})]})}function nd({run:e,node:t,time:n}){let o=l=>e.nodes[l??0]?.id??0,r=o(t??0),i=e.edges.find(([l])=>l===(t??0)),s=Math.ceil(n/1e6)+1;return[{name:"20% message loss",
-setting:"link.drop=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...i?[{name:"50 ms latency on one link",setting:`edge=[{from=${o(i[0])}\
+setting:"link.message_loss=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...i?[{name:"50 ms latency on one link",setting:`edge=[{from=${o(i[0])}\
 , to=${o(i[1])}, latency="50ms"}]`}]:[],{name:`node ${r} is four times slower`,setting:`node=[{id=${r}, slowdown=4}]`},{name:`node ${r} crashes`,setting:`fault=\
 [{node=${r}, at="${s}ms"}]`},{name:"different learning rate",setting:"optimizer.lr=0.01"}]}function _u({store:e,open:t}){let{forking:n}=Te(e,"forking"),[o,r]=ye(
 ""),[i,s]=ye(""),[l,a]=ye(!1);if(!n)return null;let{recording:c,event:h,time:p}=e.state,d=()=>e.set({forking:!1}),b=async()=>{let _=o.split(`
 `).map(w=>w.trim()).filter(Boolean);a(!0),s("");try{let x=await ce("fork",{recording:c,event:h,settings:_});d(),await t(x.recording,h)}catch(w){s(w.message)}a(!1)};
 return g(to,{label:"Fork",close:d,children:[g("h2",{children:"Fork this run"}),g("p",{children:["Start a new run from event ",h,", at ",de(p),", with these scen\
-ario overrides:"]}),g("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.drop=0.2",value:o,onInput:_=>r(_.currentTarget.
+ario overrides:"]}),g("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.message_loss=0.2",value:o,onInput:_=>r(_.currentTarget.
 value)}),g("p",{class:"presets",children:nd(e.state).map(({name:_,setting:w})=>g("button",{type:"button",class:"link",title:w,onClick:()=>r(o?`${o}
 ${w}`:w),children:_}))}),i&&g("p",{class:"error",children:i}),g("button",{type:"button",class:"play",disabled:l||!o.trim(),onClick:()=>void b(),children:l?"Star\
 ting\u2026":"Run"})," ",g("button",{type:"button",onClick:d,children:"Cancel"})]})}var Rn=class{canvas=document.createElement("canvas");width=0;height=0;#e;constructor(t,n){t.append(this.canvas),this.#e=this.canvas.getContext("2d"),new ResizeObserver(

@@ -17,7 +17,7 @@ function presets({ run, node, time }: Store["state"]): Preset[] {
   const edge = run.edges.find(([from]) => from === (node ?? 0));
   const crashMs = Math.ceil(time / 1e6) + 1;
   return [
-    { name: "20% message loss", setting: "link.drop=0.2" },
+    { name: "20% message loss", setting: "link.message_loss=0.2" },
     { name: "20 ms latency on all links", setting: 'link.latency="20ms"' },
     ...(edge
       ? [
@@ -83,7 +83,7 @@ export function ForkDialog({
         rows={4}
         autofocus
         spellcheck={false}
-        placeholder="link.drop=0.2"
+        placeholder="link.message_loss=0.2"
         value={text}
         onInput={(e) => setText(e.currentTarget.value)}
       />
