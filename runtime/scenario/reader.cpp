@@ -1,5 +1,6 @@
 #include "runtime/scenario/reader.hpp"
 
+#include "actors/network/bandwidth.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
@@ -19,6 +20,12 @@
 namespace caps {
 
 namespace {
+
+/// Returns bytes per second as `link_model` has them: 0 for no limit.
+double parse_edge_bandwidth(std::string_view text) {
+  auto result = parse_bandwidth(text);
+  return result == unlimited ? 0 : result;
+}
 
 /// Reads a whole scenario.
 class scenario_reader final : public scenario_visitor {
@@ -85,6 +92,8 @@ private:
   void read(const toml::table& content, const std::string& path,
             const std::string& place, const body& options) {
     table_reader reader{content, path, place, places_};
+    if (path == "link" || path.starts_with("edge["))
+      reader.accept_unit("bandwidth", parse_edge_bandwidth);
     options(reader);
     reader.finish();
   }
@@ -136,7 +145,9 @@ void erase_alternatives(toml::table& base, const toml::table& layer) {
 
 /// Removes the digest of a file that `layer` replaces.
 void erase_stale_digests(toml::table& base, const toml::table& layer) {
-  for (auto [name, key] : {std::pair{"network", "matrix"}})
+  for (auto [name, key] : {std::pair{"network", "matrix"},
+                           {"topology", "file"},
+                           {"availability", "file"}})
     if (auto table = base[name].as_table(); table && layer[name][key])
       table->erase(std::string{key} + "_digest");
 }

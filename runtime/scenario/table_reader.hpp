@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <set>
 #include <sstream>
 #include <string>
@@ -62,7 +63,7 @@ public:
   void real(std::string_view name, double& value, const interval<double>& range,
             std::string_view) override {
     if (auto x = find(name))
-      put(name, value, in_range(*x, name, number(*x, name), range));
+      put(name, value, in_range(*x, name, quantity(*x, name), range));
   }
 
   void text(std::string_view name, std::string& value,
@@ -177,6 +178,14 @@ public:
   /// Accepts a key that another reader handles.
   void allow(std::string_view name) { known_.emplace(name); }
 
+  /// Converts text with a unit to a number, or throws `input_error`.
+  using unit_parser = double (*)(std::string_view);
+
+  /// Lets the real option `name` also be given as text with a unit.
+  void accept_unit(std::string_view name, unit_parser parse) {
+    unit_parsers_[std::string{name}] = parse;
+  }
+
   /// Throws `input_error` for unknown keys. Options of a component are ignored
   /// if a source with higher precedence selects another component.
   void finish() const {
@@ -250,6 +259,17 @@ private:
     return expect<double>(x, name, "a number");
   }
 
+  double quantity(const toml::node& x, std::string_view name) const {
+    auto parser = unit_parsers_.find(std::string{name});
+    if (parser == unit_parsers_.end() || !x.is_string())
+      return number(x, name);
+    try {
+      return parser->second(x.as_string()->get());
+    } catch (const input_error& e) {
+      fail(x, full(name) + ": " + e.what());
+    }
+  }
+
   template <class T>
   T in_range(const toml::node& x, std::string_view name, T value,
              const interval<T>& range) const {
@@ -294,6 +314,7 @@ private:
   std::string place_;
   source_map& places_;
   std::set<std::string> known_;
+  std::map<std::string, unit_parser> unit_parsers_;
 };
 
 } // namespace caps
