@@ -10,6 +10,7 @@ caps_sources(models GROUP tensor
   base/median_mad.cpp
   base/name_list.cpp
   base/options.cpp
+  base/pinned_file.cpp
   base/prefixed_options.cpp
   base/random_stream.cpp
   base/registry.cpp

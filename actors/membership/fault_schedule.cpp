@@ -23,6 +23,8 @@ std::string_view to_string(fault_kind kind) {
       return "partition";
     case fault_kind::heal:
       return "heal";
+    case fault_kind::unavailable:
+      return "unavailable";
   }
   return "?";
 }

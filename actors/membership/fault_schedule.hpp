@@ -29,6 +29,9 @@ enum class fault_kind : uint8_t {
   partition,
   /// All partitions end.
   heal,
+  /// A node crashes and cannot rejoin before `at + lasts`, as an availability
+  /// trace says.
+  unavailable,
 };
 
 /// Returns the name used in scenario files.
@@ -50,6 +53,17 @@ struct fault {
   std::optional<duration> lasts;
   /// Mean interval of a recurring fault (a Poisson process).
   std::optional<duration> gap;
+
+  /// Whether the nodes are missing from the first view.
+  bool starts_offline() const {
+    return kind == fault_kind::join
+           || (kind == fault_kind::unavailable && at.count() == 0);
+  }
+
+  /// Whether `time` is within the duration of a one-time fault.
+  bool covers(duration time) const {
+    return at <= time && (!lasts || time < at + *lasts);
+  }
 };
 
 /// Yields a run's injected faults in time order. The seed determines the random

@@ -182,21 +182,21 @@ void membership_state::inject_fault(const fault& x, node_id id) {
       readmit(id);
     return;
   }
+  if (x.kind == fault_kind::unavailable) {
+    begin_absence(x, id);
+    return;
+  }
   // Faults apply only to active or joining nodes.
   if (status != member_status::member && status != member_status::joining)
     return;
   switch (x.kind) {
     case fault_kind::crash:
-    case fault_kind::restart: {
-      auto returns = x.kind == fault_kind::restart;
-      paused.erase(id);
-      caf::anon_send(handle_of(id), inject_crash{returns});
-      lose(id, returns ? member_status::offline : member_status::gone,
-           fmt::format("node {} crashed", id));
-      if (returns)
-        schedule({membership_timer::action::restart, id, 0, *x.lasts});
+      crash(id, false);
       return;
-    }
+    case fault_kind::restart:
+      crash(id, true);
+      schedule({membership_timer::action::restart, id, 0, *x.lasts});
+      return;
     case fault_kind::pause:
       if (!paused.emplace(id, ++pauses).second)
         return;
@@ -213,6 +213,39 @@ void membership_state::inject_fault(const fault& x, node_id id) {
     default:
       return;
   }
+}
+
+void membership_state::crash(node_id id, bool returns) {
+  paused.erase(id);
+  caf::anon_send(handle_of(id), inject_crash{returns});
+  lose(id, returns ? member_status::offline : member_status::gone,
+       fmt::format("node {} crashed", id));
+}
+
+void membership_state::begin_absence(const fault& x, node_id id) {
+  auto time = now();
+  // The real clock may be late, and a fork that changes the faults injects past
+  // ones again.
+  if (!x.covers(time)) {
+    if (x.starts_offline() && !joined_in.contains(id))
+      readmit(id);
+    return;
+  }
+  auto status = nodes[static_cast<size_t>(id)];
+  auto was_evicted = suspected.erase(id) > 0;
+  if (was_evicted || status == member_status::member
+      || status == member_status::joining || status == member_status::rejoining)
+    crash(id, true);
+  if (x.lasts)
+    schedule(
+      {membership_timer::action::restart, id, 0, x.at + *x.lasts - time});
+}
+
+bool membership_state::is_unavailable(node_id id) const {
+  return std::ranges::any_of(config.rules->faults, [&](const fault& x) {
+    return x.kind == fault_kind::unavailable && x.nodes.front() == id
+           && x.covers(now());
+  });
 }
 
 // -- leaving and rejoining ----------------------------------------------------
@@ -239,7 +272,7 @@ void membership_state::lose(node_id id, member_status to,
 
 void membership_state::readmit(node_id id) {
   auto& it = nodes[static_cast<size_t>(id)];
-  if (it != member_status::offline)
+  if (it != member_status::offline || is_unavailable(id))
     return;
   if (auto i = unreachable.find(id); i != unreachable.end()) {
     i->second.returns = true;
@@ -363,7 +396,7 @@ void membership_state::readmit(const process_rejoined& x) {
     if (stopped || was.empty())
       continue;
     caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
-    if (!was.mapped().returns)
+    if (!was.mapped().returns || is_unavailable(id))
       continue;
     nodes[static_cast<size_t>(id)] = member_status::rejoining;
     back.push_back(id);

@@ -95,6 +95,11 @@ struct membership_state : membership_record {
 
   void inject_fault(const fault& x);
   void inject_fault(const fault& x, node_id node);
+  void crash(node_id id, bool returns);
+  /// Applies a `fault_kind::unavailable`.
+  void begin_absence(const fault& x, node_id id);
+  /// Whether the availability trace keeps a node from rejoining now.
+  bool is_unavailable(node_id id) const;
   void start_partition(const fault& x);
   void heal_partition(int64_t number);
   /// Triggers a view change so that no node waits for messages dropped by the

@@ -77,7 +77,10 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
                          entry.node));
   }
   if (!x.elastic && x.is_elastic())
-    reject("membership.elastic", "cannot be false: a [[fault]] requires it");
+    reject("membership.elastic",
+           x.availability.file.empty()
+             ? "cannot be false: a [[fault]] requires it"
+             : "cannot be false: availability.file requires it");
 }
 
 void reset_unused_keys(scenario& x, const used_settings& used,
@@ -189,6 +192,26 @@ void warn_of_lossy_links(const scenario& x, source_map& places) {
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     if (x.link_overrides[i].link.drop > 0)
       places.warn(fmt::format("edge[{}].message_loss", i), text);
+}
+
+void warn_of_idle_trace(const run_plan& plan, source_map& places) {
+  if (plan.content.availability.file.empty())
+    return;
+  auto has_absence = false;
+  int64_t unused = 0;
+  for (const auto& x : plan.membership->faults)
+    if (x.kind == fault_kind::unavailable) {
+      has_absence = true;
+      unused += x.starts_offline() && !x.lasts ? 1 : 0;
+    }
+  if (!has_absence)
+    places.warn("availability.file",
+                "has no effect: all nodes are always available");
+  if (unused > 0)
+    places.warn("availability.file",
+                fmt::format("never makes {} of the {} nodes available; lower "
+                            "nodes.count or availability.start",
+                            unused, plan.content.nodes));
 }
 
 /// Warns if peers would time out in every exchange and use stale messages.
@@ -382,6 +405,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
     idle(fmt::format("edge[{}].bidirectional", i), plan.topology.directed,
          "the topology is directed");
   warn_of_lossy_links(x, places);
+  warn_of_idle_trace(plan, places);
   warn_of_late_messages(plan, places);
   warn_unreached_milestones(plan, places);
   auto round = x.protocol.factory()->local_steps();

@@ -1,7 +1,7 @@
 #include "runtime/engine/loaded_task.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
+#include "models/base/pinned_file.hpp"
 #include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
 #include "models/nets/torchscript.hpp"
@@ -20,18 +20,6 @@
 namespace caps {
 
 namespace {
-
-/// Returns the content of a file after verifying its digest.
-std::string read_pinned_file(const std::string& file, const file_digest& digest,
-                             std::string_view expected) {
-  std::error_code unknown;
-  if (!std::filesystem::is_regular_file(file, unknown))
-    throw input_error(
-      fmt::format("{}: is not a regular file, expected {}", file, expected));
-  auto result = text_of_file(file);
-  digest.check(result, file);
-  return result;
-}
 
 /// Returns undefined tensors if `model.init_from` is not set.
 preset_weights load_initial_weights(const scenario& x,

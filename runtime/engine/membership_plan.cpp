@@ -267,6 +267,24 @@ void reject_joining_servers(const run_plan& plan, const source_map& places) {
         });
 }
 
+/// Appends the absences of the availability trace to `faults`.
+void add_availability(const scenario& x, const source_map& places,
+                      std::vector<fault>& faults) {
+  auto absences = places.locate("availability.file",
+                                [&] { return x.availability.read(x.nodes); });
+  std::set<int64_t> traced;
+  for (const auto& y : absences)
+    traced.insert(y.nodes.front());
+  for (size_t i = 0; i < x.faults.size(); ++i)
+    for (auto id : nodes_of(x.faults[i]))
+      if (x.faults[i].kind == "join" && traced.contains(id))
+        throw input_error(fmt::format(
+          "{}: fault: availability.file already determines when node {} joins; "
+          "remove this fault",
+          places.where(fmt::format("fault[{}]", i)), id));
+  faults.insert(faults.end(), absences.begin(), absences.end());
+}
+
 /// Collects each node's samples for redistribution when nodes leave.
 std::shared_ptr<const resharding_data>
 make_resharding_data(const run_plan& plan) {
@@ -321,6 +339,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
   reject_large_views(x, places);
   reject_static_weights(x, places);
   reject_joining_servers(plan, places);
+  add_availability(x, places, faults);
   auto rules = std::make_shared<membership_rules>();
   auto peers = plan.environment->servers.empty();
   auto uses_all_edges
@@ -338,7 +357,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
                         "all-reduce needs a closed ring; remove this key");
   });
   for (const auto& y : faults)
-    if (y.kind == fault_kind::join)
+    if (y.starts_offline())
       rules->absent.insert(y.nodes.begin(), y.nodes.end());
   places.locate("membership.min_nodes", [&] {
     if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))

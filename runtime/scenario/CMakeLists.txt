@@ -19,6 +19,10 @@ caps_sources(scenario GROUP scenario
   topology/random_topologies.cpp
   writer.cpp)
 
+caps_sources(scenario GROUP files
+  availability_trace.cpp
+  topology/edge_list.cpp)
+
 caps_sources(scenario GROUP python
   python/method_call.cpp
   python/protocol_class.cpp

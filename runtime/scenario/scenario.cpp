@@ -15,10 +15,12 @@ scenario::scenario(const components& known)
     protocol(known.protocols, "dsgd") {}
 
 bool scenario::is_elastic() const {
-  return elastic || std::ranges::any_of(faults, [](const node_fault& x) {
-           return !x.is_byzantine()
-                  && (x.kind != "crash" || !x.rate.empty() || !x.nodes.empty());
-         });
+  return elastic || !availability.file.empty()
+         || std::ranges::any_of(faults, [](const node_fault& x) {
+              return !x.is_byzantine()
+                     && (x.kind != "crash" || !x.rate.empty()
+                         || !x.nodes.empty());
+            });
 }
 
 progress_unit scenario::unit() const {
@@ -291,6 +293,10 @@ void scenario::visit(scenario_visitor& visitor) {
       if (is("heal"))
         v.contradicts("nodes", "heal ends all partitions");
     });
+  visitor.table("availability",
+                "A [trace](../actors/membership/README.md#availability-traces) "
+                "of the times at which nodes come and go.",
+                [this](option_visitor& v) { availability.describe(v); });
   visitor.table(
     "membership", "Elastic membership and failure handling.",
     [this](option_visitor& v) {

@@ -7,6 +7,7 @@
 #include "models/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
 #include "models/training/evaluation.hpp"
+#include "runtime/scenario/availability_trace.hpp"
 #include "runtime/scenario/component.hpp"
 #include "runtime/scenario/network_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
@@ -76,18 +77,6 @@ struct node_fault {
   double scale = 1;
 
   bool is_byzantine() const { return kind == "byzantine"; }
-};
-
-/// A file of times at which nodes become available or unavailable.
-struct availability_trace {
-  std::string file;
-  file_digest digest;
-  /// Simulated time per unit of time in the file.
-  std::chrono::nanoseconds unit = std::chrono::seconds{1};
-  /// The time in the file, in its own unit, at which training starts.
-  double start = 0;
-  /// The kind of fault with which a node becomes unavailable.
-  std::string departure = "crash";
 };
 
 /// The configuration of one distributed training run. `visit` declares and
@@ -193,8 +182,8 @@ struct scenario {
   bool report_html = false;
   bool report_tensorboard = false;
 
-  /// Whether membership is elastic, either explicitly or because a fault
-  /// requires it.
+  /// Whether membership is elastic, either explicitly or because a fault or an
+  /// availability trace requires it.
   bool is_elastic() const;
 
   /// Rounds for a federated protocol; steps if the length or an interval is

@@ -56,8 +56,8 @@ constexpr int64_t duration_factor = 5, deadlines = 12;
 
 /// Tables of the user's scenario that the test problem replaces.
 const std::vector<std::string> replaced_tables{
-  "data",  "partition",  "model",     "training",   "clock",
-  "fault", "evaluation", "recording", "lr_schedule"};
+  "data",  "partition",  "model",     "training",    "clock",
+  "fault", "evaluation", "recording", "lr_schedule", "availability"};
 
 void reject_replaced_settings(const std::vector<std::string>& settings) {
   auto reason = "chaos uses its own test problem and faults, and writes no "

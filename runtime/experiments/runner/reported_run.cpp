@@ -206,7 +206,26 @@ previous_results_directory(const output_directory& results,
            : std::filesystem::path{};
 }
 
+/// A trace is usually longer than the run, so only its first change must occur.
+void watch_availability(const run_plan& plan, status_tracker& status) {
+  if (plan.membership == nullptr)
+    return;
+  constexpr auto never = fault::duration::max();
+  auto first = never;
+  for (const auto& x : plan.membership->faults)
+    if (x.kind == fault_kind::unavailable)
+      first
+        = std::min(first, x.starts_offline() ? x.lasts.value_or(never) : x.at);
+  if (first != never)
+    status.warn_unless_reached(
+      to_seconds(first),
+      fmt::format("training ended before the first change in availability.file "
+                  "at {}; check availability.unit",
+                  to_text(first)));
+}
+
 void watch_faults(const run_plan& plan, status_tracker& status) {
+  watch_availability(plan, status);
   if (plan.changes)
     return; // A fork may have replaced the faults.
   for (const auto& x : plan.content.faults)

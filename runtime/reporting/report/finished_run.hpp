@@ -54,8 +54,9 @@ struct finished_run {
   progress_unit unit = progress_unit::epoch;
   /// Planned length in `unit`; 0 if the scenario gives it in the other unit.
   int64_t length = 0;
-  /// Nodes that joined after the start.
-  std::set<node_id> joining;
+  /// Nodes that were absent at the start; unset if the availability trace is
+  /// no longer readable.
+  std::optional<std::set<node_id>> joining{std::in_place};
   metric_selection selection;
 
   /// Why the run is incomplete; empty if it succeeded.

@@ -195,9 +195,11 @@ std::string views_section(const finished_run& run) {
                                : cell_of(x.from_step),
                cell_of(static_cast<int64_t>(x.live_nodes.size())),
                cell_of(x.cause)});
+  if (!run.joining)
+    return titled_table(table);
   auto served = std::ranges::any_of(
     run.rows, [&](const metrics_row& x) { return run.is_server(x.node); });
-  availability all{run.nodes, run.joining, served};
+  availability all{run.nodes, *run.joining, served};
   for (const auto& x : run.views)
     all.notify(x);
   for (const auto& x : run.rows)

@@ -9,6 +9,7 @@
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/table_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -116,6 +117,21 @@ void read_nodes(const toml::table& x, std::set<node_id>& to) {
       add(id);
 }
 
+/// Adds the nodes that the [availability] table makes join late.
+void read_late_joiners(const toml::table& table, finished_run& to) {
+  try {
+    source_map unused;
+    table_reader reader{table, "availability", "", unused};
+    availability_trace trace;
+    trace.describe(reader);
+    for (const auto& x : trace.read(to.nodes))
+      if (x.starts_offline())
+        to.joining->insert(x.nodes.front());
+  } catch (const error&) {
+    to.joining.reset();
+  }
+}
+
 /// Fills in the scenario fields from `to.scenario`.
 void read_scenario_metadata(const std::string& origin, finished_run& to) {
   toml::table table;
@@ -147,7 +163,9 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   if (auto faults = table["fault"].as_array())
     for (auto& x : *faults)
       if (auto one = x.as_table(); one && one->at_path("kind") == "join")
-        read_nodes(*one, to.joining);
+        read_nodes(*one, *to.joining);
+  if (auto trace = table["availability"].as_table())
+    read_late_joiners(*trace, to);
 }
 
 void set_outcome(const run_end& end, finished_run& to) {

@@ -1,12 +1,12 @@
 #include "actors/links/base_graphs.hpp"
 #include "actors/links/node_grid.hpp"
+#include "runtime/scenario/topology/edge_list.hpp"
 #include "runtime/scenario/topology/graph.hpp"
 #include "runtime/scenario/topology/random_topologies.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 namespace caps {
@@ -175,43 +175,6 @@ private:
   int64_t max_degree_ = 1;
 };
 
-class explicit_edges final : public topology_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.integers(
-      "edges", edges_, at_least(0),
-      "flat list of endpoint pairs: [0, 1, 1, 2] connects 0 to 1 and 1 to 2");
-    visitor.boolean(
-      "directed", directed_,
-      "make edges directed, from the first endpoint to the second");
-  }
-
-  graph make(int64_t nodes, random_stream&) const override {
-    if (edges_.size() % 2 != 0)
-      throw input_error(
-        fmt::format("edges must list pairs of endpoints, but has {} entries",
-                    edges_.size()));
-    auto result = empty_graph(nodes, directed_);
-    std::map<std::pair<int64_t, int64_t>, size_t> first;
-    for (size_t i = 0; i < edges_.size(); i += 2) {
-      auto from = edges_[i];
-      auto to = edges_[i + 1];
-      add_edge(result, from, to);
-      auto edge = directed_ ? std::pair{from, to} : std::minmax({from, to});
-      if (auto [known, is_new] = first.emplace(edge, i / 2 + 1); !is_new)
-        throw input_error(fmt::format(
-          "edges: edge {} - {} is given twice, as number {} and number {}{}",
-          from, to, known->second, i / 2 + 1,
-          directed_ ? "" : "; edges are undirected unless directed is set"));
-    }
-    return result;
-  }
-
-private:
-  std::vector<int64_t> edges_;
-  bool directed_ = false;
-};
-
 template <class T, class... Args>
 std::function<std::unique_ptr<topology_factory>()> maker(Args... args) {
   return [=] { return std::make_unique<T>(args...); };
@@ -250,7 +213,7 @@ registry<topology_factory> built_in_topologies() {
     {"small_world",
      "ring lattice with randomly rewired edges (Watts and Strogatz 1998)",
      small_world});
-  result.add({"edges", "an explicit list of edges", maker<explicit_edges>()});
+  result.add({"edges", "an explicit list of edges", edge_list});
   return result;
 }
 

@@ -37,6 +37,8 @@ caps_python_test(pip_install REQUIRES python.venv COMMAND
 
 set(names
   federated_data
+  availability
+  edge_list
   robust
   federated
   allreduce

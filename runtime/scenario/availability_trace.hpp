@@ -1,0 +1,30 @@
+#pragma once
+
+#include "actors/membership/fault_schedule.hpp"
+#include "models/base/file_digest.hpp"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The [availability] table: a CSV file of the times at which nodes are added
+/// and removed. See actors/membership/README.md for the format.
+struct availability_trace {
+  std::string file;
+  file_digest digest;
+  /// Run time per unit of time in the file.
+  std::chrono::nanoseconds unit = std::chrono::seconds{1};
+  /// The earliest time in the file, in its own unit, at which training starts.
+  double start = 0;
+
+  void describe(option_visitor& visitor);
+
+  /// Returns a `fault_kind::unavailable` for each period in which one of the
+  /// `nodes` training nodes is absent; none without a file.
+  /// @throws input_error or data_error with the file and line
+  std::vector<fault> read(int64_t nodes) const;
+};
+
+} // namespace caps
