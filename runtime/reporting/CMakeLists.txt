@@ -30,6 +30,14 @@ caps_sources(reporting GROUP outputs
   tensorboard/tensorboard_observer.cpp
   tensorboard/tensorboard_session.cpp)
 
+caps_sources(reporting GROUP timing
+  report/time_section.cpp
+  timing/event_index.cpp
+  timing/link_load.cpp
+  timing/node_time.cpp
+  timing/recorded_network.cpp
+  timing/time_breakdown.cpp)
+
 caps_sources(reporting GROUP report
   landscape/contours.cpp
   landscape/export_landscape.cpp
@@ -78,7 +86,6 @@ caps_sources(reporting GROUP viewer
   viewer/curves.cpp
   viewer/derived_metrics.cpp
   viewer/embedded_assets.cpp
-  viewer/event_index.cpp
   viewer/forked_run.cpp
   viewer/http_auth.cpp
   viewer/layer_statistics.cpp

@@ -19,7 +19,7 @@ set(modules_runtime
   recording/replay
   cluster/pki cluster/transport cluster/election cluster/control cluster/hosts
   reporting/outputs reporting/http reporting/metrics reporting/tensorboard
-  reporting/report reporting/landscape reporting/viewer
+  reporting/timing reporting/report reporting/landscape reporting/viewer
   experiments/calibration experiments/runner experiments/analysis
   experiments/study experiments/chaos experiments/conformance
   experiments/scaffold

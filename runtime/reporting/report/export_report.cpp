@@ -4,6 +4,7 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -124,6 +125,7 @@ json_object report_json(const run_report& x) {
     {unit_plural(x.run.unit), figures.length},
     {"virtual_seconds", figures.seconds},
     {"classification", models},
+    {"time_breakdown", breakdown_json(x.times)},
     {"remarks", x.remarks}};
   for (const auto& [key, value] : figures.metrics.fields(x.run.selection))
     result[key] = json_number(value);
@@ -163,6 +165,10 @@ void print_export_summary(const std::vector<run_report>& all,
   }
   print("{}: {} run{}, {}\n", page.string(), all.size(),
         all.size() == 1 ? "" : "s", human_bytes(static_cast<double>(bytes)));
+  for (const auto& x : all)
+    if (!x.times.links.empty())
+      print("{}: {}\n", x.run.source.string(),
+            printable(bottleneck_text(x.times)));
   if (!options.charts.empty())
     print("figures in {}\n", options.charts.string());
   if (!options.tables.empty())

@@ -59,8 +59,10 @@ private:
 
   void open_run() {
     try {
-      if (auto recording = reader_.emplace(source_).recording())
+      if (auto recording = reader_.emplace(source_).recording()) {
         times_ = read_event_statistics(*recording, reader_->run());
+        result_.times = read_time_breakdown(*recording);
+      }
     } catch (const error& e) {
       if (!fs::is_directory(source_))
         throw;

@@ -5,6 +5,7 @@
 #include "runtime/reporting/report/page_sections.hpp"
 #include "runtime/reporting/report/page_template.hpp"
 #include "runtime/reporting/report/scenario_differences.hpp"
+#include "runtime/reporting/report/time_section.hpp"
 
 #include <fmt/format.h>
 
@@ -19,6 +20,7 @@ std::string render_run_sections(const run_report& x,
     {{prefix + "results", "Results",
       headline_metrics(x.run) + titled_table(node_table(x.run))},
      {prefix + "curves", "Curves", chart_grid(x.curves, x.staleness)},
+     {prefix + "time", "Time breakdown", time_section(x.times)},
      {prefix + "graph", "Graph", graph_section(x.graph)},
      {prefix + "classes", "Classification", classification_section(x)},
      {prefix + "views", "Membership", views_section(x.run)},

@@ -4,6 +4,7 @@
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/run_curves.hpp"
 #include "runtime/reporting/report/scenario_differences.hpp"
+#include "runtime/reporting/report/time_section.hpp"
 
 #include <fmt/format.h>
 
@@ -44,6 +45,8 @@ std::vector<figure_file> report_figures(const std::vector<run_report>& all) {
       add(chart.file, chart.svg(figure_target::file));
     if (x.staleness)
       add(x.staleness->file, x.staleness->svg(figure_target::file));
+    if (!x.times.nodes.empty())
+      add("time", time_figure(x.times, figure_target::file));
     if (x.graph.diagram)
       add(x.graph.diagram->file, x.graph.diagram->svg(figure_target::file));
     for (const auto& model : x.classified)
@@ -68,6 +71,8 @@ std::vector<report_table> tables_of(const std::vector<run_report>& all) {
           table.with_file_name(prefix_of(all, i) + table.file() + suffix));
     };
     add(node_table(x.run));
+    add(time_table(x.times));
+    add(link_table_of(x.times));
     add(x.graph.edges);
     if (x.classified.empty())
       continue;

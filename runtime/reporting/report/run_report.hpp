@@ -5,6 +5,7 @@
 #include "runtime/reporting/report/finished_run.hpp"
 #include "runtime/reporting/report/report_table.hpp"
 #include "runtime/reporting/report/run_graph.hpp"
+#include "runtime/reporting/timing/time_breakdown.hpp"
 
 #include <cstdint>
 #include <map>
@@ -26,6 +27,8 @@ struct run_report {
   std::vector<classified_model> classified;
   /// One-line explanations of missing sections.
   std::vector<std::string> remarks;
+  /// Empty without a recording.
+  time_breakdown times{};
 };
 
 /// A standalone SVG figure.

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"
-#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/timing/event_index.hpp"
 #include "runtime/reporting/viewer/metric_point.hpp"
 
 #include <vector>

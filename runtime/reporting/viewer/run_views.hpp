@@ -1,7 +1,7 @@
 #pragma once
 
+#include "runtime/reporting/timing/event_index.hpp"
 #include "runtime/reporting/viewer/curves.hpp"
-#include "runtime/reporting/viewer/event_index.hpp"
 #include "runtime/reporting/viewer/spans.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/timing/event_index.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,7 @@
 #include "runtime/reporting/viewer/view_api.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/reporting/timing/time_breakdown.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 #include "runtime/reporting/viewer/run_overview.hpp"
 
@@ -200,6 +201,12 @@ json divergence_view(view_api& api, const fields& in) {
           {"time", same < one.size() ? json(one[same].time) : json(nullptr)}};
 }
 
+json breakdown_view(view_api& api, const fields& in) {
+  auto& run = run_of(api, in);
+  const auto& events = run.views(number_max).events();
+  return breakdown_json(time_breakdown_of(run.file(), events));
+}
+
 // -- debugger and node states -------------------------------------------------
 
 json command_view(view_api& api, const fields& in) {
@@ -304,6 +311,7 @@ constexpr std::array views{
   view{"moment", moment_view},
   view{"curves", curves_view},
   view{"apart", divergence_view},
+  view{"breakdown", breakdown_view},
   view{"command", command_view, view_api::thread::debugger},
   view{"words", completions_view, view_api::thread::debugger},
   view{"layers", layers_view, view_api::thread::debugger},

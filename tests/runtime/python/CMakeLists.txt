@@ -45,6 +45,7 @@ set(names
   real_network
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
+  time_breakdown
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py

@@ -66,7 +66,9 @@ export const live = (name, scenario, settings) =>
 async function serve(args, signals) {
   // Runs started from the viewer also write to this directory.
   const server = spawn(program, args, { cwd: folder });
-  process.once("exit", () => server.kill("SIGKILL")); // if a test failed
+  const kill = () => server.kill("SIGKILL"); // if a test failed
+  process.once("exit", kill);
+  server.once("exit", () => process.off("exit", kill));
   let stderr = "";
   server.stderr.on("data", (text) => (stderr += text));
   const address = await new Promise((resolve, reject) => {

@@ -515,6 +515,27 @@ await test("shows the status and warnings of a degraded run", async () => {
   await crashed.end();
 });
 
+await test("shows the time breakdown and the bottleneck", async () => {
+  const other = await view([
+    recording("uplink", "sync_sgd", [
+      "training.epochs=1",
+      "data.samples_per_node=160",
+      'host=[{nodes=[5], uplink="100Mbit/s"}]',
+      "network.latency=2ms",
+    ]),
+  ]);
+  const page = await open("#event=0", { from: other });
+  await page.keyboard.press("b");
+  await page.waitForSelector(':text("bottleneck is the uplink of host 5")');
+  // The mean and six nodes.
+  assert.equal(await page.locator(".breakdown .part-transfer[title]").count(), 7);
+  await page.screenshot({ path: `${folder}/screenshots/breakdown.png` });
+  await page.keyboard.press("Escape");
+  await page.waitForSelector(".breakdown", { state: "detached" });
+  await page.context().close();
+  await other.end();
+});
+
 await test("reports a corrupt recording", async () => {
   const file = `${folder}/runs/corrupt.caps`;
   copyFileSync(ring, file);

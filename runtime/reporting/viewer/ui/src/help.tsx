@@ -12,6 +12,7 @@ const shortcuts: [string, string][] = [
   ["↑  ↓", "select a node"],
   ["w", "show the causal chain"],
   ["f", "fork the run at this event"],
+  ["b", "show the time breakdown"],
   ["p", "pin this event for comparison"],
   ["m", "bookmark this event"],
   ["l", "follow a live run"],

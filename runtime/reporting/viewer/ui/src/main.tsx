@@ -7,6 +7,7 @@ import {
   type Run,
 } from "./api";
 import { Header, Legend, PlaybackControls } from "./toolbars";
+import { BreakdownDialog } from "./breakdown";
 import { Chart } from "./chart";
 import { ChartToolbar } from "./chart_toolbar";
 import { EventCard } from "./event_card";
@@ -110,6 +111,7 @@ async function start(): Promise<void> {
     edges: "bytes",
     pinned: null,
     help: false,
+    breakdown: false,
     forking: false,
     tour: null,
     ...initialState(run, recording, urlState),
@@ -190,6 +192,7 @@ async function start(): Promise<void> {
   render(
     <>
       <HelpDialog store={store} tour={() => void tour()} />
+      <BreakdownDialog store={store} />
       <ForkDialog
         store={store}
         open={async (x, event) => {

@@ -41,6 +41,7 @@ export function installShortcuts(
     ArrowUp: () => node(-1),
     w: () => void cursor.why(),
     f: () => store.set({ forking: store.state.capabilities.fork }),
+    b: () => store.set({ breakdown: !store.state.breakdown }),
     p: () => togglePin(store),
     m: () => promptForBookmark(),
     l: () => toggleFollow(store),
@@ -51,8 +52,8 @@ export function installShortcuts(
     "?": () => store.set({ help: !store.state.help }),
     Escape: () =>
       store.set(
-        store.state.help
-          ? { help: false }
+        store.state.help || store.state.breakdown
+          ? { help: false, breakdown: false }
           : { node: null, chain: [], tour: null, error: "" },
       ),
   };

@@ -44,6 +44,8 @@ export interface State {
   moment: RunState | null;
   arrows: boolean;
   help: boolean;
+  /** Whether the time breakdown is open. */
+  breakdown: boolean;
   /** Whether the fork dialog is open. */
   forking: boolean;
   /** The current tour step; null outside the tour. */

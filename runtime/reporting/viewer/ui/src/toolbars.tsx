@@ -83,6 +83,13 @@ export function Header({
       )}
       <button
         type="button"
+        title="Time per node and bottleneck link (b)"
+        onClick={() => store.set({ breakdown: true })}
+      >
+        Time breakdown
+      </button>
+      <button
+        type="button"
         class="plain"
         aria-label="Toggle dark mode"
         title="Toggle dark mode"

@@ -12,8 +12,9 @@
 
 namespace caps {
 
-/// The fields of an event that the viewer draws. Nodes are indices into
-/// `recording_file::nodes`, and events are indices into the `event_index`.
+/// The fields of an event that the viewer and the time breakdown need. Nodes
+/// are indices into `recording_file::nodes`, and events are indices into the
+/// `event_index`.
 struct indexed_event {
   static constexpr uint32_t no_event = std::numeric_limits<uint32_t>::max();
   static constexpr int32_t unknown = std::numeric_limits<int32_t>::min();
@@ -29,6 +30,8 @@ struct indexed_event {
   int32_t step = 0;
   int32_t staleness = unknown;
   uint32_t bytes = 0;
+  /// The low bits of the content's digest.
+  uint32_t digest = 0;
   /// NaN if absent.
   float loss = 0;
   float norm = 0;
@@ -37,6 +40,9 @@ struct indexed_event {
 
   /// Whether this is a message between two different nodes.
   bool travels() const { return source >= 0 && source != node; }
+
+  /// Whether this is a message whose sender, receiver and cause are known.
+  bool has_route() const { return travels() && node >= 0 && cause != no_event; }
 };
 
 /// An in-memory index of a recording's events (about 50 bytes each), so that
@@ -64,6 +70,12 @@ public:
   /// last.
   int64_t number_of(size_t i) const { return first_ + static_cast<int64_t>(i); }
   uint32_t place_of(int64_t number) const;
+
+  /// Returns the time of an event by its sequence number; 0 before the first.
+  int64_t time_of_number(int64_t number) const {
+    auto i = place_of(number);
+    return i == indexed_event::no_event ? 0 : events_[i].time;
+  }
 
   /// How many events began at this time or before.
   size_t count_until(int64_t time) const;

@@ -1,4 +1,4 @@
-#include "runtime/reporting/viewer/event_index.hpp"
+#include "runtime/reporting/timing/event_index.hpp"
 
 #include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
@@ -18,7 +18,8 @@ constexpr int64_t indexed_max = 40'000'000;
 
 constexpr auto index_columns
   = "SELECT sequence, time, cause, source, destination, node_step, staleness, "
-    "bytes, loss, norm, kind FROM event WHERE sequence >= ? ORDER BY sequence";
+    "bytes, loss, norm, kind, digest FROM event WHERE sequence >= ? ORDER BY "
+    "sequence";
 
 /// Number of events to read between checks of the deadline.
 constexpr size_t events_per_deadline_check = 4096;
@@ -75,7 +76,7 @@ bool event_index::read_until(recording_file& file,
     if (!q.next() || q.integer(0) != expected)
       throw data_error(fmt::format("event {} is missing", expected));
     if (static_cast<int64_t>(events_.size()) == indexed_max)
-      throw data_error(fmt::format("only the first {} of {} events are drawn",
+      throw data_error(fmt::format("only the first {} of {} events are loaded",
                                    indexed_max, file.events()));
     indexed_event x;
     latest = std::max(latest, q.integer(1).value_or(0));
@@ -95,6 +96,7 @@ bool event_index::read_until(recording_file& file,
     x.loss = float_or_nan(q.real(8));
     x.norm = float_or_nan(q.real(9));
     x.kind = kind_of(q.text(10));
+    x.digest = static_cast<uint32_t>(q.integer(11).value_or(0));
     add(x);
   }
   return false;

@@ -1,0 +1,115 @@
+#include "runtime/reporting/timing/link_load.hpp"
+
+#include "actors/network/tcp_model.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Sums the traffic of messages by link. Times are in nanoseconds.
+class link_meter {
+public:
+  link_meter(const event_index& events, recorded_network& network)
+    : events_(events), network_(network),
+      start_(events.time_of_number(network.after())) {}
+
+  /// @pre messages are added in the order of their causes
+  void add(const indexed_event& x) {
+    const auto& route = network_.route(x.source, x.node);
+    auto sent = events_.begin_of(x);
+    auto begin = std::max(sent, start_);
+    auto end = std::max(sent, x.time - route.latency);
+    if (end < begin)
+      return;
+    auto bytes = wire_bytes(x, route);
+    if (sent < begin) // partly transferred before the network changed
+      bytes
+        *= static_cast<double>(end - begin) / static_cast<double>(end - sent);
+    for (auto link : route.links) {
+      auto& sum = sums_[link];
+      sum.message_bytes += bytes;
+      sum.active
+        += std::max<int64_t>(0, end - std::max(begin, sum.active_until));
+      sum.active_until = std::max(sum.active_until, end);
+    }
+    for (auto link : route.reverse_links)
+      sums_[link].acknowledgment_bytes += bytes * acknowledgment_ratio;
+  }
+
+  std::vector<link_load> loads() const {
+    std::vector<link_load> result;
+    for (const auto& [link, sum] : sums_) {
+      auto capacity = network_.capacity(link);
+      auto used = [&](double bytes, int64_t time) {
+        auto available = capacity * static_cast<double>(time) / 1e9;
+        return time > 0 ? std::min(1., bytes / available) : 0;
+      };
+      auto bytes = sum.message_bytes + sum.acknowledgment_bytes;
+      result.push_back({network_.link_name(link), capacity, bytes,
+                        used(bytes, events_.end() - start_),
+                        used(sum.message_bytes, sum.active)});
+    }
+    return result;
+  }
+
+private:
+  struct link_sum {
+    double message_bytes = 0;
+    double acknowledgment_bytes = 0;
+    /// Length and end of the union of all transfer intervals.
+    int64_t active = 0;
+    int64_t active_until = 0;
+  };
+
+  double wire_bytes(const indexed_event& x, const edge_route& route) {
+    if (std::exchange(cause_, x.cause) != x.cause)
+      delivered_.clear();
+    // `link.duplicate` copies a message after its transfer.
+    if (route.duplicates && !delivered_.emplace(-1, x.node, x.digest).second)
+      return 0;
+    if (!route.uses_network)
+      return x.bytes;
+    auto is_repeated
+      = route.shared_host >= 0
+        && !delivered_.emplace(route.shared_host, -1, x.digest).second;
+    return packetize(is_repeated ? 0 : x.bytes).wire_bytes
+           / (1 - route.packet_loss);
+  }
+
+  const event_index& events_;
+  recorded_network& network_;
+  int64_t start_;
+  std::map<link_id, link_sum> sums_;
+  uint32_t cause_ = indexed_event::no_event;
+  /// The messages of `cause_` so far: receiving host or node, and digest.
+  std::set<std::tuple<int64_t, node_id, uint32_t>> delivered_;
+};
+
+} // namespace
+
+std::vector<link_load> link_loads(const event_index& events,
+                                  recorded_network& network) {
+  std::vector<std::pair<uint32_t, uint32_t>> by_cause;
+  for (uint32_t i = 0; i < events.size(); ++i)
+    if (const auto& x = events[i]; x.has_route()) {
+      const auto& route = network.route(x.source, x.node);
+      if (!route.links.empty() || !route.reverse_links.empty())
+        by_cause.emplace_back(x.cause, i);
+    }
+  std::ranges::sort(by_cause);
+  link_meter meter{events, network};
+  for (auto [cause, i] : by_cause)
+    meter.add(events[i]);
+  auto result = meter.loads();
+  std::ranges::stable_sort(result, std::greater{}, &link_load::utilization);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "runtime/reporting/timing/event_index.hpp"
+#include "runtime/reporting/timing/recorded_network.hpp"
+
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The traffic on one direction of a link with a limited capacity.
+struct link_load {
+  std::string name;
+  /// Bytes per second.
+  double capacity = 0;
+  /// Includes packet headers, acknowledgments and expected retransmissions.
+  double bytes = 0;
+  /// The fraction of the capacity that was used.
+  double utilization = 0;
+  /// The fraction of the capacity that messages used while at least one of them
+  /// was being transferred. Near 1 if the link limits these transfers.
+  double active_utilization = 0;
+};
+
+/// Measures the delivered messages from the time at which `network` applies to
+/// the last event. Returns the links that carried traffic, the busiest first.
+std::vector<link_load> link_loads(const event_index& events,
+                                  recorded_network& network);
+
+} // namespace caps

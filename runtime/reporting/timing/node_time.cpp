@@ -1,0 +1,206 @@
+#include "runtime/reporting/timing/node_time.hpp"
+
+#include "actors/observation/event_sink.hpp"
+#include "runtime/recording/format/query.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr auto no_event = indexed_event::no_event;
+
+double seconds_between(int64_t begin, int64_t end) {
+  return static_cast<double>(end - begin) / 1e9;
+}
+
+/// Attributes idle time to the messages, computations and timers that caused
+/// it. Times are in nanoseconds.
+class critical_path {
+public:
+  critical_path(recording_file& file, const event_index& events,
+                std::span<recorded_network> networks)
+    : events_(events), networks_(networks),
+      is_simulated_(file.meta("clock") == "virtual"),
+      has_only_peers_(std::ranges::all_of(
+        file.nodes(), [](const auto& x) { return x.role == "peer"; })) {}
+
+  /// Adds the time from `since` until `event` to `result`.
+  void add(uint32_t event, int64_t since, node_time& result) const {
+    auto step = step_before(event);
+    for (auto end = events_[event].time; end > since;) {
+      const auto& x = events_[event];
+      if (catches_up(event, step)) {
+        result.waiting += seconds_between(since, end);
+        return;
+      }
+      // Faults and membership changes have no cause.
+      event = x.cause != no_event ? x.cause : previous_of_node(event);
+      auto begin
+        = event == no_event ? since : std::max(since, events_[event].time);
+      if (x.has_route())
+        add_message(x, begin, result);
+      else
+        result.waiting += seconds_between(begin, end);
+      end = begin;
+    }
+  }
+
+private:
+  /// Whether a peer reaches a step up to `step` in this event. It is then a
+  /// straggler for a node at `step`, even if its own delay is due to messages.
+  /// The step counts of servers and federated clients are not comparable.
+  bool catches_up(uint32_t event, int32_t step) const {
+    auto reached = events_[event].step;
+    return has_only_peers_ && reached <= step && step_before(event) < reached;
+  }
+
+  int32_t step_before(uint32_t event) const {
+    auto previous = previous_of_node(event);
+    return events_[previous == no_event ? event : previous].step;
+  }
+
+  uint32_t previous_of_node(uint32_t event) const {
+    auto node = events_[event].node;
+    if (node < 0)
+      return no_event;
+    const auto& own = events_.of_node(static_cast<size_t>(node));
+    auto i = std::ranges::lower_bound(own, event);
+    return i == own.begin() ? no_event : *(i - 1);
+  }
+
+  /// Adds a message's time after `begin`. Its latency follows its transfer.
+  void add_message(const indexed_event& x, int64_t begin,
+                   node_time& result) const {
+    if (networks_.empty()) {
+      result.transfer += seconds_between(begin, x.time);
+      return;
+    }
+    auto network = networks_.rbegin();
+    while (network + 1 != networks_.rend()
+           && network->after() >= events_.number_of(x.cause))
+      ++network;
+    const auto& route = network->route(x.source, x.node);
+    auto transferred = std::max(begin, x.time - route.latency);
+    result.latency += seconds_between(transferred, x.time);
+    rest_of_delay(route, result) += seconds_between(begin, transferred);
+  }
+
+  /// Returns the part for a message's delay beyond the mean latency.
+  double& rest_of_delay(const edge_route& route, node_time& x) const {
+    if (!is_simulated_ || route.uses_network || !route.links.empty())
+      return x.transfer;
+    // The transfer took no time, so without jitter the receiver was paused.
+    return route.has_jitter ? x.latency : x.waiting;
+  }
+
+  const event_index& events_;
+  std::span<recorded_network> networks_;
+  bool is_simulated_;
+  bool has_only_peers_;
+};
+
+/// Splits the time of one node, given its events in order.
+class time_splitter {
+public:
+  time_splitter(const event_index& events, const critical_path& path,
+                uint32_t first, node_time& result)
+    : events_(events), path_(path), result_(result),
+      covered_(events[first].time) {}
+
+  void add(uint32_t event, bool starts_offline) {
+    const auto& x = events_[event];
+    const auto& kind = events_.kinds()[x.kind];
+    if (kind == event_kind::gradient_ready) {
+      add_computation(x);
+    } else if (starts_offline || kind == event_kind::down
+               || kind == event_kind::crash) {
+      if (!starts_offline && !is_offline_)
+        idle_until(event);
+      is_offline_ = true;
+      last_crash_ = event;
+    } else if (x.travels()) {
+      is_offline_ = false;
+    }
+    // An offline node handles only membership events, which have no source.
+    if (is_offline_ && x.source < 0)
+      cover(x.time, result_.offline);
+  }
+
+  void finish(uint32_t last) {
+    if (is_offline_)
+      cover(events_.end(), result_.offline);
+    else
+      idle_until(last);
+  }
+
+private:
+  void add_computation(const indexed_event& x) {
+    if (x.cause == no_event || x.cause < last_crash_) // abandoned
+      return;
+    is_offline_ = false;
+    idle_until(x.cause);
+    cover(x.time, result_.compute);
+  }
+
+  void idle_until(uint32_t event) {
+    path_.add(event, covered_, result_);
+    covered_ = std::max(covered_, events_[event].time);
+  }
+
+  void cover(int64_t end, double& part) {
+    part += seconds_between(std::exchange(covered_, end), end);
+  }
+
+  const event_index& events_;
+  const critical_path& path_;
+  node_time& result_;
+  /// The time up to which `result_` is complete.
+  int64_t covered_;
+  bool is_offline_ = false;
+  uint32_t last_crash_ = 0;
+};
+
+/// Returns the start events of late joiners and restarted nodes.
+std::set<int64_t> offline_starts(recording_file& file) {
+  std::set<int64_t> result;
+  query rows{file,
+             "SELECT sequence FROM event WHERE kind = 'start' AND message > 0"};
+  while (rows.next())
+    result.insert(rows.integer(0).value_or(0));
+  return result;
+}
+
+node_time without_time(const recorded_node& x) {
+  auto is_server = x.role == "parameter_server";
+  auto role = is_server ? "server" : x.role == "worker" ? "worker" : "node";
+  return {fmt::format("{} {}", role, x.id), is_server};
+}
+
+} // namespace
+
+std::vector<node_time> node_times(recording_file& file,
+                                  const event_index& events,
+                                  std::span<recorded_network> networks) {
+  critical_path path{file, events, networks};
+  auto late = offline_starts(file);
+  std::vector<node_time> result;
+  for (const auto& node : file.nodes()) {
+    const auto& own = events.of_node(result.size());
+    result.push_back(without_time(node));
+    if (own.empty())
+      continue;
+    time_splitter splitter{events, path, own.front(), result.back()};
+    for (auto event : own)
+      splitter.add(event, late.contains(events.number_of(event)));
+    splitter.finish(own.back());
+  }
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,54 @@
+#pragma once
+
+#include "runtime/reporting/timing/event_index.hpp"
+#include "runtime/reporting/timing/recorded_network.hpp"
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The parts of a node's time from its first to its last event, in seconds.
+struct node_time {
+  /// Such as "worker 3".
+  std::string name;
+  bool is_server = false;
+  double compute = 0;
+  /// Transmission, queueing and retransmission of messages.
+  double transfer = 0;
+  double latency = 0;
+  /// Waiting for the computations of other nodes, or for a timeout.
+  double waiting = 0;
+  /// Crashed, or not yet joined.
+  double offline = 0;
+
+  double total() const {
+    return compute + transfer + latency + waiting + offline;
+  }
+};
+
+struct time_part {
+  const char* name;
+  double node_time::* seconds;
+};
+
+inline constexpr std::array<time_part, 5> time_parts{{
+  {"compute", &node_time::compute},
+  {"transfer", &node_time::transfer},
+  {"latency", &node_time::latency},
+  {"waiting", &node_time::waiting},
+  {"offline", &node_time::offline},
+}};
+
+/// Splits the time of each node. An interval in which a node does not compute
+/// is split along its critical path: the chain of causes of the event that ends
+/// it. Communication that overlaps with computation therefore costs no time.
+/// @param networks from `read_networks`; if empty, latency counts as transfer
+std::vector<node_time> node_times(recording_file& file,
+                                  const event_index& events,
+                                  std::span<recorded_network> networks);
+
+} // namespace caps

@@ -1,0 +1,143 @@
+#include "runtime/reporting/timing/recorded_network.hpp"
+
+#include "runtime/engine/network_plan.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/scenario/aliases.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <numeric>
+#include <sstream>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> network_tables{"edge", "host", "link",
+                                                         "network", "site"};
+
+bool is_network_table(std::string_view name) {
+  return std::ranges::count(network_tables, name) > 0;
+}
+
+/// Returns the recorded scenario without its other tables, as TOML.
+std::string network_scenario(recording_file& file) {
+  auto all
+    = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
+  for (auto i = all.begin(); i != all.end();)
+    i = is_network_table(i->first.str()) ? std::next(i) : all.erase(i);
+  std::ostringstream result;
+  result << all;
+  return result.str();
+}
+
+bool has_undirected_graph(const recording_file& file) {
+  return std::ranges::all_of(file.nodes(), [&](const recorded_node& x) {
+    return std::ranges::all_of(x.neighbors, [&](int64_t other) {
+      return std::ranges::binary_search(file.node(other).neighbors, x.id);
+    });
+  });
+}
+
+/// Sets the latency of an edge with a trace to the trace's mean.
+link_model with_mean_latency(link_model x) {
+  x.check();
+  x.read_trace();
+  if (const auto& all = x.trace_latencies)
+    x.latency = std::reduce(all->begin(), all->end()) / std::ssize(*all);
+  return x;
+}
+
+} // namespace
+
+recorded_network::recorded_network(const loaded_scenario& settings,
+                                   const recording_file& file, int64_t after)
+  : after_(after),
+    topology_(plan_network(settings.content.network, std::ssize(file.nodes()),
+                           settings.places)),
+    default_model_(with_mean_latency(settings.content.link)) {
+  const auto& overrides = settings.content.link_overrides;
+  auto is_undirected = !overrides.empty() && has_undirected_graph(file);
+  for (const auto& x : overrides) {
+    auto from = static_cast<node_id>(x.from);
+    auto to = static_cast<node_id>(x.to);
+    const auto& model = models_[{from, to}] = with_mean_latency(x.link);
+    if (x.bidirectional && is_undirected)
+      models_[{to, from}] = model;
+  }
+}
+
+const edge_route& recorded_network::route(node_id from, node_id to) {
+  auto [entry, is_new] = routes_.try_emplace(static_cast<uint64_t>(from) << 32
+                                             | static_cast<uint64_t>(to));
+  if (is_new)
+    entry->second = make_route({from, to});
+  return entry->second;
+}
+
+std::string recorded_network::link_name(link_id link) const {
+  if (link < topology_->links().size())
+    return topology_->link_name(link);
+  auto [from, to] = limited_edges_[link - topology_->links().size()];
+  return fmt::format("edge from node {} to node {}", from, to);
+}
+
+double recorded_network::capacity(link_id link) const {
+  const auto& links = topology_->links();
+  return link < links.size()
+           ? links[link].capacity
+           : model_of(limited_edges_[link - links.size()]).bandwidth;
+}
+
+const link_model& recorded_network::model_of(const edge& x) const {
+  auto own = models_.find(x);
+  return own != models_.end() ? own->second : default_model_;
+}
+
+edge_route recorded_network::make_route(const edge& x) {
+  const auto& model = model_of(x);
+  auto from = topology_->host_of(x.first);
+  auto to = topology_->host_of(x.second);
+  auto forward = topology_->route(from, to);
+  edge_route result{.latency = (forward.total.latency + model.latency).count(),
+                    .has_jitter = model.jitter.count() > 0 || model.reorder > 0
+                                  || !model.trace.empty(),
+                    .duplicates = model.duplicate > 0,
+                    .uses_network = !topology_->is_ideal() && from != to,
+                    .packet_loss = forward.total.packet_loss,
+                    .links = std::move(forward.links),
+                    .reverse_links = topology_->route(to, from).links};
+  if (model.bandwidth > 0) {
+    result.links.push_back(topology_->links().size() + limited_edges_.size());
+    limited_edges_.push_back(x);
+  }
+  if (result.uses_network && topology_->is_shared(to))
+    result.shared_host = static_cast<int64_t>(to);
+  return result;
+}
+
+std::vector<recorded_network> read_networks(recording_file& file) {
+  auto text = network_scenario(file);
+  auto known = built_in_components();
+  std::vector<std::string> settings;
+  std::vector<recorded_network> result;
+  auto add = [&](int64_t after) {
+    result.emplace_back(
+      parse_recorded_scenario(text, "scenario", settings, known), file, after);
+  };
+  add(0);
+  for (const auto& change : changes_of(file)) {
+    auto before = settings.size();
+    for (const auto& x : change.settings)
+      if (std::ranges::all_of(tables_of_setting(x), is_network_table))
+        settings.push_back(x);
+    if (settings.size() > before)
+      add(change.after);
+  }
+  return result;
+}
+
+} // namespace caps

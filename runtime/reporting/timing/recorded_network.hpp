@@ -1,0 +1,77 @@
+#pragma once
+
+#include "actors/links/link_model.hpp"
+#include "actors/network/network_topology.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+struct loaded_scenario;
+
+/// The way of the messages from one node to another.
+struct edge_route {
+  /// Mean one-way delay in nanoseconds.
+  int64_t latency = 0;
+  /// Whether the latency varies between messages.
+  bool has_jitter = false;
+  /// Whether a message can arrive twice.
+  bool duplicates = false;
+  /// Whether messages cross the simulated network as TCP packets.
+  bool uses_network = false;
+  double packet_loss = 0;
+  /// The limited links that messages and their acknowledgments cross.
+  std::vector<link_id> links;
+  std::vector<link_id> reverse_links;
+  /// The receiving host if it has several nodes, which then share payloads;
+  /// otherwise -1.
+  int64_t shared_host = -1;
+};
+
+/// The network and edge settings of a recorded run, from one event on. An edge
+/// with a `link.bandwidth` counts as a link.
+class recorded_network {
+public:
+  /// @param after the last event before these settings apply
+  /// @throws input_error if a setting, matrix file or trace file is invalid
+  recorded_network(const loaded_scenario& settings, const recording_file& file,
+                   int64_t after);
+
+  int64_t after() const noexcept { return after_; }
+
+  /// The result stays valid as long as this object.
+  /// @pre both nodes exist
+  const edge_route& route(node_id from, node_id to);
+
+  /// Return the name, and the capacity in bytes per second, of a route's link.
+  std::string link_name(link_id link) const;
+  double capacity(link_id link) const;
+
+private:
+  using edge = std::pair<node_id, node_id>;
+
+  const link_model& model_of(const edge& x) const;
+  edge_route make_route(const edge& x);
+
+  int64_t after_;
+  std::shared_ptr<const network_topology> topology_;
+  link_model default_model_;
+  std::map<edge, link_model> models_;
+  /// The edges with their own limit; their ids follow those of `topology_`.
+  std::vector<edge> limited_edges_;
+  std::unordered_map<uint64_t, edge_route> routes_;
+};
+
+/// Returns the initial network of a run, and one for each fork that changed it.
+/// Needs neither the dataset nor the code that the scenario names.
+/// @throws error if the scenario or a file that it names cannot be read
+std::vector<recorded_network> read_networks(recording_file& file);
+
+} // namespace caps

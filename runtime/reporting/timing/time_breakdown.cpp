@@ -1,0 +1,205 @@
+#include "runtime/reporting/timing/time_breakdown.hpp"
+
+#include "models/base/errors.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <functional>
+
+namespace caps {
+
+namespace {
+
+/// A link is a bottleneck if it is saturated throughout, or if it limits its
+/// transfers and both it and some node spend significant time on transfers.
+constexpr double saturated_utilization = 0.9;
+constexpr double limiting_utilization = 0.7;
+constexpr double significant_fraction = 0.1;
+
+/// The ratio of utilizations above which two links are about equally busy.
+constexpr double similar_ratio = 0.95;
+
+/// The overview of a large run has this many nodes from each group.
+constexpr size_t overview_group_max = 8;
+
+double fraction_of(const node_time& x, double node_time::* part) {
+  return x.total() > 0 ? x.*part / x.total() : 0;
+}
+
+std::string percent_text(double fraction) {
+  return fmt::format("{:.0f} %", 100 * fraction);
+}
+
+/// Parameter servers never compute, so they would distort the mean.
+node_time mean_time(const std::vector<node_time>& nodes) {
+  auto count = std::ranges::count(nodes, false, &node_time::is_server);
+  node_time result{count < std::ssize(nodes) ? "mean of workers"
+                                             : "mean of nodes"};
+  for (const auto& x : nodes)
+    for (auto part : time_parts)
+      if (!x.is_server)
+        result.*part.seconds += x.*part.seconds / static_cast<double>(count);
+  return result;
+}
+
+/// Returns null if there is none.
+const link_load* find_bottleneck(const time_breakdown& x) {
+  double transfer = 0;
+  for (const auto& node : x.nodes)
+    if (!node.is_server)
+      transfer = std::max(transfer, fraction_of(node, &node_time::transfer));
+  auto result = std::ranges::find_if(x.links, [&](const link_load& link) {
+    return link.utilization >= saturated_utilization
+           || (link.active_utilization >= limiting_utilization
+               && std::min(link.utilization, transfer) >= significant_fraction);
+  });
+  return result != x.links.end() ? &*result : nullptr;
+}
+
+std::string link_text(const link_load& x) {
+  return fmt::format("the {} ({}), with a utilization of {}", x.name,
+                     bandwidth_text(x.capacity), percent_text(x.utilization));
+}
+
+std::string mean_time_text(const node_time& mean) {
+  std::vector<std::string> parts;
+  for (auto part : time_parts)
+    if (auto fraction = fraction_of(mean, part.seconds); fraction > 0.005)
+      parts.push_back(fmt::format("{} {}", percent_text(fraction), part.name));
+  return fmt::format("On average, a node trains for {:.4g} s{}{}.",
+                     mean.total(), parts.empty() ? "" : ": ",
+                     fmt::join(parts, ", "));
+}
+
+nlohmann::ordered_json times_json(const std::vector<node_time>& nodes) {
+  auto result = nlohmann::ordered_json::array();
+  for (const auto& x : nodes) {
+    nlohmann::ordered_json row{{"name", x.name}, {"total", x.total()}};
+    for (auto part : time_parts)
+      row[part.name] = x.*part.seconds;
+    result.push_back(std::move(row));
+  }
+  return result;
+}
+
+std::vector<recorded_network> networks_or_note(recording_file& file,
+                                               time_breakdown& result) {
+  try {
+    return read_networks(file);
+  } catch (const error& e) {
+    result.notes.push_back(
+      fmt::format("Latency counts as transfer and link utilization is unknown, "
+                  "because the network cannot be loaded: {}",
+                  e.what()));
+    return {};
+  }
+}
+
+} // namespace
+
+time_breakdown time_breakdown_of(recording_file& file,
+                                 const event_index& events) {
+  time_breakdown result;
+  if (!events.problem().empty())
+    result.notes.push_back("Later events are omitted: " + events.problem());
+  if (events.size() == 0) {
+    result.notes.emplace_back("The recording has no events; a time breakdown "
+                              "needs recording.level = \"events\".");
+    return result;
+  }
+  auto networks = networks_or_note(file, result);
+  result.nodes = node_times(file, events, networks);
+  if (!networks.empty())
+    result.links = link_loads(events, networks.back());
+  if (networks.size() > 1)
+    result.notes.push_back(fmt::format(
+      "Link utilization covers the time since the network changed at {:.4g} s.",
+      static_cast<double>(events.time_of_number(networks.back().after()))
+        / 1e9));
+  if (file.meta("clock") != "virtual")
+    result.notes.emplace_back(
+      "On the real clock, only the scenario's latencies and capacities are "
+      "known. Delays of the physical network and of message handling count as "
+      "transfer.");
+  return result;
+}
+
+time_breakdown read_time_breakdown(recording_file& file) {
+  event_index events{file};
+  while (events.read(file, std::chrono::minutes{1}))
+    continue;
+  return time_breakdown_of(file, events);
+}
+
+std::vector<node_time> overview_of(const time_breakdown& x) {
+  if (x.nodes.empty())
+    return {};
+  std::vector<node_time> result{mean_time(x.nodes)};
+  if (x.nodes.size() <= 3 * overview_group_max) {
+    result.insert(result.end(), x.nodes.begin(), x.nodes.end());
+    return result;
+  }
+  std::vector<node_time> others;
+  for (const auto& node : x.nodes)
+    if (!node.is_server)
+      others.push_back(node);
+    else if (result.size() <= overview_group_max)
+      result.push_back(node);
+  std::ranges::stable_sort(others, std::greater{}, [](const node_time& node) {
+    auto idle = node.total() - node.compute;
+    return node.compute - idle;
+  });
+  for (size_t i = 0; i < others.size(); ++i)
+    if (i < overview_group_max || i + overview_group_max >= others.size())
+      result.push_back(others[i]);
+  return result;
+}
+
+std::string bottleneck_text(const time_breakdown& x) {
+  auto bottleneck = find_bottleneck(x);
+  if (bottleneck == nullptr)
+    return fmt::format("No link is a bottleneck. The busiest is {}.",
+                       link_text(x.links.front()));
+  auto similar = std::ranges::count_if(x.links, [&](const link_load& link) {
+    return &link != bottleneck
+           && link.utilization >= similar_ratio * bottleneck->utilization;
+  });
+  auto result = fmt::format("The bottleneck is {}.", link_text(*bottleneck));
+  if (similar > 0)
+    result += fmt::format(" {} other {} about as busy.", similar,
+                          similar == 1 ? "link is" : "links are");
+  return result;
+}
+
+std::vector<std::string> findings_of(const time_breakdown& x) {
+  std::vector<std::string> result;
+  if (!x.nodes.empty())
+    result.push_back(mean_time_text(mean_time(x.nodes)));
+  if (!x.links.empty())
+    result.push_back(bottleneck_text(x));
+  return result;
+}
+
+nlohmann::ordered_json breakdown_json(const time_breakdown& x) {
+  using json = nlohmann::ordered_json;
+  auto links = json::array();
+  for (const auto& link : x.links)
+    links.push_back({{"name", link.name},
+                     {"capacity", link.capacity},
+                     {"bytes", link.bytes},
+                     {"utilization", link.utilization},
+                     {"active_utilization", link.active_utilization}});
+  auto bottleneck = find_bottleneck(x);
+  return {
+    {"findings", findings_of(x)},
+    {"notes", x.notes},
+    {"bottleneck", bottleneck != nullptr ? json(bottleneck->name) : json()},
+    {"overview", times_json(overview_of(x))},
+    {"nodes", times_json(x.nodes)},
+    {"links", std::move(links)}};
+}
+
+} // namespace caps

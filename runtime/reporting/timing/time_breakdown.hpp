@@ -1,0 +1,47 @@
+#pragma once
+
+#include "runtime/reporting/timing/link_load.hpp"
+#include "runtime/reporting/timing/node_time.hpp"
+
+#include <nlohmann/json_fwd.hpp>
+
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The time of each node and the load of each link in a recorded run.
+struct time_breakdown {
+  /// By node id; empty if the recording has no events.
+  std::vector<node_time> nodes;
+  /// The busiest first.
+  std::vector<link_load> links;
+  /// Sentences on missing or approximate results.
+  std::vector<std::string> notes;
+};
+
+/// Analyzes the events loaded into `events`. An unreadable network description
+/// results in a note.
+/// @throws data_error if the recording is corrupt
+time_breakdown time_breakdown_of(recording_file& file,
+                                 const event_index& events);
+
+/// Loads all events and analyzes them. Throws like `time_breakdown_of`.
+time_breakdown read_time_breakdown(recording_file& file);
+
+/// Returns the rows of a chart: the mean without parameter servers, then all
+/// nodes, or for a large run the servers and the busiest and most idle nodes.
+std::vector<node_time> overview_of(const time_breakdown& x);
+
+/// Returns a sentence that names the bottleneck link, or says that there is
+/// none.
+/// @pre `x.links` is not empty
+std::string bottleneck_text(const time_breakdown& x);
+
+/// Returns the findings as sentences, without the notes.
+std::vector<std::string> findings_of(const time_breakdown& x);
+
+/// See runtime/reporting/report/README.md for the fields.
+nlohmann::ordered_json breakdown_json(const time_breakdown& x);
+
+} // namespace caps

@@ -1,0 +1,261 @@
+"""The report's time breakdown, on runs whose answer can be worked out by hand."""
+
+import csv
+import json
+import sqlite3
+
+import pytest
+from pytest import approx
+
+STEPS = 10
+STEP_TIME = 0.01
+# D-SGD sends after each step but the last, and computes a gradient meanwhile.
+EXCHANGES = STEPS - 1
+SCENARIO = f"""
+nodes.count = 4
+data = {{name = "synthetic", height = 50, width = 50, train = 64, test = 16, classes = 10}}
+model.name = "logistic"
+training = {{steps = {STEPS}, batch_size = 4}}
+protocol.name = "dsgd"
+topology.kind = "ring"
+compute.step_time = "10ms"
+"""
+PAYLOAD = 4 * (50 * 50 + 1) * 10
+# An Ethernet frame of 1,514 bytes carries 1,448 bytes of a TCP stream.
+WIRE_BYTES = PAYLOAD * 1514 / 1448
+# The time of one message at 8 Mbit/s.
+MESSAGE_TIME = WIRE_BYTES / 1e6
+SERVER = ["protocol.name=sync_sgd"]
+PARTS = ["compute", "transfer", "latency", "waiting", "offline"]
+
+
+def report(sandbox, out="out", flags=()):
+    output = sandbox.command("report", out, "--json", "--force", "--classify=none", *flags)
+    return json.loads(output[output.index("{") :])["runs"][0]["time_breakdown"]
+
+
+def breakdown(sandbox, *settings, flags=()):
+    (sandbox.path / "timed.toml").write_text(SCENARIO)
+    sandbox.train("timed", *settings, flags=flags)
+    return report(sandbox)
+
+
+def query(sandbox, sql):
+    connection = sqlite3.connect(sandbox.path / "out" / "run.caps")
+    rows = connection.execute(sql).fetchall()
+    connection.close()
+    return rows
+
+
+def assert_time(node, rel=1e-6, **expected):
+    """Parts that are not given must be zero."""
+    actual = {x: node[x] for x in PARTS}
+    assert actual == approx({x: expected.get(x, 0) for x in PARTS}, rel=rel, abs=1e-9)
+
+
+def links_of(result):
+    return {x["name"]: x for x in result["links"]}
+
+
+@pytest.mark.parametrize("table", ["link", "network"])
+def test_ring_with_latency_only(sandbox, table):
+    # A small model fits into TCP's initial window.
+    result = breakdown(sandbox, f"{table}.latency=30ms", "data.height=4", "data.width=4")
+    for node in result["nodes"]:
+        assert_time(node, compute=STEPS * STEP_TIME, latency=EXCHANGES * (0.03 - STEP_TIME))
+    assert result["links"] == []
+    assert result["findings"] == [
+        "On average, a node trains for 0.28 s: 36 % compute, 64 % latency."
+    ]
+
+
+def test_jitter_is_latency(sandbox):
+    result = breakdown(sandbox, "link.latency=30ms", "link.jitter=10ms")
+    assert all(x["transfer"] == 0 and x["latency"] > 0.1 for x in result["nodes"])
+
+
+def test_one_straggler(sandbox):
+    result = breakdown(sandbox, "topology.kind=full", "node=[{id=2, slowdown=4}]")
+    assert_time(result["nodes"].pop(2), compute=4 * STEPS * STEP_TIME)
+    # The others finish with the straggler's last message.
+    for node in result["nodes"]:
+        assert_time(node, compute=STEPS * STEP_TIME, waiting=(4 * EXCHANGES - STEPS) * STEP_TIME)
+
+
+def test_delay_that_spreads_from_a_straggler_is_waiting(sandbox):
+    settings = ["nodes.count=8", "link.latency=30ms", "node=[{id=0, slowdown=10}]"]
+    node = breakdown(sandbox, *settings)["nodes"][3]
+    # Each step waits for one message, not for the three hops from the straggler.
+    assert node["latency"] <= EXCHANGES * 0.03 + 1e-9
+    assert node["waiting"] > 0.2
+
+
+def test_all_hops_of_an_all_reduce_count(sandbox):
+    result = breakdown(sandbox, "protocol.name=allreduce_sgd", "link.latency=30ms")
+    # One pass around the ring at the start, then 2 (n - 1) hops per step.
+    hops = 4 + STEPS * 2 * (4 - 1)
+    for node in result["nodes"]:
+        assert_time(node, compute=STEPS * STEP_TIME, latency=hops * 0.03)
+
+
+def test_server_behind_a_slow_uplink(sandbox):
+    result = breakdown(sandbox, *SERVER, "host=[{nodes=[4], name='hub', uplink='8Mbit/s'}]")
+    [(sent,)] = query(sandbox, "SELECT count(*) FROM event WHERE source = 4 AND bytes > 1000")
+    assert sent >= 4 * STEPS
+    # The acknowledgments of the gradients share the uplink: 66 bytes per two frames.
+    busy = (sent + 4 * STEPS * 33 / 1514) * MESSAGE_TIME
+    for worker in result["nodes"][:4]:
+        assert_time(worker, rel=0.01, compute=STEPS * STEP_TIME, transfer=busy)
+    assert result["bottleneck"] == "uplink of host hub"
+    [link] = result["links"]
+    assert link["utilization"] == approx(busy / (busy + STEPS * STEP_TIME), rel=0.01)
+    assert "The bottleneck is the uplink of host hub (8Mbit/s)" in sandbox.command(
+        "report", "out", "--force", "--tables=tables", "--charts=charts"
+    )
+    with open(sandbox.path / "tables" / "time.csv") as file:
+        rows = list(csv.DictReader(file))
+    assert [float(x["transfer"]) for x in rows] == [x["transfer"] for x in result["nodes"]]
+    assert "worker 0, transfer: " in (sandbox.path / "charts" / "time.svg").read_text()
+    assert result["findings"][1] in (sandbox.path / "out" / "report.html").read_text()
+
+
+def test_links_that_take_turns_are_a_bottleneck(sandbox):
+    result = breakdown(
+        sandbox, *SERVER, "host=[{nodes=[4], uplink='8Mbit/s', downlink='16Mbit/s'}]"
+    )
+    assert result["bottleneck"] == "uplink of host 4"
+    assert result["links"][0]["utilization"] == approx(2 / 3, abs=0.03)
+
+
+def test_shared_site_link(sandbox):
+    hosts = ", ".join(f"{{nodes=[{i}], site='lab'}}" for i in range(2))
+    result = breakdown(
+        sandbox,
+        "topology.kind=full",
+        "network.uplink=1Gbit/s",
+        f"host=[{hosts}]",
+        "site=[{name='lab', uplink='8Mbit/s'}]",
+    )
+    assert result["bottleneck"] == "uplink of site lab"
+    # Each step, four messages leave the site, and four that enter are acknowledged.
+    expected = EXCHANGES * 4 * WIRE_BYTES * (1 + 33 / 1514)
+    assert result["links"][0]["bytes"] == approx(expected, rel=0.01)
+    assert result["links"][0]["utilization"] > 0.95
+    assert result["links"][1]["utilization"] < 0.01
+
+
+def test_payload_crosses_once_per_host(sandbox):
+    result = breakdown(
+        sandbox, "topology.kind=full", "host=[{nodes=[0], uplink='8Mbit/s'}, {nodes=[1, 2, 3]}]"
+    )
+    [link] = result["links"]
+    assert link["bytes"] == approx(EXCHANGES * WIRE_BYTES * (1 + 3 * 33 / 1514), rel=0.015)
+
+
+def test_duplicates_cross_once(sandbox):
+    result = breakdown(sandbox, "link.bandwidth=1e6", "link.duplicate=1")
+    assert result["links"][0]["bytes"] == approx(EXCHANGES * PAYLOAD, rel=0.01)
+
+
+def test_edge_bandwidth_is_a_link(sandbox):
+    result = breakdown(sandbox, "edge=[{from=0, to=1, bandwidth=1e6, latency='5ms'}]")
+    assert set(links_of(result)) == {"edge from node 0 to node 1", "edge from node 1 to node 0"}
+    transfer = EXCHANGES * (PAYLOAD / 1e6 - STEP_TIME)
+    assert_time(result["nodes"][0], rel=0.01, compute=0.1, transfer=transfer, latency=0.045)
+    assert result["findings"][1].endswith("1 other link is about as busy.")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ["network.uplink=10Gbit/s"],
+        ["network.uplink=200Mbit/s", "network.latency=20ms", "network.max_window=8192"],
+        ["network.uplink=1Gbit/s", "communication.mode=overlap"],
+    ],
+)
+def test_no_bottleneck(sandbox, settings):
+    result = breakdown(sandbox, *settings)
+    assert result["bottleneck"] is None
+    assert result["findings"][1].startswith("No link is a bottleneck. The busiest is the uplink")
+
+
+def test_offline_time(sandbox):
+    faults = [
+        "{node=1, kind='restart', at='100ms', duration='200ms'}",
+        "{node=2, kind='join', at='150ms'}",
+        "{node=3, kind='crash', at='500ms'}",
+    ]
+    result = breakdown(sandbox, "training.steps=60", f"fault=[{', '.join(faults)}]")
+    [(end,)] = query(sandbox, "SELECT max(time) / 1e9 FROM event")
+    offline = [x["offline"] for x in result["nodes"]]
+    assert offline == approx([0, 0.2, 0.15, end - 0.5], abs=STEP_TIME)
+    assert [x["total"] for x in result["nodes"]] == approx([end] * 4)
+
+
+@pytest.mark.parametrize("protocol", ["allreduce_sgd", "async_sgd", "fedavg", "ad_psgd"])
+def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
+    network = ["network.uplink=50Mbit/s", "network.latency=2ms", "compute.step_time_std=3ms"]
+    result = breakdown(sandbox, f"protocol.name={protocol}", *network)
+    spans = query(sandbox, "SELECT (max(time) - min(time)) / 1e9 FROM event GROUP BY destination")
+    assert [sum(x[part] for part in PARTS) for x in result["nodes"]] == approx(
+        [x for (x,) in spans]
+    )
+    assert result["overview"][0]["transfer"] > 0
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes=2"]])
+def test_real_clock(sandbox, flags):
+    result = breakdown(sandbox, "clock.kind=real", "link.latency=20ms", flags=flags)
+    assert "On the real clock" in result["notes"][0]
+    # Every step waits for messages, which a node's own delay can hide in part.
+    assert 0 < result["overview"][0]["latency"] <= result["overview"][0]["total"]
+    assert all(x["compute"] > 0 for x in result["nodes"])
+
+
+def test_fork_that_changes_the_network(sandbox):
+    breakdown(sandbox, *SERVER, "link.latency=5ms")
+    # The first pull takes 10 ms and each step 20 ms, so the sixth step has just begun.
+    [(half,)] = query(sandbox, "SELECT max(sequence) FROM event WHERE time <= 110000000")
+    changes = ["--set=link.latency=30ms", "--set=link.bandwidth=1e6", "--set=optimizer.lr=0.01"]
+    sandbox.command("fork", "out/run.caps", f"--at={half}", *changes, "--out=fork")
+    result = report(sandbox, "fork")
+    transfer = 10 * PAYLOAD / 1e6
+    latency = 12 * 0.005 + 10 * 0.03
+    assert_time(result["nodes"][0], rel=0.01, compute=0.1, transfer=transfer, latency=latency)
+    since_fork = transfer + 10 * 0.03 + 5 * STEP_TIME
+    assert result["links"][0]["utilization"] == approx(transfer / 2 / since_fork, rel=0.01)
+    assert result["notes"] == [
+        "Link utilization covers the time since the network changed at 0.11 s."
+    ]
+
+
+def test_missing_matrix_file(sandbox):
+    matrix = sandbox.path / "matrix.csv"
+    matrix.write_text("from,to,latency,bandwidth\n0,1,5ms,8Mbit/s\n")
+    result = breakdown(sandbox, "nodes.count=2", f"network.matrix={matrix}")
+    assert result["bottleneck"] == "link from 0 to 1"
+    matrix.unlink()
+    without = report(sandbox)
+    assert "matrix.csv" in without["notes"][0]
+    assert without["nodes"][0]["total"] == approx(result["nodes"][0]["total"])
+
+
+def test_python_task_needs_no_trust(sandbox):
+    sandbox.train("ring", "network.uplink=100kbit/s")
+    assert report(sandbox)["bottleneck"].startswith("uplink")
+
+
+def test_recording_without_events(sandbox):
+    result = breakdown(sandbox, "recording.level=metrics")
+    assert result["nodes"] == []
+    assert "recording.level" in result["notes"][0]
+
+
+def test_overview_of_a_large_run_shows_the_straggler(sandbox):
+    small = ["data.height=2", "data.width=2", "data.train=400", "training.steps=3"]
+    result = breakdown(sandbox, "nodes.count=100", *small, "node=[{id=57, slowdown=4}]")
+    assert len(result["nodes"]) == 100
+    names = [x["name"] for x in result["overview"]]
+    assert len(names) == 17
+    assert names[0] == "mean of nodes"
+    assert {"node 56", "node 57", "node 58"} <= set(names)
