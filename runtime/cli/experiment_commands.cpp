@@ -93,12 +93,14 @@ void declare_calibrate(CLI::App& app, calibrate_options& options) {
   add_recording_argument(app, "recording", options.recording);
   app
     .add_option("--out", options.out,
-                "Scenario file to write; timing traces go in a directory of "
-                "the same name [only print the measurements]")
+                "Scenario file to write [only print the fitted values]")
     ->type_name("PATH");
+  add_settings_option(app, options.settings,
+                      "A known key of [network], which is then not fitted, "
+                      "e.g. network.packet_loss=0.01; repeatable");
   app.add_flag("--pooled", options.pooled,
-               "Pool the timings of all nodes and of all edges, to simulate "
-               "more nodes or another topology");
+               "Fit the same values for all nodes and hosts, to simulate "
+               "another node count");
   app.add_flag("--force", options.force, "Overwrite existing files");
   add_consent_options(app, options);
   add_json_option(app, options);
@@ -189,8 +191,8 @@ void add_experiment_commands(command_line& cli) {
           "Compare topologies by edge count, spectral gap and mixing time.",
           declare_topology, compare_topologies);
   cli.add("calibrate",
-          "Calibrate the simulator: write a scenario with the step times and "
-          "latencies of a recorded run.",
+          "Fit the simulator's step time, link capacities, latency and message "
+          "overhead to a recorded run.",
           declare_calibrate, calibrate_run);
   cli.add("test-protocol",
           "Run the conformance suite on a protocol: unreliable links, "

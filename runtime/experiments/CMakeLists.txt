@@ -3,10 +3,20 @@
 caps_library(experiments OPTIMIZE -Og
   LINK caps::reporting)
 
-caps_sources(experiments GROUP experiments
+caps_sources(experiments GROUP calibration
+  calibration/calibrate_run.cpp
   calibration/calibrated_plan.cpp
   calibration/calibration.cpp
-  calibration/run_timings.cpp
+  calibration/compute_fit.cpp
+  calibration/recorded_traffic.cpp
+  calibration/run_timings.cpp)
+
+caps_sources(experiments GROUP network_fit
+  calibration/nelder_mead.cpp
+  calibration/network_fit.cpp
+  calibration/traffic_replay.cpp)
+
+caps_sources(experiments GROUP experiments
   chaos/chaos.cpp
   chaos/fault_sampler.cpp
   chaos/invariant_checks.cpp
@@ -35,7 +45,6 @@ caps_sources(experiments GROUP runner
   analysis/compare_topologies.cpp
   analysis/evaluate_checkpoints.cpp
   analysis/recording_tools.cpp
-  calibration/calibrate_run.cpp
   chaos/run_chaos.cpp
   conformance/test_protocol.cpp
   runner/fork_run.cpp

@@ -3,13 +3,11 @@
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <fstream>
 
 namespace caps {
@@ -18,75 +16,96 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Mean, median and 99th percentile of times, in seconds.
-struct timing_statistics {
-  explicit timing_statistics(std::vector<int64_t> all) : count(all.size()) {
-    if (all.empty())
-      return;
-    std::ranges::sort(all);
-    double sum = 0;
-    for (auto x : all)
-      sum += static_cast<double>(x);
-    mean = sum / static_cast<double>(all.size()) / 1e9;
-    median = static_cast<double>(all[(all.size() - 1) / 2]) / 1e9;
-    p99 = static_cast<double>(all[(all.size() - 1) * 99 / 100]) / 1e9;
-  }
-
-  json_object json() const {
-    return {{"count", count}, {"mean", mean}, {"median", median}, {"p99", p99}};
-  }
-
-  std::string text() const {
-    return fmt::format("{:10} {:12.6f} {:12.6f} {:12.6f}", count, mean, median,
-                       p99);
-  }
-
-  size_t count;
-  double mean = 0;
-  double median = 0;
-  double p99 = 0;
+struct status_words {
+  std::string_view json;
+  std::string_view text;
 };
 
-json_object json_of(const run_timings& x) {
-  json_object result{
-    {"gradients", x.throughput.gradients},
-    {"seconds", x.throughput.seconds},
-    {"gradients_per_second", x.throughput.gradients_per_second()},
-    {"waiting", x.throughput.waiting},
-    {"mean_staleness", x.throughput.mean_staleness()}};
-  auto& staleness = result["staleness"] = json_object::object();
-  for (auto [key, count] : x.throughput.staleness)
-    staleness[std::to_string(key)] = count;
-  auto& steps = result["steps"] = json_object::object();
-  for (const auto& [id, all] : x.step_times)
-    steps[std::to_string(id)] = timing_statistics{all}.json();
-  auto& latencies = result["latencies"] = json_object::object();
-  for (const auto& [ends, all] : x.latencies)
-    latencies[fmt::format("{} {}", ends.first, ends.second)]
-      = timing_statistics{all}.json();
+status_words words_for(fit_status status) {
+  constexpr status_words all[]{
+    {"fitted", "fitted"},
+    {"given", "given"},
+    {"lower_bound", "lower bound: any higher capacity fits as well"},
+    {"undetermined", "not determined: other values fit as well"}};
+  return all[static_cast<size_t>(status)];
+}
+
+json_object json_of(const compute_model& x) {
+  return {{"step_time", to_text(x.step_time)},
+          {"step_time_std", to_text(x.step_time_std)}};
+}
+
+json_object json_of(const run_throughput& x) {
+  return {{"gradients", x.gradients},
+          {"seconds", x.seconds},
+          {"gradients_per_second", x.gradients_per_second()},
+          {"waiting", x.waiting},
+          {"mean_staleness", x.mean_staleness()}};
+}
+
+/// Returns a key such as "network.uplink" or "host.3.uplink".
+std::string key_of(const calibration& all, const network_parameter& x) {
+  return x.host
+           ? fmt::format("host.{}.{}", all.hosts[*x.host].name, name_of(x.key))
+           : fmt::format("network.{}", name_of(x.key));
+}
+
+json_object json_of(const calibration& all) {
+  auto result = json_of(all.throughput);
+  result["compute"] = json_of(all.compute.shared);
+  result["nodes"] = json_object::object();
+  for (const auto& [id, compute] : all.compute.nodes)
+    result["nodes"][std::to_string(id)] = json_of(compute);
+  result["network"] = json_object::object();
+  result["hosts"] = json_object::object();
+  for (const auto& x : all.network.parameters) {
+    auto& table
+      = x.host ? result["hosts"][all.hosts[*x.host].name] : result["network"];
+    table[std::string{name_of(x.key)}] = value_text(x);
+    result["status"][key_of(all, x)] = words_for(x.status).json;
+  }
+  result["network"]["packet_loss"] = all.content.network.packet_loss;
+  result["network"]["congestion_control"]
+    = all.content.network.congestion_control;
+  result["messages"] = all.messages;
+  result["error"] = json_number(all.network.error);
+  result["notes"] = all.notes;
   return result;
 }
 
-void print_timing_statistics(const std::string& name, const run_timings& x) {
-  print("{}: {} gradients in {:.3f} s, {:.1f} per second; nodes waited {:.1f} "
-        "% of the time; mean staleness {:.3f}\n",
-        name, x.throughput.gradients, x.throughput.seconds,
-        x.throughput.gradients_per_second(), 100 * x.throughput.waiting,
-        x.throughput.mean_staleness());
-  print("{:12} {:>10} {:>12} {:>12} {:>12}\n", "seconds", "count", "mean",
-        "median", "p99");
-  for (const auto& [id, all] : x.step_times)
-    print("{:12} {}\n", fmt::format("node {}", id),
-          timing_statistics{all}.text());
-  for (const auto& [ends, all] : x.latencies)
-    print("{:12} {}\n", fmt::format("{} to {}", ends.first, ends.second),
-          timing_statistics{all}.text());
+void print_compute(const std::string& table, const compute_model& x) {
+  print("{:26} {:13} standard deviation {}\n", table + ".step_time",
+        to_text(x.step_time), to_text(x.step_time_std));
 }
 
-void write_scenario(scenario x, const fs::path& file,
+void print_calibration(const fs::path& recording, const calibration& all) {
+  const auto& run = all.throughput;
+  print("{}: {} gradients in {:.3f} s, {:.1f} per second; nodes waited {:.1f} "
+        "% of the time; mean staleness {:.3f}\n",
+        recording.string(), run.gradients, run.seconds,
+        run.gradients_per_second(), 100 * run.waiting, run.mean_staleness());
+  print_compute("compute", all.compute.shared);
+  for (const auto& [id, compute] : all.compute.nodes)
+    print_compute(fmt::format("node.{}", id), compute);
+  for (const auto& x : all.network.parameters)
+    print("{:26} {:13} {}\n", key_of(all, x), value_text(x),
+          words_for(x.status).text);
+  print("{:26} {:<13} given, with {}\n", "network.packet_loss",
+        all.content.network.packet_loss,
+        all.content.network.congestion_control);
+  if (all.network.error)
+    print("residual error: {:.1f} % of the delay, over {} messages\n",
+          100 * *all.network.error, all.messages);
+  for (const auto& x : all.notes)
+    print("note: {}\n", x);
+}
+
+void write_scenario(scenario& x, const fs::path& file,
                     const fs::path& recording) {
+  std::error_code reported_below;
+  fs::create_directories(file.parent_path(), reported_below);
   std::ofstream out{file};
-  out << "# Virtual-clock scenario calibrated to the timings of\n#   "
+  out << "# Virtual-clock scenario with [compute] and [network] fitted to\n#   "
       << recording.string() << "\n#\n#   caps_runtime --scenario "
       << file.string() << "\n"
       << to_toml(x);
@@ -95,45 +114,68 @@ void write_scenario(scenario x, const fs::path& file,
     throw error(fmt::format("{}: cannot write file", file.string()));
 }
 
+void check_options(const calibrate_options& options) {
+  for (const auto& setting : options.settings)
+    for (const auto& table : tables_of_setting(setting))
+      if (table != "network")
+        throw input_error(fmt::format(
+          "--set {}: calibrate accepts only keys of [network]; set other keys "
+          "when you run the calibrated scenario",
+          setting));
+  if (options.out.empty()) {
+    if (options.force)
+      throw input_error("--force requires --out");
+  } else if (options.out.extension() != ".toml") {
+    throw input_error(fmt::format(
+      "--out {}: expected a name that ends in .toml", options.out.string()));
+  } else if (!options.force && fs::exists(options.out)) {
+    throw input_error(fmt::format("{}: already exists; choose another --out, "
+                                  "or overwrite it with --force",
+                                  options.out.string()));
+  }
+}
+
+loaded_scenario scenario_to_calibrate(recording_file& file,
+                                      const calibrate_options& options,
+                                      const components& known) {
+  auto path = file.path().string();
+  if (file.events() == 0)
+    throw input_error(fmt::format("{}: cannot calibrate to a recording without "
+                                  "events; record at level \"events\"",
+                                  path));
+  auto text = file.meta("scenario");
+  if (!text)
+    throw data_error(
+      fmt::format("{}: the recording contains no scenario", path));
+  // This also checks that the untrusted scenario is safe to parse.
+  auto recorded = load_recorded(*text, path, known, consent_of(options, path));
+  if (options.settings.empty())
+    return recorded;
+  return parse_recorded_scenario(*text, path + " (scenario)", options.settings,
+                                 known);
+}
+
 } // namespace
 
 exit_code calibrate_run(const calibrate_options& options,
                         const components& known) {
-  auto traces = options.out;
-  traces.replace_extension();
-  if (!options.out.empty() && options.out.extension() != ".toml")
-    throw input_error(fmt::format("--out {}: expected a name that ends in "
-                                  ".toml",
-                                  options.out.string()));
-  if (options.out.empty() && (options.pooled || options.force))
-    throw input_error("--pooled and --force require --out");
-  for (const auto& x : {options.out, traces})
-    if (!options.out.empty() && !options.force && fs::exists(x))
-      throw input_error(fmt::format("{}: already exists; choose another --out, "
-                                    "or overwrite it with --force",
-                                    x.string()));
+  check_options(options);
   recording_file file{options.recording};
-  auto measured = measure_run(file);
-  if (!options.out.empty()) {
-    auto plan = plan_of(file, known, consent_of(options, options.recording));
-    auto detail
-      = options.pooled ? calibration_detail::pooled : calibration_detail::each;
-    write_scenario(
-      calibrate_scenario(std::move(plan.content), measured, detail, traces),
-      options.out, options.recording);
-  }
+  auto result = calibrate(file, scenario_to_calibrate(file, options, known),
+                          options.settings, options.pooled);
+  if (!options.out.empty())
+    write_scenario(result.content, options.out, options.recording);
   if (options.json) {
-    auto result = json_of(measured);
+    auto json = json_of(result);
     if (!options.out.empty())
-      result["scenario"] = options.out.string();
-    print_json(result);
+      json["scenario"] = options.out.string();
+    print_json(json);
     return exit_code::success;
   }
-  print_timing_statistics(options.recording.string(), measured);
+  print_calibration(options.recording, result);
   if (!options.out.empty())
-    print("{}: calibrated scenario for the virtual clock, with timing traces "
-          "in {}\n",
-          options.out.string(), traces.string());
+    print("{}: calibrated scenario for the virtual clock\n",
+          options.out.string());
   flush_standard_output();
   return exit_code::success;
 }

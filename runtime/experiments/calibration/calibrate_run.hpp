@@ -5,21 +5,25 @@
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
 namespace caps {
 
 struct calibrate_options : common_options {
   std::filesystem::path recording;
-  /// Scenario file to write; empty to print the measurements only.
+  /// Scenario file to write; empty to print the fitted values only.
   std::filesystem::path out;
+  /// Known keys of [network], as `key=value`.
+  std::vector<std::string> settings;
   /// Overwrite earlier results.
   bool force = false;
-  /// Pool the timings of all nodes and of all edges.
+  /// Fit no values for individual nodes or hosts.
   bool pooled = false;
 };
 
-/// Prints the step times and latencies of a recorded run and writes a scenario
-/// that reproduces them on the virtual clock.
+/// Fits [compute] and [network] to a recorded run, prints the values and writes
+/// a scenario for the virtual clock.
 /// @throws input_error if `out` exists or does not end in .toml
 exit_code calibrate_run(const calibrate_options& options,
                         const components& known);

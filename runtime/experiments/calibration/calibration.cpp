@@ -1,124 +1,187 @@
 #include "runtime/experiments/calibration/calibration.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/engine/network_plan.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/scenario/overrides.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <fstream>
-#include <string>
-#include <system_error>
+#include <cmath>
 
 namespace caps {
 
 namespace {
 
-namespace fs = std::filesystem;
-
-/// Longer traces are subsampled at a fixed stride.
-constexpr size_t times_max = 50'000;
-
-using times = std::vector<int64_t>;
-
-/// Writes the times in seconds and returns the path to use in the scenario.
-std::string write_trace(const fs::path& folder, const std::string& name,
-                        const times& all, const std::string& what) {
-  auto file = folder / name;
-  std::ofstream out{file};
-  out << fmt::format("# {}, in seconds\n", what);
-  auto every = (all.size() + times_max - 1) / times_max;
-  for (size_t i = 0; i < all.size(); i += every)
-    out << fmt::format("{:.9f}\n",
-                       static_cast<double>(std::max<int64_t>(0, all[i])) / 1e9);
-  out.close();
-  if (!out)
-    throw error(fmt::format("{}: cannot write file", file.string()));
-  return file.string();
+std::chrono::nanoseconds rounded_time(const network_parameter& x) {
+  return std::chrono::microseconds{std::llround(x.value * 1e6)};
 }
 
-template <class Map>
-times pooled(const Map& all) {
-  times result;
-  for (const auto& [key, x] : all)
-    result.insert(result.end(), x.begin(), x.end());
+/// Returns a host for each process that held several nodes.
+std::vector<host_options> hosts_of_processes(recording_file& file) {
+  std::vector<host_options> result;
+  try {
+    for (const auto& nodes :
+         nlohmann::json::parse(file.meta("placement").value_or("[]")))
+      if (nodes.size() > 1)
+        nodes.get_to(result.emplace_back().nodes);
+  } catch (const nlohmann::json::exception&) {
+    throw data_error(fmt::format("{}: invalid placement in the meta table",
+                                 file.path().string()));
+  }
   return result;
 }
 
-compute_model compute_with_trace(const std::string& trace) {
-  compute_model result;
-  result.trace = trace;
+std::vector<network_parameter>
+initial_parameters(const network_options& network,
+                   const std::vector<std::string>& settings) {
+  using seconds = std::chrono::duration<double>;
+  std::vector<network_parameter> result{
+    {network_key::uplink, 1 / parse_bandwidth(network.uplink)},
+    {network_key::downlink, 1 / parse_bandwidth(network.downlink)},
+    {network_key::latency, seconds{network.latency}.count()},
+    {network_key::message_overhead, seconds{network.message_overhead}.count()}};
+  auto assigned = assigned_values(settings);
+  for (auto& x : result)
+    if (assigned.contains(fmt::format("network.{}", name_of(x.key)))
+        || (x.key == network_key::latency && !network.matrix.empty()))
+      x.status = fit_status::given;
+    else
+      x.value = 0;
   return result;
 }
 
-/// Returns `link` with its delay model replaced by a trace.
-link_model link_with_trace(link_model link, const std::string& trace) {
-  link_model fresh;
-  link.latency = fresh.latency;
-  link.jitter = fresh.jitter;
-  link.distribution = fresh.distribution;
-  link.bandwidth = fresh.bandwidth;
-  link.trace = trace;
-  return link;
+void set_compute(scenario& run, const compute_fit& fit) {
+  run.compute = fit.shared;
+  auto& nodes = run.node_overrides;
+  std::erase_if(nodes, [&](const node_override& x) {
+    return x.device.empty() || x.device == run.device;
+  });
+  for (auto& x : nodes)
+    x.compute = fit.shared;
+  for (const auto& [id, compute] : fit.nodes)
+    if (auto known = std::ranges::find(nodes, id, &node_override::id);
+        known != nodes.end())
+      known->compute = compute;
+    else
+      nodes.push_back({id, {}, compute});
 }
 
-/// Returns the scenario's link settings for a directed edge.
-link_override edge_of(const scenario& x, node_id from, node_id to) {
-  link_override result;
-  result.link = x.link;
-  for (const auto& y : x.link_overrides)
-    if ((y.from == from && y.to == to)
-        || (y.bidirectional && y.from == to && y.to == from))
-      result = y;
-  result.from = from;
-  result.to = to;
-  result.bidirectional = false;
+/// Returns the [[host]] table of a host, which is added if necessary.
+host_options& table_of(network_options& options,
+                       const network_description& network, size_t host) {
+  auto node = std::ranges::find(network.host_of_node, host)
+              - network.host_of_node.begin();
+  for (auto& x : options.hosts)
+    if (std::ranges::count(x.nodes, node) > 0)
+      return x;
+  return options.hosts.emplace_back(
+    host_options{{}, {node}, {}, {options.uplink, options.downlink}});
+}
+
+void set_network(network_options& options, const network_description& network,
+                 const network_fit& fit) {
+  for (const auto& x : fit.parameters) {
+    auto set_capacity = [&](auto& link) {
+      (x.key == network_key::uplink ? link.uplink : link.downlink)
+        = value_text(x);
+    };
+    if (x.key == network_key::latency) {
+      options.latency = rounded_time(x);
+    } else if (x.key == network_key::message_overhead) {
+      options.message_overhead = rounded_time(x);
+    } else if (x.host) {
+      set_capacity(table_of(options, network, *x.host).link);
+    } else {
+      set_capacity(options);
+      for (auto& host : options.hosts)
+        set_capacity(host.link);
+    }
+  }
+}
+
+std::vector<std::string> notes_on(recording_file& file, const scenario& run,
+                                  const recorded_traffic& traffic,
+                                  const network_fit& fit) {
+  std::vector<std::string> result;
+  auto processes = file.meta("processes");
+  if (file.meta("clock") == "real" && !processes)
+    result.emplace_back("The run used one process, so no message crossed a "
+                        "real network; record it with --hosts.");
+  if (processes && !file.meta("placement")
+      && *processes != std::to_string(file.nodes().size()))
+    result.emplace_back("The recording does not say which nodes shared a "
+                        "process, so each node counts as a host.");
+  if (file.meta("changes"))
+    result.emplace_back("The run changed its settings midway, but the fit "
+                        "assumes the original ones.");
+  if (!traffic.has_aligned_clocks())
+    result.push_back(fmt::format(
+      "The hosts' clocks may differ by {:.1f} ms, which moves delay from one "
+      "direction to the other. Round trips are right, but pass the values that "
+      "you know with --set.",
+      static_cast<double>(traffic.clock_uncertainty.count()) / 1e6));
+  if (fit.is_confounded)
+    result.emplace_back(
+      "All messages have about the same size, so latency and capacity can "
+      "stand in for each other. Record sync_sgd, or pass half the ping time "
+      "with --set network.latency=T.");
+  if (!fit.error)
+    result.emplace_back("No message was sent between hosts.");
+  else if (*fit.error > 0.15 && run.network.packet_loss == 0)
+    result.emplace_back("The model fits poorly. If the network loses packets, "
+                        "pass --set network.packet_loss=P.");
   return result;
 }
 
 } // namespace
 
-scenario calibrate_scenario(scenario run, const run_timings& measured,
-                            calibration_detail detail, const fs::path& traces) {
-  if (measured.step_times.empty())
-    throw input_error("cannot calibrate: no gradient was computed in this run");
-  std::error_code problem;
-  fs::create_directories(traces, problem);
-  if (problem)
-    throw error(fmt::format("{}: cannot create directory: {}", traces.string(),
-                            problem.message()));
-  const auto original = run;
-  run.name += "-calibrated";
-  run.clock = "virtual";
-  run.node_overrides.clear();
-  run.link_overrides.clear();
-  run.compute = compute_with_trace(write_trace(
-    traces, "steps.txt", pooled(measured.step_times), "steps of all nodes"));
-  auto latencies = pooled(measured.latencies);
-  if (!latencies.empty())
-    run.link = link_with_trace(original.link,
-                               write_trace(traces, "latencies.txt", latencies,
-                                           "latencies of all edges"));
-  if (detail == calibration_detail::pooled)
-    return run;
-  for (const auto& [id, all] : measured.step_times)
-    run.node_overrides.push_back(
-      {id,
-       {},
-       compute_with_trace(write_trace(traces, fmt::format("steps-{}.txt", id),
-                                      all,
-                                      fmt::format("steps of node {}", id)))});
-  if (detail == calibration_detail::nodes)
-    return run;
-  for (const auto& [ends, all] : measured.latencies) {
-    auto [from, to] = ends;
-    auto edge = edge_of(original, from, to);
-    edge.link = link_with_trace(
-      edge.link,
-      write_trace(traces, fmt::format("latencies-{}-{}.txt", from, to), all,
-                  fmt::format("latencies from node {} to node {}", from, to)));
-    run.link_overrides.push_back(std::move(edge));
-  }
-  return run;
+calibration calibrate(recording_file& file, loaded_scenario run,
+                      const std::vector<std::string>& settings, bool pooled) {
+  calibration result{std::move(run.content)};
+  auto& x = result.content;
+  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
+  if (nodes != std::ssize(file.nodes()))
+    throw data_error(
+      fmt::format("{}: the recording has {} nodes, but its scenario has {}",
+                  file.path().string(), file.nodes().size(), nodes));
+  auto measured = measure_run(file);
+  result.throughput = measured.throughput;
+  result.compute = fit_compute(measured, x.accumulation_steps, !pooled);
+  auto has_own_hosts = !x.network.hosts.empty();
+  if (!has_own_hosts)
+    x.network.hosts = hosts_of_processes(file);
+  auto topology = plan_network(x.network, nodes, run.places);
+  const auto& network = topology->description();
+  auto traffic = read_traffic(file, x, *topology);
+  result.network
+    = fit_network(traffic, network, initial_parameters(x.network, settings),
+                  !pooled, static_cast<uint64_t>(x.seed));
+  result.hosts = network.hosts;
+  result.messages = static_cast<size_t>(
+    std::ranges::count_if(traffic.messages, &recorded_message::is_scored));
+  result.notes = notes_on(file, x, traffic, result.network);
+  x.name += "-calibrated";
+  x.clock = "virtual";
+  if (pooled && !has_own_hosts)
+    x.network.hosts.clear();
+  set_compute(x, result.compute);
+  set_network(x.network, network, result.network);
+  return result;
+}
+
+std::string_view name_of(network_key key) {
+  constexpr std::string_view names[]{"uplink", "downlink", "latency",
+                                     "message_overhead"};
+  return names[static_cast<size_t>(key)];
+}
+
+std::string value_text(const network_parameter& x) {
+  if (!x.is_capacity())
+    return to_text(rounded_time(x));
+  return bandwidth_text(x.value > 0 ? 1 / x.value : unlimited);
 }
 
 } // namespace caps

@@ -1,33 +1,42 @@
 #pragma once
 
-#include "runtime/experiments/calibration/run_timings.hpp"
-#include "runtime/scenario/scenario.hpp"
+#include "runtime/experiments/calibration/compute_fit.hpp"
+#include "runtime/experiments/calibration/network_fit.hpp"
+#include "runtime/scenario/reader.hpp"
 
-#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace caps {
 
-/// The granularity of the timing traces in a calibrated scenario.
-enum class calibration_detail : uint8_t {
-  /// One trace per node and one per edge.
-  each,
-  /// One trace per node and one for all edges, so that all links can be changed
-  /// together.
-  nodes,
-  /// One trace for all nodes and one for all edges, which allows more nodes or
-  /// another topology.
-  pooled,
+struct calibration {
+  /// The recorded scenario on the virtual clock, with the fitted values.
+  scenario content;
+  run_throughput throughput{};
+  compute_fit compute{};
+  network_fit network{};
+  /// The hosts that `network` refers to.
+  std::vector<network_host> hosts{};
+  /// Number of messages whose delays were compared.
+  size_t messages = 0;
+  /// Limitations of this fit, one sentence each.
+  std::vector<std::string> notes{};
 };
 
-/// Calibrates the simulator to a run: returns its scenario for the virtual
-/// clock, with step times and latencies taken from the measurements. These
-/// include the delays that the scenario injected. Drop, duplication and
-/// reordering settings are preserved.
-/// @param traces directory for the timing traces; created if missing
-/// @throws input_error if the run computed no gradient
-/// @throws error if a file cannot be written
-scenario calibrate_scenario(scenario run, const run_timings& measured,
-                            calibration_detail detail,
-                            const std::filesystem::path& traces);
+/// Fits [compute] and [network] to a recording with events.
+/// @param run the recorded scenario, with `settings` applied
+/// @param settings `key=value` for the keys of [network] that are known
+/// @param pooled whether all nodes and hosts get the same values
+/// @throws input_error if the run computed no gradient or a setting is invalid
+/// @throws data_error if the recording does not match its scenario
+calibration calibrate(recording_file& file, loaded_scenario run,
+                      const std::vector<std::string>& settings, bool pooled);
+
+/// Returns the name of a key in [network].
+std::string_view name_of(network_key key);
+
+/// Returns the value as a scenario spells it, such as "20Mbit/s" or "1.5ms".
+std::string value_text(const network_parameter& x);
 
 } // namespace caps

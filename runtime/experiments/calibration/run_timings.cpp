@@ -1,6 +1,7 @@
 #include "runtime/experiments/calibration/run_timings.hpp"
 
 #include "actors/observation/event_sink.hpp"
+#include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
@@ -58,6 +59,11 @@ run_timings measure_run(recording_file& file) {
     result.throughput.waiting
       = 1 - busy / (length * static_cast<double>(result.step_times.size()));
   return result;
+}
+
+void require_gradients(const run_timings& measured) {
+  if (measured.step_times.empty())
+    throw input_error("cannot calibrate: no gradient was computed in this run");
 }
 
 } // namespace caps

@@ -47,4 +47,7 @@ struct run_timings {
 /// Propagates read errors.
 run_timings measure_run(recording_file& file);
 
+/// @throws input_error if the run computed no gradient
+void require_gradients(const run_timings& measured);
+
 } // namespace caps

@@ -40,6 +40,9 @@ struct recording_table {
 /// - optional: preprocessing, data_digest (see engine/data_metadata.hpp)
 /// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
 ///   columns of `metric` and `snapshot` hold the global step
+/// - with several processes: processes (the count), placement (a JSON array of
+///   each process's nodes), clock_uncertainty (error bound of the alignment of
+///   the hosts' clocks)
 /// - in a fork: changes (a JSON array of {after, set}), told (the length of the
 ///   event prefix ordered by a real-clock recording)
 /// - after the run: ended ({code, text, status, warnings}), events (the count),

@@ -3,9 +3,32 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
 
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace caps {
+
+namespace {
+
+std::string placement_text(const shard_stream_list& parts) {
+  auto result = nlohmann::json::array();
+  for (const auto& x : parts)
+    if (!x.part->is_head())
+      result.push_back(x.part->nodes);
+  return result.dump();
+}
+
+int64_t clock_uncertainty(const shard_stream_list& parts) {
+  double result = 0;
+  for (const auto& x : parts)
+    result = std::max(result, x.clock.uncertainty);
+  return std::llround(result);
+}
+
+} // namespace
 
 shard_stream_list
 open_shard_streams(const std::vector<std::filesystem::path>& files,
@@ -31,6 +54,8 @@ recording_metadata merged_metadata(const shard_stream_list& parts) {
   for (auto key : shard_meta_keys)
     result.meta.erase(key);
   result.meta["processes"] = std::to_string(parts.front().part->processes);
+  result.meta["placement"] = placement_text(parts);
+  result.meta["clock_uncertainty"] = std::to_string(clock_uncertainty(parts));
   // The head records no events, so use the level of a worker process.
   auto& first = *parts.front().part;
   result.meta["level"]

@@ -35,6 +35,12 @@ bool is_near(const nlohmann::json& a, const nlohmann::json& b, double share) {
   return std::abs(x - y) <= share * std::max(std::abs(x), std::abs(y));
 }
 
+/// Converts a time such as "20ms" or "19870us".
+double microseconds_of(const nlohmann::json& time) {
+  auto text = time.get<std::string>();
+  return std::stod(text) * (text.ends_with("ms") ? 1000 : 1);
+}
+
 } // namespace
 
 TEST_CASE("calibration reproduces throughput, waiting time and staleness",
@@ -66,11 +72,8 @@ TEST_CASE("calibration reproduces throughput, waiting time and staleness",
                 0.05));
   CHECK(is_near(run["waiting"], calibrated["waiting"], 0.15));
   CHECK(is_near(run["mean_staleness"], calibrated["mean_staleness"], 0.1));
-  for (auto node : {"0", "1"})
-    CHECK(is_near(run["steps"][node]["mean"], calibrated["steps"][node]["mean"],
-                  0.05));
-  CHECK(run["steps"]["1"]["mean"]
-        > 1.3 * run["steps"]["0"]["mean"].get<double>());
+  CHECK(run["nodes"].size() == 1);
+  CHECK(run["nodes"].contains("1"));
 }
 
 TEST_CASE("a multi-process run can be calibrated", "[calibrate]") {
@@ -96,7 +99,8 @@ TEST_CASE("pooled calibration scales to more nodes", "[calibrate]") {
   auto again = run_calibrated(sandbox, {"--set", "nodes.count=7"});
   INFO(again.err);
   REQUIRE(again.code == 0);
-  CHECK(timings_of(sandbox, "again/run.caps")["steps"].size() == 7);
+  auto summary = read_text(sandbox / "again" / "summary.json");
+  CHECK(nlohmann::json::parse(summary)["nodes"].size() == 7);
 }
 
 TEST_CASE("calibration rejects invalid input", "[calibrate]") {
@@ -112,9 +116,9 @@ TEST_CASE("calibration rejects invalid input", "[calibrate]") {
   CHECK(got.code == 2);
   CHECK_THAT(got.err, contains("calibrated.toml: already exists"));
   CHECK(read_text(sandbox / "calibrated.toml") == "mine");
-  got = sandbox.caps({"calibrate", "out/run.caps", "--pooled"});
+  got = sandbox.caps({"calibrate", "out/run.caps", "--force"});
   CHECK(got.code == 2);
-  CHECK_THAT(got.err, contains("require --out"));
+  CHECK_THAT(got.err, contains("requires --out"));
   got = sandbox.caps({"calibrate", "out/run.caps", "--out", "calibrated.json"});
   CHECK_THAT(got.err, contains("ends in .toml"));
 }
@@ -123,11 +127,11 @@ TEST_CASE("step times can be read from a file", "[calibrate]") {
   cli_sandbox sandbox;
   write_text(sandbox / "steps.txt", "0.010\n0.030 # slow\n");
   REQUIRE(sandbox.train({"--set", "compute.trace=steps.txt"}).code == 0);
-  auto steps = timings_of(sandbox, "out/run.caps")["steps"]["0"];
-  CHECK((steps["median"] == 0.01 || steps["median"] == 0.03));
-  CHECK(steps["p99"] == 0.03);
-  CHECK(steps["mean"] > 0.018);
-  CHECK(steps["mean"] < 0.022);
+  auto compute = timings_of(sandbox, "out/run.caps")["compute"];
+  auto mean = microseconds_of(compute["step_time"]);
+  CHECK(mean > 18'000);
+  CHECK(mean < 22'000);
+  CHECK(microseconds_of(compute["step_time_std"]) > 8'000);
   write_text(sandbox / "steps.txt", "0.010\nlong\n");
   auto got = sandbox.train({"--set", "compute.trace=steps.txt", "--force"});
   CHECK(got.code == 2);

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+namespace caps {
+
+struct search_point {
+  std::vector<double> position;
+  double value = 0;
+};
+
+/// Finds a local minimum without derivatives (Nelder and Mead 1965).
+/// @param steps the edges of the first simplex, of the same shape as `start`.
+///   The search ends when the simplex has shrunk to 1 % of them, or after 30
+///   iterations per dimension.
+/// @returns a point that is no worse than `start`
+search_point
+nelder_mead(const std::function<double(const std::vector<double>&)>& f,
+            const std::vector<double>& start, const std::vector<double>& steps);
+
+} // namespace caps

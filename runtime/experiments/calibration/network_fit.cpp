@@ -1,0 +1,351 @@
+#include "runtime/experiments/calibration/network_fit.hpp"
+
+#include "actors/network/flow_model.hpp"
+#include "actors/network/tcp_model.hpp"
+#include "runtime/experiments/calibration/nelder_mead.hpp"
+#include "runtime/experiments/calibration/traffic_replay.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+using parameter_list = std::vector<network_parameter>;
+
+/// Indices of the parameters that all hosts share.
+enum shared_parameter : size_t { uplink, downlink, latency, overhead };
+
+/// The search for hosts that differ takes time quadratic in this number.
+constexpr size_t searched_hosts_max = 32;
+
+/// Differences in the error below this are rounding.
+constexpr double error_resolution = 1e-3;
+
+void set_parameter(network_description& network, const network_parameter& x) {
+  if (x.key == network_key::message_overhead) {
+    network.transport.message_overhead = bounded_duration(x.value);
+  } else if (x.key == network_key::latency) {
+    if (x.status != fit_status::given) // otherwise a matrix may override it
+      network.paths.front().latency = bounded_duration(x.value);
+  } else {
+    for (size_t i = 0; i < network.hosts.size(); ++i) {
+      auto& link = network.hosts[i].link;
+      if (x.host.value_or(i) == i)
+        (x.key == network_key::uplink ? link.up : link.down).capacity
+          = x.value > 0 ? 1 / x.value : unlimited;
+    }
+  }
+}
+
+struct candidate {
+  parameter_list parameters;
+  double error = 0;
+  /// The relative difference in `error` that counts as noise.
+  double tolerance = 0;
+
+  bool fits_as_well_as(const candidate& other) const {
+    return error <= (1 + tolerance) * other.error + error_resolution;
+  }
+
+  /// A further parameter always absorbs some noise, so it has to do more.
+  bool fits_far_better_than(const candidate& other) const {
+    return error < std::min(0.7 * other.error, other.error - 0.04)
+           || error < 0.3 * other.error - error_resolution;
+  }
+};
+
+void keep_better(candidate& best, candidate x) {
+  if (x.error < best.error)
+    best = std::move(x);
+}
+
+class network_fitter {
+public:
+  network_fitter(const recorded_traffic& traffic,
+                 const network_description& network, uint64_t seed)
+    : traffic_(traffic), network_(network), replay_(traffic, network, seed) {
+    double seconds = 0, bytes = 0;
+    for (const auto& x : traffic.messages) {
+      auto delay = std::max(
+        1e-6, std::chrono::duration<double>(x.arrived - x.sent).count());
+      shortest_delay_ = std::min(shortest_delay_, delay);
+      seconds += delay;
+      bytes += packetize(x.request.bytes).wire_bytes;
+    }
+    seconds_per_byte_ = seconds / bytes;
+  }
+
+  network_fit fit(const parameter_list& start, bool per_host) const {
+    auto best = fit_links(scan(start, {uplink, downlink}), {overhead});
+    // A clock offset looks like a message overhead or like a slow host.
+    if (traffic_.has_aligned_clocks()) {
+      if (auto x = with_overhead(best, start); x.fits_far_better_than(best))
+        best = x;
+      while (per_host && add_host(best)) {}
+    }
+    simplify(best);
+    network_fit result{best.parameters};
+    for (size_t i = 0; i < best.parameters.size(); ++i)
+      if (best.parameters[i].status != fit_status::given)
+        assess(best, result.parameters, i);
+    result.error = evaluate(result.parameters).error;
+    result.is_confounded = !traffic_.has_different_sizes()
+                           && start[latency].status != fit_status::given
+                           && best.error > error_resolution;
+    auto is_reliable = !result.is_confounded && traffic_.has_aligned_clocks();
+    for (auto& x : result.parameters)
+      if (!is_reliable && x.status == fit_status::fitted)
+        x.status = fit_status::undetermined;
+    return result;
+  }
+
+private:
+  using indices = std::vector<size_t>;
+
+  candidate evaluate(parameter_list parameters) const {
+    auto network = network_;
+    for (const auto& x : parameters)
+      set_parameter(network, x);
+    auto error = replay_.error(std::move(network));
+    return {std::move(parameters), error, replay_.is_random() ? 0.06 : 0.03};
+  }
+
+  /// Sets those of the parameters `which` that are not given.
+  static parameter_list with(parameter_list all, const indices& which,
+                             double value) {
+    for (auto i : which)
+      if (all[i].status != fit_status::given)
+        all[i].value = value;
+    return all;
+  }
+
+  /// Returns the best point of a coarse grid over the latency and one common
+  /// value of the parameters `which`.
+  candidate scan(const parameter_list& start, const indices& which) const {
+    auto highest = start[which.front()].is_capacity() ? 2 * seconds_per_byte_
+                                                      : 2 * shortest_delay_;
+    auto best = evaluate(start);
+    for (auto fraction : {0.05, 0.5, 0.95}) {
+      auto x = with(start, {latency}, fraction * shortest_delay_);
+      for (int i = 0; i < 16; ++i)
+        keep_better(best, evaluate(with(x, which, highest * std::pow(0.6, i))));
+    }
+    return best;
+  }
+
+  /// Optimizes the parameters that are neither given nor `fixed`.
+  /// @param is_symmetric whether the downlink follows the uplink
+  candidate optimize(const parameter_list& start, const indices& fixed,
+                     bool is_symmetric = false) const {
+    indices free;
+    std::vector<double> position, steps;
+    for (size_t i = 0; i < start.size(); ++i) {
+      const auto& x = start[i];
+      if (x.status == fit_status::given || std::ranges::count(fixed, i) > 0)
+        continue;
+      free.push_back(i);
+      position.push_back(x.value);
+      auto typical = x.is_capacity() ? seconds_per_byte_ / 20 : shortest_delay_;
+      steps.push_back(0.25 * std::max(x.value, typical / 4));
+    }
+    auto at = [&](const std::vector<double>& values) {
+      auto all = start;
+      for (size_t k = 0; k < free.size(); ++k)
+        all[free[k]].value = std::abs(values[k]);
+      if (is_symmetric)
+        all[downlink].value = all[uplink].value;
+      return evaluate(std::move(all));
+    };
+    auto error = [&](const std::vector<double>& x) { return at(x).error; };
+    return at(nelder_mead(error, position, steps).position);
+  }
+
+  /// Optimizes with restarts. The error does not depend on a link that is no
+  /// bottleneck, so each restart first tries distant values.
+  candidate refine(candidate best, const indices& fixed) const {
+    best = optimize(best.parameters, fixed);
+    for (int restart = 0; restart < 3; ++restart) {
+      auto before = best.error;
+      for (size_t i = 0; i < best.parameters.size(); ++i)
+        if (const auto all = best.parameters; all[i].is_capacity())
+          for (auto factor : {0.25, 0.5, 1.5, 2.0, 3.0, 4.0})
+            keep_better(best, evaluate(with(all, {i}, factor * all[i].value)));
+      best = optimize(best.parameters, fixed);
+      if (best.error > 0.95 * before - error_resolution)
+        break;
+    }
+    return best;
+  }
+
+  /// A message overhead of 0 stays 0 once it has been rejected.
+  static indices unused_in(const candidate& x) {
+    return x.parameters[overhead].value == 0 ? indices{overhead} : indices{};
+  }
+
+  /// Optimizes with equal capacities, unless one of them is given.
+  candidate optimize_symmetric(const candidate& start, indices fixed) const {
+    auto is_symmetric
+      = start.parameters[uplink].status != fit_status::given
+        && start.parameters[downlink].status != fit_status::given;
+    if (is_symmetric)
+      fixed.push_back(downlink);
+    return optimize(start.parameters, fixed, is_symmetric);
+  }
+
+  /// Assumes symmetric links unless the recording contradicts it.
+  candidate fit_links(const candidate& start, const indices& fixed) const {
+    auto symmetric = optimize_symmetric(start, fixed);
+    auto asymmetric = refine(symmetric, fixed);
+    return symmetric.fits_as_well_as(asymmetric) ? symmetric : asymmetric;
+  }
+
+  candidate with_overhead(const candidate& best,
+                          const parameter_list& start) const {
+    if (start[overhead].status == fit_status::given
+        || best.error < error_resolution)
+      return best;
+    auto result = scan(start, {overhead});
+    for (auto fraction : {0.2, 0.6}) {
+      auto x = with(start, {overhead}, fraction * shortest_delay_);
+      keep_better(result, optimize_symmetric(scan(x, {uplink, downlink}), {}));
+    }
+    if (result.error < 0.9 * best.error)
+      result = fit_links(result, {});
+    keep_better(result, optimize(best.parameters, {}));
+    return result;
+  }
+
+  /// Returns the best of a few faster and slower links for each host that has
+  /// the shared capacities.
+  /// @param reference the seconds per byte that the trials are multiples of
+  candidate vary_hosts(const parameter_list& start, double reference) const {
+    candidate result{start, unlimited};
+    auto up = start.size(), down = up + 1;
+    for (size_t host = 0; host < network_.hosts.size(); ++host) {
+      if (std::ranges::count(start, std::optional{host},
+                             &network_parameter::host)
+          > 0)
+        continue;
+      auto all = start;
+      for (auto shared : {uplink, downlink}) {
+        all.push_back(start[shared]);
+        all.back().host = host;
+      }
+      for (auto factor : {0.3, 1.7, 3.5})
+        for (const auto& which :
+             {indices{up}, indices{down}, indices{up, down}})
+          keep_better(result, evaluate(with(all, which, factor * reference)));
+    }
+    return result;
+  }
+
+  /// Gives one more host its own capacities, if that fits far better.
+  bool add_host(candidate& best) const {
+    if (network_.hosts.size() > searched_hosts_max
+        || best.error < error_resolution)
+      return false;
+    const auto& all = best.parameters;
+    auto [faster, slower] = std::minmax(all[uplink].value, all[downlink].value);
+    auto result = vary_hosts(all, slower);
+    // A slow host may have lowered one of the shared capacities.
+    if (faster < slower) {
+      auto x = vary_hosts(with(all, {uplink, downlink}, faster), slower);
+      keep_better(result, optimize(x.parameters, unused_in(best)));
+    }
+    if (best.fits_as_well_as(result))
+      return false;
+    result = refine(result, unused_in(best));
+    if (!result.fits_far_better_than(best))
+      return false;
+    best = result;
+    return true;
+  }
+
+  /// Removes the parameters that the fit does not need.
+  void simplify(candidate& best) const {
+    auto accept = [&](candidate x) {
+      if (x.fits_as_well_as(best))
+        best = std::move(x);
+    };
+    for (auto i = std::ssize(best.parameters) - 1; i > std::ptrdiff_t{overhead};
+         --i) {
+      auto all = best.parameters;
+      all.erase(all.begin() + i);
+      accept(evaluate(all));
+    }
+    accept(evaluate(with(best.parameters, {overhead}, 0)));
+    // Noise must not hide a limit, so these have to fit no worse at all.
+    auto accept_unless_worse = [&](candidate x) {
+      if (x.error <= best.error + error_resolution / 10)
+        best = std::move(x);
+    };
+    auto fixed = unused_in(best);
+    fixed.insert(fixed.end(), {uplink, downlink});
+    if (!replay_.is_random())
+      accept_unless_worse(
+        optimize(with(best.parameters, {uplink, downlink}, 0), fixed));
+    accept_unless_worse(evaluate(with(best.parameters, {latency}, 0)));
+  }
+
+  /// Sets the status of `result[i]`, and lowers a capacity to its bound.
+  void assess(const candidate& best, parameter_list& result, size_t i) const {
+    const auto& x = best.parameters[i];
+    if (x.is_capacity() && x.value == 0)
+      return;
+    if (x.is_capacity()
+        && evaluate(with(best.parameters, {i}, 0)).fits_as_well_as(best)) {
+      result[i].value = lowest_capacity(best, i);
+      result[i].status = fit_status::lower_bound;
+    } else if (is_determined(best, i)) {
+      result[i].status = fit_status::fitted;
+    }
+  }
+
+  /// Whether the other parameters cannot make up for a change of this one.
+  bool is_determined(const candidate& best, size_t i) const {
+    const auto& x = best.parameters[i];
+    auto change = std::max(0.2 * x.value, x.is_capacity() ? 0 : 0.5e-3);
+    auto fixed = unused_in(best);
+    fixed.push_back(i);
+    for (auto other : {x.value - change, x.value + change})
+      if (other >= 0
+          && optimize(with(best.parameters, {i}, other), fixed)
+               .fits_as_well_as(best))
+        return false;
+    return true;
+  }
+
+  /// Bisects for the most seconds per byte that fit as well as `best`.
+  double lowest_capacity(const candidate& best, size_t i) const {
+    auto fits = best.parameters[i].value;
+    auto too_slow = 8 * std::max(seconds_per_byte_, fits);
+    for (int step = 0; step < 14; ++step) {
+      auto middle = std::sqrt(fits * too_slow);
+      auto x = evaluate(with(best.parameters, {i}, middle));
+      (x.fits_as_well_as(best) ? fits : too_slow) = middle;
+    }
+    return fits;
+  }
+
+  const recorded_traffic& traffic_;
+  const network_description& network_;
+  traffic_replay replay_;
+  /// The scales of the search.
+  double shortest_delay_ = unlimited;
+  double seconds_per_byte_ = 0;
+};
+
+} // namespace
+
+network_fit fit_network(const recorded_traffic& traffic,
+                        const network_description& network,
+                        std::vector<network_parameter> start, bool per_host,
+                        uint64_t seed) {
+  if (std::ranges::none_of(traffic.messages, &recorded_message::is_scored))
+    return {std::move(start)};
+  return network_fitter{traffic, network, seed}.fit(start, per_host);
+}
+
+} // namespace caps

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "runtime/experiments/calibration/recorded_traffic.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+enum class network_key : uint8_t {
+  uplink,
+  downlink,
+  latency,
+  message_overhead
+};
+
+/// How well a recording determines a value.
+enum class fit_status : uint8_t {
+  fitted,
+  /// Set by the user.
+  given,
+  /// Every higher capacity fits as well.
+  lower_bound,
+  /// A value that differs by 20 %, and a time by at least 0.5 ms, fits as well.
+  undetermined,
+};
+
+struct network_parameter {
+  network_key key = network_key::uplink;
+  /// Seconds, or seconds per byte for a capacity, so that delays are about
+  /// linear in it and 0 means no delay.
+  double value = 0;
+  fit_status status = fit_status::undetermined;
+  /// The host whose capacity this is; unset for all other hosts.
+  std::optional<size_t> host{};
+
+  bool is_capacity() const noexcept {
+    return key == network_key::uplink || key == network_key::downlink;
+  }
+};
+
+struct network_fit {
+  /// One for each `network_key` in that order, then those of single hosts.
+  std::vector<network_parameter> parameters;
+  /// See `traffic_replay::error`; unset if no message can be compared.
+  std::optional<double> error{};
+  /// Whether the run cannot separate latency from capacity.
+  bool is_confounded = false;
+};
+
+/// Finds the parameters with which the network model predicts the recorded
+/// delays best. Prefers the simpler network where two fit equally well.
+/// @param network supplies hosts, sites, packet loss and the TCP settings
+/// @param start one parameter for each `network_key`, 0 unless it is given
+/// @param per_host whether single hosts may get their own capacities
+network_fit fit_network(const recorded_traffic& traffic,
+                        const network_description& network,
+                        std::vector<network_parameter> start, bool per_host,
+                        uint64_t seed);
+
+} // namespace caps

@@ -1,0 +1,153 @@
+#include "runtime/experiments/calibration/recorded_traffic.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/scenario/scenario.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <tuple>
+
+namespace caps {
+
+namespace {
+
+using std::chrono::nanoseconds;
+
+/// Every trial of the fit replays all messages.
+constexpr size_t scored_messages_max = 600;
+constexpr size_t replayed_messages_max = 20'000;
+
+/// Reads the messages between hosts in the order of their arrival.
+class message_reader {
+public:
+  message_reader(recording_file& file, const network_topology& network,
+                 nanoseconds clock_uncertainty)
+    : file_(file), network_(network), clock_uncertainty_(clock_uncertainty),
+      rows_(file, "SELECT source, destination, bytes, sent, time, cause, "
+                  "digest, message, kind FROM event WHERE kind = 'start' OR "
+                  "(source >= 0 AND source <> destination AND sent IS NOT "
+                  "NULL) ORDER BY sequence") {}
+
+  std::optional<recorded_message> next() {
+    while (rows_.next()) {
+      auto to = node(1);
+      if (rows_.text(8) == "start") {
+        starts_.try_emplace(to, time(4));
+        continue;
+      }
+      auto from = node(0);
+      auto host = network_.host_of(to);
+      auto cause = rows_.integer(5).value_or(0);
+      auto digest = rows_.integer(6).value_or(0);
+      auto number = rows_.integer(7).value_or(0);
+      if (network_.host_of(from) == host
+          || !delivered_.emplace(cause, to, number).second)
+        continue;
+      // An event sends the same content only once to each host.
+      auto is_repeated = !contents_.emplace(cause, host, digest).second
+                         && network_.is_shared(host);
+      auto bytes = is_repeated ? 0 : bounded(2, 0, int64_t{1} << 36);
+      auto sent = std::max(time(3), nanoseconds{0});
+      return recorded_message{{from, to, static_cast<uint64_t>(bytes)},
+                              sent,
+                              time(4),
+                              starts_[to] - sent <= clock_uncertainty_};
+    }
+    return std::nullopt;
+  }
+
+private:
+  int64_t bounded(int column, int64_t min, int64_t max) {
+    auto x = rows_.integer(column).value_or(0);
+    if (x < min || x > max)
+      throw data_error(fmt::format("{}: an event has the invalid {} {}",
+                                   file_.path().string(), rows_.name(column),
+                                   x));
+    return x;
+  }
+
+  node_id node(int column) {
+    auto nodes = std::ssize(network_.description().host_of_node);
+    return static_cast<node_id>(bounded(column, 0, nodes - 1));
+  }
+
+  nanoseconds time(int column) {
+    constexpr auto max = int64_t{1} << 60;
+    return nanoseconds{bounded(column, -max, max)};
+  }
+
+  recording_file& file_;
+  const network_topology& network_;
+  nanoseconds clock_uncertainty_;
+  query rows_;
+  std::map<node_id, nanoseconds> starts_;
+  /// Identifies the copies that `link.duplicate` makes.
+  std::set<std::tuple<int64_t, node_id, int64_t>> delivered_;
+  std::set<std::tuple<int64_t, size_t, int64_t>> contents_;
+};
+
+std::vector<recorded_message> read_messages(message_reader& reader) {
+  std::vector<recorded_message> result;
+  nanoseconds longest{0}, end{0};
+  while (auto x = reader.next()) {
+    if (result.size() < scored_messages_max) {
+      longest = std::max(longest, x->arrived - x->sent);
+      end = x->arrived + longest;
+    } else if (x->arrived > end || result.size() == replayed_messages_max) {
+      break;
+    } else {
+      x->is_scored = false;
+    }
+    result.push_back(*x);
+  }
+  std::ranges::stable_sort(result, {}, &recorded_message::sent);
+  return result;
+}
+
+const link_model& link_between(const scenario& run, node_id from, node_id to) {
+  for (const auto& x : run.link_overrides)
+    if ((x.from == from && x.to == to)
+        || (x.bidirectional && x.from == to && x.to == from))
+      return x.link;
+  return run.link;
+}
+
+} // namespace
+
+bool recorded_traffic::has_different_sizes() const {
+  uint64_t smallest = UINT64_MAX, largest = 0;
+  for (const auto& x : messages)
+    if (x.is_scored) {
+      smallest = std::min(smallest, x.request.bytes);
+      largest = std::max(largest, x.request.bytes);
+    }
+  return smallest < largest / 4;
+}
+
+recorded_traffic read_traffic(recording_file& file, const scenario& run,
+                              const network_topology& network) {
+  recorded_traffic result;
+  auto uncertainty = file.meta("clock_uncertainty").value_or("0");
+  result.clock_uncertainty = nanoseconds{
+    std::max(0LL, std::strtoll(uncertainty.c_str(), nullptr, 10))};
+  message_reader reader{file, network, result.clock_uncertainty};
+  result.messages = read_messages(reader);
+  for (const auto& x : result.messages) {
+    std::pair edge{x.request.from, x.request.to};
+    const auto& link = link_between(run, edge.first, edge.second);
+    if (link.ideal() && link.trace.empty())
+      continue;
+    if (auto [entry, is_new] = result.links.try_emplace(edge, link); is_new) {
+      entry->second.check();
+      entry->second.read_trace();
+    }
+  }
+  return result;
+}
+
+} // namespace caps
