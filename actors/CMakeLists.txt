@@ -83,6 +83,7 @@ caps_sources(actors GROUP collective
 
 caps_sources(actors GROUP network
   network/bandwidth.cpp
+  network/burst_scheduler.cpp
   network/flow_model.cpp
   network/network_injector.cpp
   network/network_model.cpp

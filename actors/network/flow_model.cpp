@@ -1,5 +1,7 @@
 #include "actors/network/flow_model.hpp"
 
+#include "actors/network/state_records.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <functional>
@@ -8,9 +10,9 @@ namespace caps {
 
 namespace {
 
-/// Relative error up to which a rate counts as fair. It ends the propagation of
-/// a change that acknowledgments carry from link to link.
-constexpr double fairness_tolerance = 1e-6;
+/// Relative error up to which a rate counts as fair. It keeps rounding errors
+/// from spreading.
+constexpr double fairness_tolerance = 1e-9;
 
 } // namespace
 
@@ -26,30 +28,26 @@ flow_model::flow_model(const std::vector<link_properties>& links) {
     links_.push_back({.capacity = x.capacity});
 }
 
-void flow_model::start(flow_id id, std::vector<link_use> route, double bytes,
-                       double max_rate) {
-  for (const auto& x : route)
-    changed_links_.push_back(x.link);
-  add(id, std::move(route), {.remaining = bytes, .max_rate = max_rate});
+void flow_model::start(flow_id id, std::span<const link_id> route, double bytes,
+                       double max_rate, double weight) {
+  changed_links_.insert(changed_links_.end(), route.begin(), route.end());
+  add(id, route, {weight, bytes / weight, max_rate / weight});
   flows_[id].is_affected = true;
   affected_.push_back(id);
 }
 
-void flow_model::restore(flow_id id, std::vector<link_use> route,
-                         const progress& state) {
-  add(id, std::move(route), state);
-  finishes_.emplace(state.finish, id);
-}
-
-void flow_model::add(flow_id id, std::vector<link_use> route,
+void flow_model::add(flow_id id, std::span<const link_id> route,
                      const progress& state) {
-  for (const auto& x : route) {
-    auto& all = links_[x.link].flows;
+  for (auto crossed : route) {
+    auto& all = links_[crossed].flows;
     all.insert(std::ranges::lower_bound(all, id, {}, &link_flow::id),
-               {id, x.weight});
+               {id, state.weight});
   }
   flows_.resize(std::max(flows_.size(), id + 1));
-  flows_[id] = {std::move(route), state};
+  auto& own = flows_[id];
+  own.route.assign(route.begin(), route.end());
+  own.state = state;
+  own.is_running = true;
 }
 
 std::vector<flow_model::flow_id> flow_model::finish_next() {
@@ -57,11 +55,12 @@ std::vector<flow_model::flow_id> flow_model::finish_next() {
   auto time = finishes_.begin()->first;
   while (!finishes_.empty() && finishes_.begin()->first == time) {
     auto id = finishes_.extract(finishes_.begin()).value().second;
-    for (const auto& x : std::exchange(flows_[id].route, {})) {
-      auto& all = links_[x.link].flows;
+    for (auto crossed : flows_[id].route) {
+      auto& all = links_[crossed].flows;
       all.erase(std::ranges::lower_bound(all, id, {}, &link_flow::id));
-      changed_links_.push_back(x.link);
+      changed_links_.push_back(crossed);
     }
+    flows_[id].is_running = false;
     result.push_back(id);
   }
   return result;
@@ -74,7 +73,13 @@ std::optional<flow_model::duration> flow_model::next_finish() const {
 }
 
 double flow_model::remaining(flow_id id, duration now) const {
+  if (!is_running(id))
+    return 0;
   const auto& x = flows_[id].state;
+  return remaining_at(x, now) * x.weight;
+}
+
+double flow_model::remaining_at(const progress& x, duration now) {
   auto seconds = std::chrono::duration<double>(now - x.updated).count();
   return seconds > 0 ? std::max(0.0, x.remaining - x.rate * seconds)
                      : x.remaining;
@@ -111,7 +116,7 @@ void flow_model::mark_affected(flow_id id, duration now) {
   if (std::exchange(x.is_affected, true))
     return;
   finishes_.erase({x.state.finish, id});
-  x.state.remaining = remaining(id, now);
+  x.state.remaining = remaining_at(x.state, now);
   x.state.updated = now;
   affected_.push_back(id);
 }
@@ -122,8 +127,8 @@ void flow_model::fill() {
     x.is_fixed = false;
     if (x.state.max_rate != unlimited || x.route.empty())
       limits_.push_back({x.state.max_rate, false, id});
-    for (const auto& use : x.route)
-      touch(use.link);
+    for (auto crossed : x.route)
+      touch(crossed);
   }
   std::ranges::make_heap(limits_, std::greater{});
   while (!limits_.empty()) {
@@ -173,10 +178,10 @@ void flow_model::fix_rate(flow& x, double rate, link_id bottleneck) {
     return;
   x.state.rate = rate;
   x.state.bottleneck = bottleneck;
-  for (const auto& use : x.route) {
-    auto& own = links_[use.link];
-    own.residual -= use.weight * rate;
-    own.open_weight -= use.weight;
+  for (auto crossed : x.route) {
+    auto& own = links_[crossed];
+    own.residual -= x.state.weight * rate;
+    own.open_weight -= x.state.weight;
     --own.open_flows;
   }
 }
@@ -201,6 +206,58 @@ void flow_model::mark_unfair_flows(link_id id, duration now) {
         && (has_slack || highest > state.rate * (1 + fairness_tolerance));
     if (gets_too_much || gets_too_little)
       mark_affected(x.id, now);
+  }
+}
+
+void flow_model::visit_state(state_visitor& visitor) {
+  std::vector<double> capacities;
+  for (const auto& x : std::exchange(links_, {}))
+    capacities.push_back(x.capacity);
+  visit_records(visitor, "capacities", capacities);
+  for (auto capacity : capacities) {
+    check_network_state(capacity > 0);
+    links_.push_back({.capacity = capacity});
+  }
+  // A flow that is not running is stored with a rate of 0.
+  std::vector<progress> states;
+  std::vector<std::vector<link_id>> routes;
+  for (auto& x : std::exchange(flows_, {})) {
+    states.push_back(x.is_running ? x.state : progress{});
+    routes.push_back(x.is_running ? x.route : std::vector<link_id>{});
+  }
+  visit_records(visitor, "progress", states);
+  routes.resize(states.size());
+  visit_routes(visitor, "routes", routes);
+  flows_.resize(states.size());
+  finishes_.clear();
+  for (flow_id id = 0; id < states.size(); ++id) {
+    const auto& x = states[id];
+    if (x.rate == 0)
+      continue;
+    check_network_state(x.rate > 0 && x.max_rate > 0 && x.remaining >= 0
+                        && x.weight > 0
+                        && std::isfinite(x.remaining + x.weight));
+    add(id, routes[id], x);
+    finishes_.emplace(x.finish, id);
+  }
+}
+
+void flow_model::visit_routes(state_visitor& visitor, std::string_view name,
+                              std::vector<std::vector<link_id>>& routes) const {
+  struct record {
+    size_t route = 0;
+    link_id crossed = 0;
+  };
+  std::vector<record> records;
+  for (size_t i = 0; i < routes.size(); ++i)
+    for (auto crossed : std::exchange(routes[i], {}))
+      records.push_back({i, crossed});
+  visit_records(visitor, name, records);
+  for (auto [i, crossed] : records) {
+    check_network_state(i < routes.size() && crossed < links_.size()
+                        && capacity(crossed) != unlimited
+                        && std::ranges::count(routes[i], crossed) == 0);
+    routes[i].push_back(crossed);
   }
 }
 

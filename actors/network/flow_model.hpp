@@ -10,18 +10,18 @@
 #include <utility>
 #include <vector>
 
+#include <span>
+
+#include <string_view>
+
 namespace caps {
 
-/// A link that a flow crosses.
-struct link_use {
-  link_id link = 0;
-  /// Bytes on this link per byte of the flow; below 1 for acknowledgments.
-  double weight = 1;
-};
+class state_visitor;
 
-/// Shares links among concurrent flows by max-min fairness (Bertsekas and
-/// Gallager, "Data Networks", section 6.5), as SimGrid's flow model does (Velho
-/// et al. 2013). Rates are constant between the starts and ends of flows.
+/// Shares links among concurrent flows by weighted max-min fairness (Bertsekas
+/// and Gallager, "Data Networks", section 6.5), as SimGrid's flow model does
+/// (Velho et al. 2013). Rates are constant between the starts and ends of
+/// flows.
 ///
 /// A change is solved locally: rates are recomputed for the flows next to it,
 /// and then for every further flow that has lost its bottleneck link.
@@ -31,31 +31,15 @@ public:
   /// Chosen by the caller; the model keeps a table up to the largest id.
   using flow_id = size_t;
 
-  /// The dynamic state of a flow.
-  struct progress {
-    /// Bytes that were left at `updated`.
-    double remaining = 0;
-    /// Bytes per second.
-    double max_rate = unlimited;
-    double rate = 0;
-    duration updated{0};
-    duration finish{0};
-    /// The saturated link on which no flow is faster; `no_link` at `max_rate`.
-    link_id bottleneck = no_link;
-  };
-
-  static constexpr link_id no_link = SIZE_MAX;
-
   explicit flow_model(const std::vector<link_properties>& links);
 
   /// Starts a flow. It has no rate until `update_rates`.
   /// @param route links with a limited capacity, each at most once
+  /// @param max_rate bytes per second
+  /// @param weight its share of a saturated link, relative to other flows
   /// @pre `id` is not running
-  void start(flow_id id, std::vector<link_use> route, double bytes,
-             double max_rate);
-
-  /// Adds a flow exactly as `progress_of` returned it when rates were current.
-  void restore(flow_id id, std::vector<link_use> route, const progress& state);
+  void start(flow_id id, std::span<const link_id> route, double bytes,
+             double max_rate = unlimited, double weight = 1);
 
   /// Removes the flows that finish at `next_finish` and returns them.
   /// @pre rates are current and a flow is running
@@ -73,16 +57,53 @@ public:
   /// Returns the time at which the first flow finishes at the current rates.
   std::optional<duration> next_finish() const;
 
-  /// @pre `id` is running
-  const progress& progress_of(flow_id id) const { return flows_[id].state; }
+  bool is_running(flow_id id) const noexcept {
+    return id < flows_.size() && flows_[id].is_running;
+  }
 
-  /// Returns the bytes of a running flow that are left at `now`.
+  /// One more than the largest id so far.
+  flow_id id_limit() const noexcept { return flows_.size(); }
+
+  /// Returns the bytes of a flow that are left at `now`; 0 if it is not
+  /// running.
   double remaining(flow_id id, duration now) const;
 
+  size_t link_count() const noexcept { return links_.size(); }
+
+  /// Bytes per second.
+  double capacity(link_id id) const { return links_[id].capacity; }
+
+  /// Saves or restores the links and flows.
+  /// @pre rates are current
+  /// @throws input_error if the restored state is invalid
+  void visit_state(state_visitor& visitor);
+
+  /// Saves or restores a fixed number of routes over this model's links.
+  void visit_routes(state_visitor& visitor, std::string_view name,
+                    std::vector<std::vector<link_id>>& routes) const;
+
 private:
+  static constexpr link_id no_link = SIZE_MAX;
+
+  /// The state of a flow. Bytes and rates are divided by the weight, so fair
+  /// rates are equal.
+  struct progress {
+    double weight = 1;
+    /// Bytes that were left at `updated`.
+    double remaining = 0;
+    /// Bytes per second.
+    double max_rate = unlimited;
+    double rate = 0;
+    duration updated{0};
+    duration finish{0};
+    /// The saturated link on which no flow is faster; `no_link` at `max_rate`.
+    link_id bottleneck = no_link;
+  };
+
   struct flow {
-    std::vector<link_use> route;
+    std::vector<link_id> route;
     progress state;
+    bool is_running = false;
     /// Whether the flow is in `affected_`.
     bool is_affected = false;
     /// Whether `fill` has assigned its rate.
@@ -115,7 +136,9 @@ private:
     auto operator<=>(const rate_limit&) const = default;
   };
 
-  void add(flow_id id, std::vector<link_use> route, const progress& state);
+  void add(flow_id id, std::span<const link_id> route, const progress& state);
+  /// Returns `progress::remaining` as of `now`.
+  static double remaining_at(const progress& x, duration now);
   void mark_affected(flow_id id, duration now);
   /// Progressive filling for the affected flows; all others keep their rates.
   void fill();

@@ -1,13 +1,11 @@
 #include "actors/network/network_model.hpp"
 
-#include "models/base/errors.hpp"
+#include "actors/network/state_records.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
-#include <type_traits>
 
 namespace caps {
 
@@ -17,24 +15,25 @@ double seconds_of(std::chrono::nanoseconds x) {
   return std::chrono::duration<double>(x).count();
 }
 
-void check_restored(bool is_valid) {
-  if (!is_valid)
-    throw input_error("the snapshot's network state is invalid");
-}
-
-/// Visits a list as one block, since a network has many thousand records.
-/// @pre `T` has no padding
-template <class T>
-void visit_records(state_visitor& visitor, std::string_view name,
-                   std::vector<T>& records) {
-  static_assert(std::is_trivially_copyable_v<T>);
-  std::string bytes(records.size() * sizeof(T), '\0');
-  std::copy_n(reinterpret_cast<const char*>(records.data()), bytes.size(),
-              bytes.data());
-  visitor.bytes(name, bytes);
-  check_restored(bytes.size() % sizeof(T) == 0);
-  records.resize(bytes.size() / sizeof(T));
-  std::ranges::copy(bytes, reinterpret_cast<char*>(records.data()));
+/// @param can_queue whether the route has a limited link
+transmission_plan plan_of(const packetized_size& size,
+                          const tcp_transmission& sent, double max_rate,
+                          bool can_queue) {
+  auto bytes = size.wire_bytes
+               + static_cast<double>(sent.retransmissions) * packet_bytes;
+  auto burst = std::min(
+    bytes,
+    can_queue ? static_cast<double>(sent.burst_segments) * packet_bytes : 0);
+  transmission_plan result{bytes - burst, max_rate,
+                           burst,         max_rate,
+                           sent.share,    bytes * acknowledgment_ratio};
+  if (sent.window_limited_time > 0) {
+    // The stream must not be empty, since it carries the wait for the window.
+    result.stream_bytes = std::max(result.stream_bytes, 1.0);
+    result.stream_rate
+      = std::min(max_rate, result.stream_bytes / sent.window_limited_time);
+  }
+  return result;
 }
 
 } // namespace
@@ -60,10 +59,14 @@ uint64_t network_model::send(duration now, const transfer_request& request) {
 void network_model::advance(duration now) {
   for (;;) {
     flows_.update_rates(now_);
-    auto next = flows_.next_finish();
+    auto next = next_event();
     if (!next || *next > now)
       break;
     now_ = *next;
+    if (next != flows_.next_finish()) {
+      end_stall(timeouts_.begin()->second, now_);
+      continue;
+    }
     auto finished = flows_.finish_next();
     std::ranges::sort(finished, {}, [this](size_t i) {
       return connections_[i].queue.front().ticket;
@@ -75,7 +78,12 @@ void network_model::advance(duration now) {
 }
 
 std::optional<network_model::duration> network_model::next_event() const {
-  return is_settled() ? flows_.next_finish() : now_;
+  if (!is_settled())
+    return now_;
+  auto finish = flows_.next_finish();
+  if (timeouts_.empty())
+    return finish;
+  return std::min(timeouts_.begin()->first, finish.value_or(duration::max()));
 }
 
 size_t network_model::connection_between(size_t from_host, size_t to_host) {
@@ -91,39 +99,27 @@ size_t network_model::connection_between(size_t from_host, size_t to_host) {
 }
 
 void network_model::update_route(connection& x) const {
-  auto forward = topology_->route(x.state.from_host, x.state.to_host);
-  auto reverse = topology_->route(x.state.to_host, x.state.from_host);
-  x.path = forward.total;
-  x.round_trip = forward.total.latency + reverse.total.latency;
-  x.links.clear();
-  for (auto link : forward.links)
-    x.links.push_back({link, 1});
-  for (auto link : reverse.links) {
-    // Both directions share the path within a place.
-    auto known = std::ranges::find(x.links, link, &link_use::link);
-    if (known != x.links.end())
-      known->weight += acknowledgment_ratio;
-    else
-      x.links.push_back({link, acknowledgment_ratio});
-  }
+  x.forward = topology_->route(x.state.from_host, x.state.to_host);
+  x.reverse = topology_->route(x.state.to_host, x.state.from_host);
 }
 
 void network_model::start_transmission(size_t index) {
   auto& x = connections_[index];
   const auto& request = x.queue.front().request;
+  const auto& total = x.forward.total;
+  tcp_path path{seconds_of(total.latency + x.reverse.total.latency
+                           + 2 * request.edge_latency),
+                total.packet_loss,
+                packet_bytes
+                  / std::min(total.capacity, request.edge_bandwidth)};
+  end_stall(index, now_ + bounded_duration(path.round_trip));
   auto size = packetize(request.bytes);
-  tcp_path path{
-    seconds_of(x.round_trip + 2 * request.edge_latency), x.path.packet_loss,
-    packet_bytes / std::min(x.path.capacity, request.edge_bandwidth)};
-  const auto& sent = x.state.transmission = x.state.window.send(
-    seconds_of(now_), size.segments, path, topology_->description().transport);
   x.state.started = now_;
-  auto bytes = size.wire_bytes
-               + static_cast<double>(sent.retransmissions) * packet_bytes;
-  auto max_rate = request.edge_bandwidth;
-  if (sent.window_limited_time > 0)
-    max_rate = std::min(max_rate, bytes / sent.window_limited_time);
-  flows_.start(index, x.links, bytes, max_rate);
+  x.state.transmission = x.state.window.send(
+    seconds_of(now_), size.segments, path, topology_->description().transport);
+  flows_.start(index, x.forward.links, x.reverse.links,
+               plan_of(size, x.state.transmission, request.edge_bandwidth,
+                       !x.forward.links.empty()));
 }
 
 void network_model::finish_transmission(size_t index) {
@@ -137,16 +133,36 @@ void network_model::finish_transmission(size_t index) {
     = seconds_of(now_ - x.state.started)
       * static_cast<double>(sent.segments_after_loss)
       / static_cast<double>(packetize(message.request.bytes).segments);
-  auto recovery = bounded_duration(std::max(0.0, sent.recovery_time - overlap));
+  auto done
+    = now_ + bounded_duration(std::max(0.0, sent.recovery_time - overlap));
+  if (sent.recovery_time > 0 && sent.segments_after_loss == 0) {
+    x.state.stalled_ticket = message.ticket;
+    x.state.timeout = done;
+    timeouts_.emplace(done, index);
+  } else {
+    deliver(x, message.ticket, done);
+  }
+  if (!x.queue.empty())
+    start_transmission(index);
+}
+
+void network_model::end_stall(size_t index, duration time) {
+  auto& x = connections_[index];
+  auto ticket = std::exchange(x.state.stalled_ticket, no_ticket);
+  if (ticket == no_ticket)
+    return;
+  timeouts_.erase({x.state.timeout, index});
+  deliver(x, ticket, std::min(time, x.state.timeout));
+}
+
+void network_model::deliver(connection& x, uint64_t ticket, duration time) {
   auto& busy_until = busy_until_[x.state.from_host];
   busy_until = std::max(busy_until, now_)
                + topology_->description().transport.message_overhead;
   // TCP delivers in order.
-  x.state.last_arrival
-    = std::max(x.state.last_arrival, busy_until + x.path.latency + recovery);
-  arrivals_.push_back({message.ticket, x.state.last_arrival});
-  if (!x.queue.empty())
-    start_transmission(index);
+  x.state.last_arrival = std::max(
+    x.state.last_arrival, time + (busy_until - now_) + x.forward.total.latency);
+  arrivals_.push_back({ticket, x.state.last_arrival});
 }
 
 void network_model::change(std::shared_ptr<const network_topology> topology,
@@ -160,27 +176,23 @@ void network_model::change(std::shared_ptr<const network_topology> topology,
 }
 
 void network_model::reroute() {
-  auto before = std::exchange(flows_, flow_model{topology_->links()});
+  auto before = std::exchange(flows_, burst_scheduler{topology_->links()});
   busy_until_.resize(topology_->description().hosts.size());
   for (size_t i = 0; i < connections_.size(); ++i) {
     auto& x = connections_[i];
     update_route(x);
     if (!x.queue.empty())
-      flows_.start(i, x.links, before.remaining(i, now_),
-                   before.progress_of(i).max_rate);
+      flows_.start(i, x.forward.links, x.reverse.links,
+                   before.remainder(i, now_));
   }
 }
 
 void network_model::visit_state(state_visitor& visitor, duration now) {
   std::vector<connection_state> states;
   std::vector<queued_message> messages;
-  std::vector<flow_model::progress> flows;
-  for (size_t i = 0; i < connections_.size(); ++i) {
-    const auto& x = connections_[i];
+  for (const auto& x : connections_) {
     states.push_back(x.state);
     messages.insert(messages.end(), x.queue.begin(), x.queue.end());
-    if (!x.queue.empty())
-      flows.push_back(flows_.progress_of(i));
   }
   auto digest = topology_->digest();
   visit_value(visitor, "topology", digest);
@@ -189,15 +201,13 @@ void network_model::visit_state(state_visitor& visitor, duration now) {
   visit_records(visitor, "busy_until", busy_until_);
   visit_records(visitor, "connections", states);
   visit_records(visitor, "messages", messages);
-  visit_records(visitor, "flows", flows);
-  if (connections_.empty()) { // a model that has sent nothing is being restored
-    restore_connections(states, messages);
-    restore_flows(flows);
-  }
+  visit_nested(visitor, "scheduler", flows_);
+  restore_connections(states, messages);
   if (digest != topology_->digest()) {
     now_ = std::max(now_, now);
     reroute();
   }
+  check_network_state(flows_.link_count() == topology_->links().size());
 }
 
 void network_model::restore_connections(
@@ -205,32 +215,31 @@ void network_model::restore_connections(
   const std::vector<queued_message>& messages) {
   const auto& network = topology_->description();
   busy_until_.resize(network.hosts.size());
+  connections_.clear();
+  connection_index_.clear();
+  timeouts_.clear();
   for (const auto& x : states) {
-    check_restored(std::max(x.from_host, x.to_host) < network.hosts.size()
-                   && x.window.is_valid());
-    connections_[connection_between(x.from_host, x.to_host)].state = x;
+    check_network_state(std::max(x.from_host, x.to_host) < network.hosts.size()
+                        && !connection_index_.contains({x.from_host, x.to_host})
+                        && x.window.is_valid());
+    auto index = connection_between(x.from_host, x.to_host);
+    connections_[index].state = x;
+    if (x.stalled_ticket != no_ticket)
+      timeouts_.emplace(x.timeout, index);
   }
   for (const auto& x : messages) {
     const auto& request = x.request;
     for (auto node : {request.from, request.to})
-      check_restored(static_cast<size_t>(node) < network.host_of_node.size());
-    check_restored(request.edge_bandwidth > 0);
+      check_network_state(static_cast<size_t>(node)
+                          < network.host_of_node.size());
+    check_network_state(request.edge_bandwidth > 0);
     auto index = connection_between(topology_->host_of(request.from),
                                     topology_->host_of(request.to));
     connections_[index].queue.push_back(x);
   }
-}
-
-void network_model::restore_flows(
-  const std::vector<flow_model::progress>& flows) {
-  auto next = flows.begin();
-  for (size_t i = 0; i < connections_.size(); ++i) {
-    if (connections_[i].queue.empty())
-      continue;
-    check_restored(next != flows.end() && next->remaining >= 0 && next->rate > 0
-                   && next->max_rate > 0);
-    flows_.restore(i, connections_[i].links, *next++);
-  }
+  check_network_state(flows_.id_limit() <= connections_.size());
+  for (size_t i = 0; i < connections_.size(); ++i)
+    check_network_state(flows_.is_running(i) != connections_[i].queue.empty());
 }
 
 } // namespace caps

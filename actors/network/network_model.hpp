@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/network/flow_model.hpp"
+#include "actors/network/burst_scheduler.hpp"
 #include "actors/network/network_topology.hpp"
 #include "actors/network/tcp_model.hpp"
 #include "actors/network/transfer.hpp"
@@ -14,14 +14,14 @@
 #include <utility>
 #include <vector>
 
+#include <set>
+
 namespace caps {
 
-class state_visitor;
-
 /// Computes when messages arrive. Each ordered pair of hosts has one TCP
-/// connection, which sends its messages one after another. The message in
-/// transmission is a flow of the `flow_model`, and `tcp_window` limits its
-/// rate.
+/// connection, which sends its messages one after another. `tcp_window` limits
+/// the rate of the message in transmission, which shares its links with others
+/// through `burst_scheduler` and `flow_model`.
 ///
 /// The results depend only on the topology, the seed and the requests.
 class network_model {
@@ -63,12 +63,13 @@ public:
 
   /// Saves or restores the connections and their messages. If the state was
   /// saved with another topology, restoring is followed by a `change` at `now`.
-  /// @pre `is_settled()`, all arrivals are taken, and a model that is restored
-  ///   has sent nothing
+  /// @pre `is_settled()` and all arrivals are taken
   /// @throws input_error if the restored state is invalid
   void visit_state(state_visitor& visitor, duration now);
 
 private:
+  static constexpr uint64_t no_ticket = UINT64_MAX;
+
   struct queued_message {
     uint64_t ticket = 0;
     transfer_request request;
@@ -82,16 +83,18 @@ private:
     /// Of the message in transmission.
     duration started{0};
     tcp_transmission transmission{};
+    /// A message whose last segment is lost, and its retransmission time.
+    uint64_t stalled_ticket = no_ticket;
+    duration timeout{0};
   };
 
   struct connection {
     connection_state state;
     /// The first message is in transmission.
     std::list<queued_message> queue{};
-    /// The links of the data and of its acknowledgments.
-    std::vector<link_use> links{};
-    link_properties path{};
-    duration round_trip{0};
+    network_route forward{};
+    /// The route of the acknowledgments.
+    network_route reverse{};
   };
 
   /// Returns the index of a connection, which is also the id of its flow.
@@ -100,19 +103,24 @@ private:
   /// Starts and ends the transmission of a connection's first message.
   void start_transmission(size_t index);
   void finish_transmission(size_t index);
+  /// Retransmits the last segment of a stalled message at `time` at the latest.
+  void end_stall(size_t index, duration time);
+  /// Announces a message whose last segment leaves the sender at `time`.
+  void deliver(connection& x, uint64_t ticket, duration time);
   /// Recomputes all routes and restarts the flows with their remaining bytes.
   void reroute();
   void restore_connections(const std::vector<connection_state>& states,
                            const std::vector<queued_message>& messages);
-  void restore_flows(const std::vector<flow_model::progress>& flows);
 
   std::shared_ptr<const network_topology> topology_;
   uint64_t seed_;
-  flow_model flows_;
+  burst_scheduler flows_;
   std::vector<connection> connections_;
   std::map<std::pair<size_t, size_t>, size_t> connection_index_;
   /// When each host has worked off its `message_overhead`.
   std::vector<duration> busy_until_;
+  /// The connections with a stalled message, by timeout.
+  std::set<std::pair<duration, size_t>> timeouts_;
   std::vector<arrival> arrivals_;
   duration now_{0};
   uint64_t next_ticket_ = 0;

@@ -21,9 +21,23 @@ constexpr double reno_increase
 
 constexpr double window_min = 2;
 
+/// TCP is fair only in the long run. The logarithm of a message's share has
+/// this standard deviation, which is fitted to measurements.
+constexpr double share_deviation = 0.2;
+
 /// Linux waits at least 200 ms longer than a round trip.
 double retransmission_timeout(const tcp_path& path) {
   return path.round_trip + 0.2;
+}
+
+/// Returns the number of segments that a connection queues at a time. Linux
+/// passes 1 ms of data to the device in one buffer, and more if the round trip
+/// is short (`tcp_tso_rtt_log`). The bounds are fitted to measurements.
+int64_t burst_limit(const tcp_path& path) {
+  constexpr double offload_max = 65536 / segment_payload_bytes;
+  auto segments = 1e-3 / path.packet_time
+                  + offload_max * std::exp2(-path.round_trip / 512e-6);
+  return std::llround(std::clamp(segments, 5.0, offload_max / 2));
 }
 
 } // namespace
@@ -45,6 +59,7 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
       restart_after_idle(now - last_sent_, path);
   }
   tcp_transmission result;
+  result.share = std::exp(share_deviation * stream_.normal());
   auto has_waited = false;
   for (auto time = now;; next_round(time, path, settings)) {
     auto room = static_cast<int64_t>(window_) - sent_in_round_;
@@ -55,7 +70,11 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
     result.retransmissions += lost.count;
     time += static_cast<double>(burst) * path.packet_time;
     if (burst == segments) {
-      result.window_limited_time = has_waited ? time - now : 0;
+      result.burst_segments = std::min(burst, burst_limit(path));
+      if (has_waited)
+        result.window_limited_time
+          = time - now
+            - static_cast<double>(result.burst_segments) * path.packet_time;
       result.recovery_time = draw_recovery_time(lost, path);
       result.segments_after_loss = lost.trailing;
       return result;

@@ -40,12 +40,16 @@ struct tcp_path {
 /// The course of one message on an otherwise idle path. Times are in seconds.
 struct tcp_transmission {
   int64_t retransmissions = 0;
-  /// Time until the last segment is sent; 0 if the sender never has to wait for
-  /// its window.
+  /// Number of segments at the end that are sent back to back.
+  int64_t burst_segments = 0;
+  /// Time until that burst; 0 if the sender never has to wait for its window.
   double window_limited_time = 0;
+  /// Weight with which the message competes for a saturated link.
+  double share = 1;
   /// Time from a loss in the last window until its retransmission; 0 for none.
   double recovery_time = 0;
-  /// Number of segments that follow this lost one.
+  /// Number of segments that follow this lost one. Without any, recovery takes
+  /// a timeout, unless the next message reveals the loss earlier.
   int64_t segments_after_loss = 0;
 };
 

@@ -1,0 +1,106 @@
+#pragma once
+
+#include "actors/network/flow_model.hpp"
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <vector>
+
+namespace caps {
+
+/// How the bytes of a message cross the links of its route.
+struct transmission_plan {
+  /// The first part, which shares all links with other flows, and its limit in
+  /// bytes per second.
+  double stream_bytes = 0;
+  double stream_rate = unlimited;
+  /// The last part, which is sent back to back, and its limit.
+  double burst_bytes = 0;
+  double burst_rate = unlimited;
+  /// The stream's share of a saturated link, relative to other streams.
+  double share = 1;
+  /// Bytes on the reverse route.
+  double acknowledgment_bytes = 0;
+};
+
+/// Adds the granularity of real transmissions to a `flow_model`.
+///
+/// In a fluid model, equal messages that start together all finish last. Real
+/// connections take turns in bursts, so their messages finish one after
+/// another, and the first receiver can already work. The last burst of each
+/// message therefore queues at the first limited link of its route, first in,
+/// first out. The other links share their capacity as usual, and their buffers
+/// keep them from holding up that queue.
+class burst_scheduler {
+public:
+  using duration = flow_model::duration;
+
+  explicit burst_scheduler(const std::vector<link_properties>& links)
+    : flows_(links) {}
+
+  /// Starts a transmission, which has no rate until `update_rates`.
+  /// @param route, reverse the limited links of the data and of its
+  ///   acknowledgments
+  /// @pre `id` is not running, and a burst has a route
+  void start(size_t id, const std::vector<link_id>& route,
+             const std::vector<link_id>& reverse,
+             const transmission_plan& plan);
+
+  /// Handles the flows that end at `next_finish`, and returns the transmissions
+  /// that are complete.
+  std::vector<size_t> finish_next();
+
+  bool are_rates_current() const noexcept { return flows_.are_rates_current(); }
+  void update_rates(duration now) { flows_.update_rates(now); }
+  std::optional<duration> next_finish() const { return flows_.next_finish(); }
+
+  size_t link_count() const noexcept { return flows_.link_count(); }
+
+  bool is_running(size_t id) const noexcept;
+
+  /// One more than the largest id so far.
+  size_t id_limit() const noexcept { return transmissions_.size(); }
+
+  /// Returns what is left of a running transmission, without a burst.
+  transmission_plan remainder(size_t id, duration now) const;
+
+  /// Saves or restores everything, including the links.
+  /// @pre rates are current
+  /// @throws input_error if the restored state is invalid
+  void visit_state(state_visitor& visitor);
+
+private:
+  /// A transmission is `draining` once it has left the first link.
+  enum class phase : int64_t { idle, streaming, queued, bursting, draining };
+
+  struct transmission {
+    phase now = phase::idle;
+    transmission_plan plan{};
+  };
+
+  /// The flows of a transmission: its stream and then its burst on the first
+  /// link, the burst on the other links, and the acknowledgments.
+  enum part : size_t { front, rest, acknowledgments, parts };
+
+  static flow_model::flow_id flow_of(size_t id, part x) {
+    return parts * id + x;
+  }
+
+  bool has_flows(size_t id) const noexcept;
+  void enqueue(size_t id);
+  void start_burst(size_t id);
+  /// Handles the end of the `front` flow.
+  void leave_first_link(size_t id);
+  /// Rejects a restored state that the other functions cannot handle.
+  void check_consistency() const;
+
+  flow_model flows_;
+  /// By id.
+  std::vector<transmission> transmissions_;
+  std::vector<std::vector<link_id>> routes_;
+  /// The bursts at each link; the first one is being sent.
+  std::map<link_id, std::list<size_t>> queues_;
+};
+
+} // namespace caps
