@@ -17,6 +17,7 @@ uint64_t digest_of(const network_description& x,
   std::vector<uint64_t> words{
     checksum(std::as_bytes(std::span{links})),
     static_cast<uint64_t>(x.transport.algorithm),
+    static_cast<uint64_t>(x.transport.is_fair_queueing),
     static_cast<uint64_t>(x.transport.max_window),
     static_cast<uint64_t>(x.transport.message_overhead.count())};
   for (const auto& host : x.hosts)

@@ -50,6 +50,9 @@ enum class congestion_control : uint8_t { cubic, bbr };
 /// The settings that all TCP connections share.
 struct transport_settings {
   congestion_control algorithm = congestion_control::cubic;
+  /// Whether links serve connections by exact max-min fairness, without bursts
+  /// or uneven shares.
+  bool is_fair_queueing = false;
   /// Limit of the unacknowledged bytes of a connection (its socket buffers).
   int64_t max_window = int64_t{3} << 20;
   /// Time for which a message occupies its sending host.

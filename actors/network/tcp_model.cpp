@@ -59,7 +59,8 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
       restart_after_idle(now - last_sent_, path);
   }
   tcp_transmission result;
-  result.share = std::exp(share_deviation * stream_.normal());
+  if (!settings.is_fair_queueing)
+    result.share = std::exp(share_deviation * stream_.normal());
   auto has_waited = false;
   for (auto time = now;; next_round(time, path, settings)) {
     auto room = static_cast<int64_t>(window_) - sent_in_round_;
@@ -70,7 +71,8 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
     result.retransmissions += lost.count;
     time += static_cast<double>(burst) * path.packet_time;
     if (burst == segments) {
-      result.burst_segments = std::min(burst, burst_limit(path));
+      if (!settings.is_fair_queueing)
+        result.burst_segments = std::min(burst, burst_limit(path));
       if (has_waited)
         result.window_limited_time
           = time - now

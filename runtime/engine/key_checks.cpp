@@ -219,13 +219,37 @@ void warn_of_late_messages(const run_plan& plan, source_map& places) {
   const auto& e = *plan.environment;
   auto mode = e.communication.mode;
   auto trips = mode == communication_mode::async ? 2 : 1;
+  auto on_link = plan.content.link.latency;
+  auto on_network = plan.content.network.latency;
   if (e.servers.empty() && mode != communication_mode::overlap
-      && trips * plan.content.link.latency > e.communication.timeout)
-    places.warn("link.latency",
+      && trips * (on_link + on_network) > e.communication.timeout)
+    places.warn(on_network > on_link ? "network.latency" : "link.latency",
                 fmt::format("{} exceeds the communication timeout ({}), so "
                             "nodes stop waiting before messages arrive",
                             trips == 2 ? "a round trip" : "the latency",
                             to_text(e.communication.timeout)));
+}
+
+/// Returns the network's keys and tables that cannot matter, with the reason.
+std::vector<std::pair<std::string, std::string_view>>
+ineffective_network_keys(const run_plan& plan) {
+  const auto& network = *plan.environment->network;
+  if (network.description().hosts.size() == 1)
+    return {{"network", "all nodes are on one host"}};
+  auto any_link
+    = [&](auto has) { return std::ranges::any_of(network.links(), has); };
+  auto has_latency
+    = any_link([](const auto& x) { return x.latency.count() > 0; })
+      || (!network.is_ideal() && plan.content.link.latency.count() > 0)
+      || !plan.content.link_overrides.empty();
+  std::vector<std::pair<std::string, std::string_view>> result;
+  if (!any_link([](const auto& x) { return x.capacity != unlimited; }))
+    result.emplace_back("network.queueing", "no link has a limited bandwidth");
+  if (!has_latency
+      && !any_link([](const auto& x) { return x.packet_loss > 0; }))
+    for (auto key : {"network.congestion_control", "network.max_window"})
+      result.emplace_back(key, "the network has no latency or packet loss");
+  return result;
 }
 
 /// Warns of values that the run limits or rounds.
@@ -404,6 +428,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     idle(fmt::format("edge[{}].bidirectional", i), plan.topology.directed,
          "the topology is directed");
+  for (const auto& [key, why] : ineffective_network_keys(plan))
+    idle(key, true, why);
   warn_of_lossy_links(x, places);
   warn_of_idle_trace(plan, places);
   warn_of_late_messages(plan, places);

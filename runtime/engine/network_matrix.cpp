@@ -1,7 +1,7 @@
 #include "runtime/engine/network_matrix.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
+#include "models/base/pinned_file.hpp"
 #include "models/base/registry.hpp"
 #include "models/io/csv_records.hpp"
 
@@ -125,11 +125,7 @@ private:
 
 matrix_rows read_matrix(const std::string& file, const file_digest& digest,
                         const network_description& network) {
-  std::error_code unknown;
-  if (!std::filesystem::is_regular_file(file, unknown))
-    throw input_error(fmt::format("{}: no such file", file));
-  auto text = text_of_file(file);
-  digest.check(text, file);
+  auto text = read_pinned_file(file, digest, "a CSV file");
   matrix_parser parser{network};
   for (csv_records records{text, file}; records.next();) {
     try {

@@ -34,7 +34,7 @@ public:
     result_.transport
       = {options_.congestion_control == "bbr" ? congestion_control::bbr
                                               : congestion_control::cubic,
-         options_.max_window,
+         options_.queueing == "fair", options_.max_window,
          delay(options_.message_overhead, "network.message_overhead")};
     if (!options_.matrix.empty())
       places_.locate("network.matrix", [&] {

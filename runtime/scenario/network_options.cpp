@@ -40,6 +40,10 @@ void network_options::describe(option_visitor& visitor) {
   visitor.choice("congestion_control", congestion_control, {"cubic", "bbr"},
                  "TCP algorithm; cubic, the default of Linux, shrinks its "
                  "window after a loss or an idle period, and bbr does not");
+  visitor.choice("queueing", queueing, {"fifo", "fair"},
+                 "how connections share a link; fifo: max-min fair on average, "
+                 "with the bursts and short-term unfairness of TCP; fair: "
+                 "exactly max-min fair, as with fair queueing or in SimGrid");
   visitor.integer("max_window", max_window, {.min = 4096, .max = 1 << 30},
                   "bytes that a connection can send per round trip; the "
                   "default corresponds to the socket buffers of Linux");

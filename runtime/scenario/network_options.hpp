@@ -45,6 +45,7 @@ struct network_options {
   file_digest matrix_digest;
   std::chrono::nanoseconds message_overhead{0};
   std::string congestion_control = "cubic";
+  std::string queueing = "fifo";
   int64_t max_window = int64_t{3} << 20;
   std::vector<host_options> hosts;
   std::vector<site_options> sites;

@@ -80,6 +80,12 @@ const std::map<std::string, words> other_values{
   // One per epoch is equivalent to the default snapshot_every.
   {"recording.snapshots_per_epoch", {"2", "3"}},
   {"communication.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
+  {"network.uplink", {"\"5Mbit/s\""}},
+  {"network.downlink", {"\"5Mbit/s\""}},
+  {"host[0].uplink", {"\"5Mbit/s\""}},
+  {"host[0].downlink", {"\"5Mbit/s\""}},
+  {"site[0].uplink", {"\"5Mbit/s\""}},
+  {"site[0].downlink", {"\"5Mbit/s\""}},
   {"topology.edges", {"[0, 1, 1, 2, 2, 3]"}},
   {"compute.trace", {times_file()}},
   {"node[0].trace", {times_file()}},
@@ -399,6 +405,16 @@ TEST_CASE("no key of a peer-to-peer run is silently ignored", "[every_key]") {
                 {"communication"},
                 {{"fault", "node = 3, at = \"1ms\""}}});
   check_keys({{"communication.timeout=adaptive"}, {"communication"}});
+}
+
+TEST_CASE("no key of the network is silently ignored", "[every_key]") {
+  check_keys(
+    {{"data.height=40", "data.width=40", "network.uplink=20Mbit/s",
+      "network.latency=2ms", "network.packet_loss=0.05"},
+     {"network", "host", "site"},
+     {{"host", "nodes = [0, 1], site = \"a\""}, {"site", "name = \"a\""}},
+     {"host[0].name"}});
+  check_keys({{}, {"network"}});
 }
 
 TEST_CASE("no key of a parameter server run is silently ignored",
