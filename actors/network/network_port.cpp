@@ -5,6 +5,7 @@
 #include <caf/binary_serializer.hpp>
 #include <caf/message.hpp>
 
+#include <algorithm>
 #include <vector>
 
 namespace caps {
@@ -22,6 +23,16 @@ std::vector<payload_segment> payloads_of(caf::actor_system& system,
   return result;
 }
 
+/// Compares contents, because a restored snapshot has no shared tensors.
+bool is_same_payload(const payload_segment& x, const payload_segment& y) {
+  if (x.bytes != y.bytes || x.bytes == 0)
+    return false;
+  const auto* a = x.storage->host_data();
+  const auto* b = y.storage->host_data();
+  return x.storage == y.storage
+         || (a != nullptr && b != nullptr && std::equal(a, a + x.bytes, b));
+}
+
 } // namespace
 
 bool network_port::carries(node_id to) const {
@@ -37,8 +48,9 @@ size_t network_port::repeated_bytes(caf::actor_system& system, node_id to,
   if (!(*topology_)->is_shared(host))
     return 0;
   size_t result = 0;
+  size_t index = 0;
   for (const auto& x : payloads_of(system, content))
-    if (!sent_.emplace(host, x.storage).second)
+    if (is_same_payload(x, std::exchange(sent_[{host, index++}], x)))
       result += x.bytes;
   return result;
 }

@@ -1,18 +1,17 @@
 #pragma once
 
 #include "actors/network/network_topology.hpp"
+#include "messages/out_of_band_payloads.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 
 #include <cstddef>
+#include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 namespace caps {
-
-class payload_storage;
 
 /// A node's access to the simulated network. Used by one actor only.
 class network_port {
@@ -46,8 +45,8 @@ private:
   node_id own_ = no_node;
   caf::actor injector_;
   const std::shared_ptr<const network_topology>* topology_ = nullptr;
-  /// Receiving hosts and their payloads.
-  std::set<std::pair<size_t, std::shared_ptr<const payload_storage>>> sent_;
+  /// The last payload by receiving host and index within its message.
+  std::map<std::pair<size_t, size_t>, payload_segment> sent_;
 };
 
 } // namespace caps

@@ -71,11 +71,12 @@ void node::handle(const event_origin& origin, const caf::message& content,
   auto version = weights.version();
   if (applied_config_ != environment_->changed)
     apply_config_change();
-  if (phase_ != phase::finished)
+  if (phase_ != phase::finished) {
+    shared_payloads sent_once_per_host;
     f();
+  }
   if (std::exchange(ends_, false))
     report_end();
-  cached_payload_.reset();
   outbox_.end_event();
   events_.end(origin, content, step(), weights, weights.version() != version);
   if (entered_)
@@ -531,12 +532,7 @@ at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
 }
 
 tensor_payload node::weights_payload() {
-  const auto& weights = parameters().weights();
-  if (!cached_payload_ || cached_version_ != weights.version()) {
-    cached_payload_ = to_payload(weights.read());
-    cached_version_ = weights.version();
-  }
-  return *cached_payload_;
+  return to_payload(parameters().weights().read());
 }
 
 // -- reports and run snapshots ------------------------------------------------

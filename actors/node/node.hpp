@@ -350,10 +350,6 @@ private:
   bool ends_ = false;
   std::optional<node_failed> failure_;
   uint64_t sequence_ = 0;
-  /// The payload for parameter version `cached_version_`, cached for the
-  /// current event because most protocols send it to all neighbors.
-  std::optional<tensor_payload> cached_payload_;
-  uint64_t cached_version_ = 0;
   /// Clock time at which the node started.
   duration started_{0};
 };

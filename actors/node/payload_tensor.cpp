@@ -62,6 +62,16 @@ at::Tensor reinterpret_tensor(const at::Tensor& x, at::ScalarType type,
     .make_tensor();
 }
 
+tensor_payload wrap_tensor(const at::Tensor& x) {
+  auto type = to_element_type(x.scalar_type());
+  auto storage = std::make_shared<tensor_storage>(x.contiguous());
+  if (x.dim() == 1)
+    return {type, x.numel(), std::move(storage)};
+  return {type, x.sizes().vec(), std::move(storage)};
+}
+
+thread_local shared_payloads* innermost_shared_payloads = nullptr;
+
 } // namespace
 
 const at::Tensor* tensor_in(const payload_storage& x) noexcept {
@@ -93,13 +103,20 @@ element_type to_element_type(at::ScalarType x) {
   }
 }
 
+shared_payloads::shared_payloads() noexcept
+  : outer_(std::exchange(innermost_shared_payloads, this)) {}
+
+shared_payloads::~shared_payloads() {
+  innermost_shared_payloads = outer_;
+}
+
 tensor_payload to_payload(const at::Tensor& x) {
-  auto contiguous = x.contiguous();
-  auto type = to_element_type(x.scalar_type());
-  auto storage = std::make_shared<tensor_storage>(std::move(contiguous));
-  if (x.dim() == 1)
-    return {type, x.numel(), std::move(storage)};
-  return {type, x.sizes().vec(), std::move(storage)};
+  if (innermost_shared_payloads == nullptr || !x.is_contiguous())
+    return wrap_tensor(x);
+  auto& known = innermost_shared_payloads->payloads_[x.unsafeGetTensorImpl()];
+  if (known.empty())
+    known = wrap_tensor(x);
+  return known;
 }
 
 at::Tensor to_tensor(const tensor_payload& x) {

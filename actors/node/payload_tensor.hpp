@@ -4,6 +4,8 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <unordered_map>
+
 // Conversions between LibTorch tensors and the `tensor_payload` of messages.
 
 namespace caps {
@@ -12,6 +14,25 @@ namespace caps {
 /// the memory alive, which must not be modified afterward (see `flat_buffer`).
 /// @throws std::invalid_argument if the dtype has no `element_type`
 tensor_payload to_payload(const at::Tensor& x);
+
+/// While this guard exists, `to_payload` on the same thread returns the same
+/// storage for the same tensor. The transport recognizes by its storage that a
+/// payload goes to several nodes of one host, and sends it only once.
+class shared_payloads {
+public:
+  shared_payloads() noexcept;
+  ~shared_payloads();
+
+  shared_payloads(const shared_payloads&) = delete;
+  shared_payloads& operator=(const shared_payloads&) = delete;
+
+private:
+  friend tensor_payload to_payload(const at::Tensor& x);
+
+  /// By the address of the tensor, which the payload keeps alive.
+  std::unordered_map<const void*, tensor_payload> payloads_;
+  shared_payloads* outer_;
+};
 
 /// Wraps a payload as a tensor without copying if it lies in memory a tensor
 /// can refer to. Read-only by contract.
