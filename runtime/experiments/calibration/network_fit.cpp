@@ -198,7 +198,7 @@ private:
   candidate fit_links(const candidate& start, const indices& fixed) const {
     auto symmetric = optimize_symmetric(start, fixed);
     auto asymmetric = refine(symmetric, fixed);
-    return symmetric.fits_as_well_as(asymmetric) ? symmetric : asymmetric;
+    return asymmetric.fits_far_better_than(symmetric) ? asymmetric : symmetric;
   }
 
   candidate with_overhead(const candidate& best,

@@ -43,6 +43,7 @@ set(names
   robust
   federated
   allreduce
+  network
   real_network
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols

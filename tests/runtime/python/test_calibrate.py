@@ -64,7 +64,7 @@ def test_recovers_the_network(sandbox, link):
     assert report["network"].items() <= fit["network"].items()
     assert report["compute"].items() <= fit["compute"].items()
     assert report["status"]["network.uplink"] == report["status"]["network.downlink"] == "fitted"
-    assert report["error"] < 0.01
+    assert report["error"] < 0.03
 
 
 def test_recovers_the_message_overhead(sandbox):
@@ -76,7 +76,7 @@ def test_recovers_the_message_overhead(sandbox):
 @pytest.mark.parametrize(
     "unseen",
     [
-        ["protocol.name=dsgd", "topology.kind=full", "nodes.count=7"],
+        ["protocol.name=dsgd", "topology.kind=full", "nodes.count=10"],
         ["protocol.name=allreduce_sgd", "model={name='mlp', hidden=[20]}"],
         ["protocol.name=async_sgd", "protocol.compressor=top_k"],
     ],

@@ -25,7 +25,8 @@ PAYLOAD = 4 * (50 * 50 + 1) * 10
 WIRE_BYTES = PAYLOAD * 1514 / 1448
 # The time of one message at 8 Mbit/s.
 MESSAGE_TIME = WIRE_BYTES / 1e6
-SERVER = ["protocol.name=sync_sgd"]
+# With fair queueing, all workers receive the parameters at the same time.
+SERVER = ["protocol.name=sync_sgd", "network.queueing=fair"]
 PARTS = ["compute", "transfer", "latency", "waiting", "offline"]
 
 

@@ -1,0 +1,139 @@
+"""Compares simulated with measured run times, on runs that the simulator has not seen.
+
+On each network, `calibrate` fits the model to one short run. The fit then predicts the cases of
+cases.py, which also run in network namespaces. Needs root, an idle machine, about ten minutes,
+and the Debian packages nftables, vde-switch, vde-wirefilter, gnuplot-nox and python3-psutil.
+"""
+
+import argparse
+import contextlib
+import csv
+import itertools
+import json
+import os
+import sqlite3
+import statistics
+import subprocess
+import tempfile
+from pathlib import Path
+
+from cases import BEYOND_THE_MODEL, GROUPS, MODELS
+from testbed import Testbed, caps_runtime
+
+HERE = Path(__file__).resolve().parent
+SCENARIO = HERE / "scenario.toml"
+PROBE = ["nodes.count=4", "protocol.name=sync_sgd", "training.steps=8", *MODELS["102 kB"]]
+SEEDS = (1, 2, 3)
+KINDS = ("no packet loss", "packet loss", "beyond the model")
+
+
+def run_time(results):
+    """Returns the seconds from the start of training to its last event."""
+    with contextlib.closing(sqlite3.connect(results / "run.caps")) as recording:
+        query = "SELECT max(time) - min(time) FROM event WHERE kind != 'stop'"
+        return recording.execute(query).fetchone()[0] / 1e9
+
+
+def calibrate(links, directory):
+    """Returns the settings that are fitted to a run of five hosts."""
+    with Testbed(5, links, tempfile.mkdtemp(dir=directory)) as testbed:
+        probe = testbed.run(SCENARIO, PROBE, "probe")
+    given = {"packet_loss": links.packet_loss, "congestion_control": links.congestion_control}
+    options = [f"--set=network.{key}={value}" for key, value in given.items()]
+    output = caps_runtime(directory, "calibrate", probe, "--pooled", "--json", *options).stdout
+    fit = json.loads(output[output.index("{") :])
+    return ["compute.delay=0s"] + [
+        f"{table}.{key}={json.dumps(value)}"
+        for table in ("compute", "network")
+        for key, value in fit[table].items()
+    ]
+
+
+def predict(settings, directory):
+    times = []
+    for seed in SEEDS:
+        out = Path(tempfile.mkdtemp(dir=directory))
+        overrides = [f"--set={x}" for x in settings]
+        caps_runtime(
+            directory, f"--scenario={SCENARIO}", f"--seed={seed}", f"--out={out}", *overrides
+        )
+        times.append(run_time(out))
+    return statistics.mean(times)
+
+
+def compare(group, fit, directory):
+    """Yields a row for each protocol of a group."""
+    kind = KINDS[2 if group in BEYOND_THE_MODEL else group.links.packet_loss > 0]
+    predicted = {x: predict(group.settings(x) + fit, directory) for x in group.protocols}
+    with Testbed(group.hosts, group.links, tempfile.mkdtemp(dir=directory)) as testbed:
+        for i, protocol in enumerate(group.protocols):
+            measured = run_time(testbed.run(SCENARIO, group.settings(protocol), f"run-{i}"))
+            yield {
+                "kind": kind,
+                "network": str(group.links),
+                "hosts": group.hosts,
+                "model": group.model,
+                "protocol": protocol,
+                "measured_s": round(measured, 3),
+                "predicted_s": round(predicted[protocol], 3),
+                "error_percent": round(100 * (predicted[protocol] / measured - 1), 1),
+            }
+
+
+def print_summary(rows):
+    for kind in KINDS:
+        if errors := [abs(x["error_percent"]) for x in rows if x["kind"] == kind]:
+            median, worst = statistics.median(errors), max(errors)
+            print(f"{kind}: {len(errors)} runs, median error {median:.1f} %, worst {worst:.1f} %")
+    ordered = [
+        fast["predicted_s"] < slow["predicted_s"]
+        for fast, slow in itertools.permutations(rows, 2)
+        if fast["kind"] != KINDS[2]
+        and all(fast[x] == slow[x] for x in ("network", "hosts", "model"))
+        and slow["measured_s"] > 1.2 * fast["measured_s"]
+    ]
+    print(f"right order: {sum(ordered)} of {len(ordered)} pairs that differ by over 20 %")
+
+
+def write_results(rows, out):
+    out.mkdir(parents=True, exist_ok=True)
+    with open(out / "validation.csv", "w", newline="") as file:
+        writer = csv.DictWriter(file, list(rows[0]), lineterminator="\n")
+        writer.writeheader()
+        writer.writerows(rows)
+    subprocess.run(["gnuplot", HERE / "validation.gp"], cwd=out, check=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--program", default="build/caps_runtime")
+    parser.add_argument(
+        "--out", type=Path, default="runs/validation", help="for the table and plot"
+    )
+    parser.add_argument(
+        "--network", default="", help='only networks with this text, such as "loss"'
+    )
+    arguments = parser.parse_args()
+    os.environ["CAPS_RUNTIME"] = arguments.program
+    groups = [x for x in GROUPS + BEYOND_THE_MODEL if arguments.network in str(x.links)]
+    if not groups:
+        parser.error(f"no network in cases.py has the text '{arguments.network}'")
+    rows, fits = [], {}
+    with tempfile.TemporaryDirectory() as directory:
+        for group in groups:
+            if group.links not in fits:
+                fits[group.links] = calibrate(group.links, directory)
+                print(f"{group.links}:", *fits[group.links], flush=True)
+            for row in compare(group, fits[group.links], directory):
+                rows.append(row)
+                print(
+                    "  {hosts:2} hosts  {model:>6}  {protocol:22}  measured {measured_s:6.2f} s  "
+                    "predicted {predicted_s:6.2f} s  {error_percent:+5.1f} %".format(**row),
+                    flush=True,
+                )
+    print_summary(rows)
+    write_results(rows, arguments.out)
+
+
+if __name__ == "__main__":
+    main()
