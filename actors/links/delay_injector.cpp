@@ -36,8 +36,9 @@ caf::behavior delay_injector(injector_pointer self,
       for (size_t i = 0; i < outcome.copies; ++i)
         deliver(self, x, outcome.delays[i]);
     },
-    [self](transfer& x, const caf::actor& network) {
-      self->state.traffic->apply_to(x, self->clock().now().time_since_epoch());
+    [self](transfer& x, size_t bytes, const caf::actor& network) {
+      self->state.traffic->apply_to(x, self->clock().now().time_since_epoch(),
+                                    bytes);
       caf::anon_send(network, std::move(x));
     },
     [self](const link_model& x) { self->state.traffic->change(x); },

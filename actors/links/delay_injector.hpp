@@ -29,9 +29,9 @@ struct delay_injector_state {
 
 /// The actor that applies a non-ideal link's delays and faults, in the sender's
 /// process. It delivers each `envelope` on behalf of its sender as `traffic`
-/// determines. A `transfer` that comes with a `network_injector` is forwarded
-/// there with the link's properties. A `link_model` message reconfigures the
-/// link for subsequent messages.
+/// determines. A `transfer` that comes with its full size and a
+/// `network_injector` is forwarded there with the link's properties. A
+/// `link_model` message reconfigures the link for subsequent messages.
 caf::behavior delay_injector(caf::stateful_actor<delay_injector_state>* self,
                              const link_traffic& traffic);
 

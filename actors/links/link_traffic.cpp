@@ -20,6 +20,18 @@ link_traffic::link_traffic(link_model link, random_stream stream)
 
 send_outcome link_traffic::send(duration now, size_t bytes) {
   auto left = leave(now, bytes);
+  auto result = draw_outcome();
+  for (auto& delay : result.delays)
+    delay += left;
+  return result;
+}
+
+void link_traffic::apply_to(transfer& x, duration now, size_t bytes) {
+  x.request.edge_time = leave(now, bytes);
+  x.outcome = draw_outcome();
+}
+
+send_outcome link_traffic::draw_outcome() {
   // Draw every random value for every message, so that one message's outcome
   // does not shift the stream for later ones.
   auto lost = draw(link_.drop);
@@ -27,20 +39,12 @@ send_outcome link_traffic::send(duration now, size_t bytes) {
   auto held_back = draw(link_.reorder) ? link_.reorder_delay : duration{0};
   auto latency = draw_latency();
   send_outcome result;
-  result.delays[0] = left + latency + held_back;
+  result.delays[0] = latency + held_back;
   // A trace has one latency per message, copies included.
   if (link_.duplicate > 0)
-    result.delays[1]
-      = left + (link_.trace_latencies ? latency : draw_latency());
+    result.delays[1] = link_.trace_latencies ? latency : draw_latency();
   result.copies = lost ? 0 : twice ? 2 : 1;
   return result;
-}
-
-void link_traffic::apply_to(transfer& x, duration now) {
-  x.outcome = send(now, 0);
-  x.request.edge_latency = link_.latency;
-  if (link_.bandwidth > 0)
-    x.request.edge_bandwidth = link_.bandwidth;
 }
 
 void link_traffic::visit_state(state_visitor& visitor) {

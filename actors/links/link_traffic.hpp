@@ -26,9 +26,9 @@ public:
   /// consume bandwidth.
   send_outcome send(duration now, size_t bytes);
 
-  /// Adds this link's properties and faults to a message that crosses the
-  /// network, whose model then determines the transmission time.
-  void apply_to(transfer& x, duration now);
+  /// Like `send`, for a message that also crosses the simulated network.
+  /// @param bytes the full size, even if the network carries less
+  void apply_to(transfer& x, duration now, size_t bytes);
 
   /// Replaces the link model for subsequent messages.
   void change(link_model link) { link_ = std::move(link); }
@@ -39,6 +39,9 @@ public:
 private:
   /// Queues a message and returns the time until its last byte is transmitted.
   duration leave(duration now, size_t bytes);
+
+  /// Draws the delays that follow the transmission.
+  send_outcome draw_outcome();
 
   duration draw_latency();
 

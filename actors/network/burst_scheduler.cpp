@@ -46,7 +46,7 @@ void burst_scheduler::start_burst(size_t id) {
   flows_.start(flow_of(id, front), route.first(1), plan.burst_bytes, unlimited,
                burst_weight);
   flows_.start(flow_of(id, rest), route.subspan(1), plan.burst_bytes,
-               std::min(plan.burst_rate, flows_.capacity(route.front())));
+               flows_.capacity(route.front()));
 }
 
 void burst_scheduler::leave_first_link(size_t id) {
@@ -95,7 +95,7 @@ transmission_plan burst_scheduler::remainder(size_t id, duration now) const {
   return {.stream_bytes = std::max(left(front), left(rest))
                           + (has_burst_ahead ? plan.burst_bytes : 0),
           .stream_rate
-          = current == phase::streaming ? plan.stream_rate : plan.burst_rate,
+          = current == phase::streaming ? plan.stream_rate : unlimited,
           .acknowledgment_bytes = left(acknowledgments)};
 }
 
@@ -134,7 +134,7 @@ void burst_scheduler::check_consistency() const {
       && flows_.is_running(flow_of(id, front)) == is_sending
       && (now >= phase::bursting || !flows_.is_running(flow_of(id, rest)))
       && (is_queued || is_sending || has_flows(id) == (now == phase::draining))
-      && plan.stream_rate > 0 && plan.burst_rate > 0 && plan.burst_bytes >= 0
+      && plan.stream_rate > 0 && plan.burst_bytes >= 0
       && (plan.burst_bytes == 0 || !routes_[id].empty()));
   }
 }

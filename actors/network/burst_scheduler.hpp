@@ -15,9 +15,8 @@ struct transmission_plan {
   /// bytes per second.
   double stream_bytes = 0;
   double stream_rate = unlimited;
-  /// The last part, which is sent back to back, and its limit.
+  /// The last part, which is sent back to back.
   double burst_bytes = 0;
-  double burst_rate = unlimited;
   /// The stream's share of a saturated link, relative to other streams.
   double share = 1;
   /// Bytes on the reverse route.

@@ -14,6 +14,9 @@ namespace {
 /// from spreading.
 constexpr double fairness_tolerance = 1e-9;
 
+/// Keeps the clock from overflowing after 292 years.
+constexpr std::chrono::nanoseconds latest_finish = std::chrono::years{200};
+
 } // namespace
 
 std::chrono::nanoseconds bounded_duration(double seconds) {
@@ -104,7 +107,9 @@ void flow_model::update_rates(duration now) {
   for (auto id : affected_) {
     auto& x = flows_[id].state;
     x.updated = now;
-    x.finish = now + bounded_duration(x.remaining / x.rate);
+    x.finish
+      = std::max(now, std::min(now + bounded_duration(x.remaining / x.rate),
+                               latest_finish));
     finishes_.emplace(x.finish, id);
     flows_[id].is_affected = false;
   }

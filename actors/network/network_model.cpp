@@ -17,21 +17,19 @@ double seconds_of(std::chrono::nanoseconds x) {
 
 /// @param can_queue whether the route has a limited link
 transmission_plan plan_of(const packetized_size& size,
-                          const tcp_transmission& sent, double max_rate,
-                          bool can_queue) {
+                          const tcp_transmission& sent, bool can_queue) {
   auto bytes = size.wire_bytes
                + static_cast<double>(sent.retransmissions) * packet_bytes;
-  auto burst = std::min(
-    bytes,
-    can_queue ? static_cast<double>(sent.burst_segments) * packet_bytes : 0);
-  transmission_plan result{bytes - burst, max_rate,
-                           burst,         max_rate,
-                           sent.share,    bytes * acknowledgment_ratio};
+  transmission_plan result{
+    .share = sent.share, .acknowledgment_bytes = bytes * acknowledgment_ratio};
+  if (can_queue)
+    result.burst_bytes = std::min(
+      bytes, static_cast<double>(sent.burst_segments) * packet_bytes);
+  result.stream_bytes = bytes - result.burst_bytes;
   if (sent.window_limited_time > 0) {
     // The stream must not be empty, since it carries the wait for the window.
     result.stream_bytes = std::max(result.stream_bytes, 1.0);
-    result.stream_rate
-      = std::min(max_rate, result.stream_bytes / sent.window_limited_time);
+    result.stream_rate = result.stream_bytes / sent.window_limited_time;
   }
   return result;
 }
@@ -50,7 +48,8 @@ uint64_t network_model::send(duration now, const transfer_request& request) {
   auto index = connection_between(topology_->host_of(request.from),
                                   topology_->host_of(request.to));
   auto& queue = connections_[index].queue;
-  queue.push_back({next_ticket_, request});
+  queue.push_back({next_ticket_, request.from, request.to, request.bytes,
+                   now + request.edge_time});
   if (queue.size() == 1)
     start_transmission(index);
   return next_ticket_++;
@@ -105,21 +104,16 @@ void network_model::update_route(connection& x) const {
 
 void network_model::start_transmission(size_t index) {
   auto& x = connections_[index];
-  const auto& request = x.queue.front().request;
   const auto& total = x.forward.total;
-  tcp_path path{seconds_of(total.latency + x.reverse.total.latency
-                           + 2 * request.edge_latency),
-                total.packet_loss,
-                packet_bytes
-                  / std::min(total.capacity, request.edge_bandwidth)};
+  tcp_path path{seconds_of(total.latency + x.reverse.total.latency),
+                total.packet_loss, packet_bytes / total.capacity};
   end_stall(index, now_ + bounded_duration(path.round_trip));
-  auto size = packetize(request.bytes);
+  auto size = packetize(x.queue.front().bytes);
   x.state.started = now_;
   x.state.transmission = x.state.window.send(
     seconds_of(now_), size.segments, path, topology_->description().transport);
   flows_.start(index, x.forward.links, x.reverse.links,
-               plan_of(size, x.state.transmission, request.edge_bandwidth,
-                       !x.forward.links.empty()));
+               plan_of(size, x.state.transmission, !x.forward.links.empty()));
 }
 
 void network_model::finish_transmission(size_t index) {
@@ -129,18 +123,17 @@ void network_model::finish_transmission(size_t index) {
   x.state.window.finish(seconds_of(now_));
   // The segments after a loss were sent during its recovery.
   const auto& sent = x.state.transmission;
-  auto overlap
-    = seconds_of(now_ - x.state.started)
-      * static_cast<double>(sent.segments_after_loss)
-      / static_cast<double>(packetize(message.request.bytes).segments);
+  auto overlap = seconds_of(now_ - x.state.started)
+                 * static_cast<double>(sent.segments_after_loss)
+                 / static_cast<double>(packetize(message.bytes).segments);
   auto done
     = now_ + bounded_duration(std::max(0.0, sent.recovery_time - overlap));
   if (sent.recovery_time > 0 && sent.segments_after_loss == 0) {
-    x.state.stalled_ticket = message.ticket;
+    x.state.stalled = message;
     x.state.timeout = done;
     timeouts_.emplace(done, index);
   } else {
-    deliver(x, message.ticket, done);
+    deliver(x, message, done);
   }
   if (!x.queue.empty())
     start_transmission(index);
@@ -148,21 +141,24 @@ void network_model::finish_transmission(size_t index) {
 
 void network_model::end_stall(size_t index, duration time) {
   auto& x = connections_[index];
-  auto ticket = std::exchange(x.state.stalled_ticket, no_ticket);
-  if (ticket == no_ticket)
+  auto message = std::exchange(x.state.stalled, {});
+  if (message.ticket == no_ticket)
     return;
   timeouts_.erase({x.state.timeout, index});
-  deliver(x, ticket, std::min(time, x.state.timeout));
+  deliver(x, message, std::min(time, x.state.timeout));
 }
 
-void network_model::deliver(connection& x, uint64_t ticket, duration time) {
+void network_model::deliver(connection& x, const queued_message& message,
+                            duration time) {
   auto& busy_until = busy_until_[x.state.from_host];
   busy_until = std::max(busy_until, now_)
                + topology_->description().transport.message_overhead;
   // TCP delivers in order.
   x.state.last_arrival = std::max(
     x.state.last_arrival, time + (busy_until - now_) + x.forward.total.latency);
-  arrivals_.push_back({ticket, x.state.last_arrival});
+  arrivals_.push_back(
+    {message.ticket, std::max(x.state.last_arrival,
+                              message.edge_finish + x.forward.total.latency)});
 }
 
 void network_model::change(std::shared_ptr<const network_topology> topology,
@@ -224,17 +220,15 @@ void network_model::restore_connections(
                         && x.window.is_valid());
     auto index = connection_between(x.from_host, x.to_host);
     connections_[index].state = x;
-    if (x.stalled_ticket != no_ticket)
+    if (x.stalled.ticket != no_ticket)
       timeouts_.emplace(x.timeout, index);
   }
   for (const auto& x : messages) {
-    const auto& request = x.request;
-    for (auto node : {request.from, request.to})
+    for (auto node : {x.from, x.to})
       check_network_state(static_cast<size_t>(node)
                           < network.host_of_node.size());
-    check_network_state(request.edge_bandwidth > 0);
-    auto index = connection_between(topology_->host_of(request.from),
-                                    topology_->host_of(request.to));
+    auto index = connection_between(topology_->host_of(x.from),
+                                    topology_->host_of(x.to));
     connections_[index].queue.push_back(x);
   }
   check_network_state(flows_.id_limit() <= connections_.size());

@@ -71,8 +71,12 @@ private:
   static constexpr uint64_t no_ticket = UINT64_MAX;
 
   struct queued_message {
-    uint64_t ticket = 0;
-    transfer_request request;
+    uint64_t ticket = no_ticket;
+    node_id from = 0;
+    node_id to = 0;
+    uint64_t bytes = 0;
+    /// When the message has passed the limit of its edge.
+    duration edge_finish{0};
   };
 
   struct connection_state {
@@ -84,7 +88,7 @@ private:
     duration started{0};
     tcp_transmission transmission{};
     /// A message whose last segment is lost, and its retransmission time.
-    uint64_t stalled_ticket = no_ticket;
+    queued_message stalled{};
     duration timeout{0};
   };
 
@@ -106,7 +110,7 @@ private:
   /// Retransmits the last segment of a stalled message at `time` at the latest.
   void end_stall(size_t index, duration time);
   /// Announces a message whose last segment leaves the sender at `time`.
-  void deliver(connection& x, uint64_t ticket, duration time);
+  void deliver(connection& x, const queued_message& message, duration time);
   /// Recomputes all routes and restarts the flows with their remaining bytes.
   void reroute();
   void restore_connections(const std::vector<connection_state>& states,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "actors/network/bandwidth.hpp"
 #include "messages/fwd.hpp"
 
 #include <caf/actor.hpp>
@@ -20,11 +19,9 @@ struct transfer_request {
   node_id to = 0;
   /// Serialized size, without payloads that the receiving host already has.
   uint64_t bytes = 0;
-  /// The edge's own limit (`link.bandwidth`), in bytes per second.
-  double edge_bandwidth = unlimited;
-  /// The edge's own latency. It lengthens TCP's round trips, but is added to
-  /// the arrival time by the caller.
-  std::chrono::nanoseconds edge_latency{0};
+  /// Time until the message has passed the edge's own limit (`link.bandwidth`).
+  /// It overlaps with the transmission, and holds up no other edge.
+  std::chrono::nanoseconds edge_time{0};
 };
 
 /// Delays after which copies of a message are delivered: none if it is lost,

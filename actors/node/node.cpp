@@ -487,13 +487,13 @@ void node::route(node_id to, outgoing x) {
     return;
   }
   outbox_.count(*link, x.bytes);
-  auto transmitted = outbox_.bytes_to_transmit(to, x.content, x.bytes);
+  auto repeated = outbox_.repeated_bytes(to, x.content);
   if (events_.pass(to, x.stamp, x.versioned, x.bytes, x.content))
     return;
   // The receiver needs to know the view in which the message was sent.
   if (environment_->is_elastic && !events_.is_traced())
     x.content = caf::make_message(sent_in_view{x.stamp, std::move(x.content)});
-  outbox_.deliver(*link, std::move(x.content), transmitted);
+  outbox_.deliver(*link, std::move(x.content), x.bytes, repeated);
 }
 
 void node::schedule(duration delay, caf::message content) {

@@ -58,20 +58,21 @@ outbox::link* outbox::find(node_id to) {
   return i != links_.end() ? &*i : nullptr;
 }
 
-size_t outbox::bytes_to_transmit(node_id to, const caf::message& content,
-                                 size_t bytes) {
+size_t outbox::repeated_bytes(node_id to, const caf::message& content) {
   if (!network_.carries(to) || partitioned_.contains(to))
-    return bytes;
-  return bytes - network_.repeated_bytes(owner_.home_system(), to, content);
+    return 0;
+  return network_.repeated_bytes(owner_.home_system(), to, content);
 }
 
-void outbox::deliver(const link& target, caf::message&& content, size_t bytes) {
+void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
+                     size_t repeated) {
   if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
   if (network_.carries(target.to)) {
-    transfer x{{id_, target.to, bytes}, target.handle, std::move(content)};
+    transfer x{
+      {id_, target.to, bytes - repeated}, target.handle, std::move(content)};
     if (target.injector)
-      caf::anon_send(target.injector, std::move(x), network_.injector());
+      caf::anon_send(target.injector, std::move(x), bytes, network_.injector());
     else
       caf::anon_send(network_.injector(), std::move(x));
   } else if (target.injector) {

@@ -78,16 +78,17 @@ public:
     ++target.messages_sent;
   }
 
-  /// Returns the part of a message's `bytes` that has to be transmitted; see
-  /// `network_port::repeated_bytes`.
-  size_t bytes_to_transmit(node_id to, const caf::message& content,
-                           size_t bytes);
+  /// See `network_port::repeated_bytes`; 0 if the network does not carry the
+  /// message.
+  size_t repeated_bytes(node_id to, const caf::message& content);
 
   /// Call after each event of the node.
   void end_event() noexcept { network_.end_event(); }
 
   /// Sends an already counted message. Its stamp identifies the sender.
-  void deliver(const link& target, caf::message&& content, size_t bytes);
+  /// @param repeated the result of `repeated_bytes`
+  void deliver(const link& target, caf::message&& content, size_t bytes,
+               size_t repeated = 0);
 
   /// Sends an uncounted control message over all links without a delay
   /// injector, ordered after earlier messages.

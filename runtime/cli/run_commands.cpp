@@ -129,7 +129,8 @@ void declare_fork(CLI::App& app, fork_options& options) {
     ->required();
   add_settings_option(
     app, options.settings,
-    "Override a key of [link], [edge], [fault], [compute], "
+    "Override a key of [network], [host], [site], [link], [edge], [fault], "
+    "[compute], "
     "[node], [optimizer], [protocol] or [lr_schedule] after the "
     "fork, or raise training.steps or training.rounds (key=value); repeatable");
   app

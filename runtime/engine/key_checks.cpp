@@ -239,16 +239,19 @@ ineffective_network_keys(const run_plan& plan) {
   auto any_link
     = [&](auto has) { return std::ranges::any_of(network.links(), has); };
   auto has_latency
-    = any_link([](const auto& x) { return x.latency.count() > 0; })
-      || (!network.is_ideal() && plan.content.link.latency.count() > 0)
-      || !plan.content.link_overrides.empty();
+    = any_link([](const auto& x) { return x.latency.count() > 0; });
   std::vector<std::pair<std::string, std::string_view>> result;
+  const auto& hosts = network.description().hosts;
+  if (std::ranges::all_of(hosts, [](const auto& x) { return x.site == 0u; }))
+    for (auto key : {"uplink", "downlink", "latency", "packet_loss"})
+      result.emplace_back(fmt::format("site[0].{}", key),
+                          "all hosts are in this site");
   if (!any_link([](const auto& x) { return x.capacity != unlimited; }))
     result.emplace_back("network.queueing", "no link has a limited bandwidth");
   if (!has_latency
       && !any_link([](const auto& x) { return x.packet_loss > 0; }))
     for (auto key : {"network.congestion_control", "network.max_window"})
-      result.emplace_back(key, "the network has no latency or packet loss");
+      result.emplace_back(key, "[network] has no latency or packet loss");
   return result;
 }
 

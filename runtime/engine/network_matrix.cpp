@@ -192,8 +192,12 @@ void apply_network_matrix(const std::string& file, const file_digest& digest,
         row = rows.find({to, from});
       if (row == rows.end() && from != to)
         throw input_error(fmt::format(
-          "{}:{}: no row connects '{}' and '{}'; add one for each pair", file,
-          std::max({named[from], named[to], int64_t{1}}), from, to));
+          "{}:{}: no row connects '{}' and '{}'; add one for each pair{}", file,
+          std::max({named[from], named[to], int64_t{1}}), from, to,
+          named[from] > 0 && named[to] > 0
+            ? ""
+            : ", or put the host into a site; a node or server without a "
+              "[[host]] is a host named after its id"));
       network.paths.push_back(row != rows.end() ? row->second.link : defaults);
     }
 }

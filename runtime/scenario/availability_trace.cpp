@@ -44,7 +44,8 @@ bool is_trace_event(std::string_view text) {
 }
 
 bool is_trace_header(const std::vector<std::string>& fields) {
-  return fields.size() == 3 && !parse_trace_number<double>(fields[0])
+  return fields.size() == 3
+         && fields[0].find_first_of("0123456789") == std::string::npos
          && !is_trace_event(fields[1]);
 }
 

@@ -7,8 +7,6 @@
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
 
-#include <cmath>
-
 namespace authorization_test {
 
 using namespace caps;
@@ -49,9 +47,9 @@ TEST_CASE("a process may send only as itself or its nodes", "[authorization]") {
   CHECK(at_head(1, to_evaluator, from_node<node_offline>(3)) == "");
   CHECK(at_head(1, to_membership, from_node<view_bound>(3)) == "");
   CHECK(at_head(1, to_membership, from_node<node_joined>(1)) == "");
-  CHECK(at_head(1, to_hub,
-                link_report{1, {{3, 0, 8, 1, 0, 0, 0}}, {{0, 1, 0.1, 0.2}}})
-        == "");
+  CHECK(
+    at_head(1, to_hub, link_report{1, {{3, 0, 8, 0, 0, 0}}, {{0, 1, 0.1, 0.2}}})
+    == "");
 
   CHECK_THAT(at_head(1, to_hub, link_report{0, {}, {}}),
              contains("forged source process 0"));
@@ -111,17 +109,14 @@ TEST_CASE("the head checks each transfer", "[authorization]") {
   };
   const transfer_request valid{3, 0, 1000};
   CHECK(error_of(valid, {}) == "");
-  CHECK(error_of({1, 2, 0, 1e6, 24h}, {{1ms, 2ms}, 2}) == "");
+  CHECK(error_of({1, 2, 0, 24h}, {{1ms, 2ms}, 2}) == "");
   CHECK_THAT(error_of({2, 1}, {}), contains("forged source node 2"));
   CHECK_THAT(error_of({-1, 1}, {}), contains("forged source node -1"));
-  const transfer_request invalid[]{
-    {3, 4},
-    {3, -1},
-    {3, 0, UINT64_MAX},
-    {3, 0, 8, 0},
-    {3, 0, 8, std::nan("")},
-    {3, 0, 8, 1, -1ns},
-    {3, 0, 8, 1, std::chrono::nanoseconds::max()}};
+  const transfer_request invalid[]{{3, 4},
+                                   {3, -1},
+                                   {3, 0, UINT64_MAX},
+                                   {3, 0, 8, -1ns},
+                                   {3, 0, 8, std::chrono::nanoseconds::max()}};
   for (const auto& x : invalid)
     CHECK_THAT(error_of(x, {}), contains("out of range"));
   CHECK_THAT(error_of(valid, {{}, 3}), contains("out of range"));

@@ -103,8 +103,7 @@ bool is_valid(const remote_transfer& x, const placement& where) {
   const auto& request = x.request;
   return where.has(request.from) && where.has(request.to)
          && request.bytes <= transfer_bytes_max
-         && request.edge_bandwidth > 0 // false for NaN
-         && is_valid_delay(request.edge_latency)
+         && is_valid_delay(request.edge_time)
          && x.outcome.copies <= x.outcome.delays.size()
          && std::ranges::all_of(x.outcome.delays, is_valid_delay);
 }

@@ -34,6 +34,20 @@ std::vector<host_options> hosts_of_processes(recording_file& file) {
   return result;
 }
 
+/// Whether the recorded run had a simulated network, whose hosts then count
+/// instead of the processes.
+bool was_simulated(const network_options& network,
+                   const std::vector<std::string>& settings) {
+  auto assigned = assigned_values(settings);
+  auto recorded = [&](const char* key, bool is_set) {
+    return is_set && !assigned.contains(key);
+  };
+  return !network.hosts.empty() || !network.matrix.empty()
+         || recorded("network.uplink", network.uplink != "unlimited")
+         || recorded("network.downlink", network.downlink != "unlimited")
+         || recorded("network.latency", network.latency.count() > 0);
+}
+
 std::vector<network_parameter>
 initial_parameters(const network_options& network,
                    const std::vector<std::string>& settings) {
@@ -125,9 +139,9 @@ std::vector<std::string> notes_on(recording_file& file, const scenario& run,
       static_cast<double>(traffic.clock_uncertainty.count()) / 1e6));
   if (fit.is_confounded)
     result.emplace_back(
-      "All messages have about the same size, so latency and capacity can "
-      "stand in for each other. Record sync_sgd, or pass half the ping time "
-      "with --set network.latency=T.");
+      "All timed messages have about the same size, so latency and capacity "
+      "can stand in for each other. Pass half the ping time with --set "
+      "network.latency=T.");
   if (!fit.error)
     result.emplace_back("No message was sent between hosts.");
   else if (*fit.error > 0.15 && run.network.packet_loss == 0)
@@ -151,7 +165,7 @@ calibration calibrate(recording_file& file, loaded_scenario run,
   result.throughput = measured.throughput;
   result.compute = fit_compute(measured, x.accumulation_steps, !pooled);
   auto has_own_hosts = !x.network.hosts.empty();
-  if (!has_own_hosts)
+  if (!was_simulated(x.network, settings))
     x.network.hosts = hosts_of_processes(file);
   auto topology = plan_network(x.network, nodes, run.places);
   const auto& network = topology->description();
@@ -169,6 +183,10 @@ calibration calibrate(recording_file& file, loaded_scenario run,
     x.network.hosts.clear();
   set_compute(x, result.compute);
   set_network(x.network, network, result.network);
+  if (!x.network.hosts.empty() && !has_own_hosts)
+    result.notes.emplace_back(
+      "The scenario lists the nodes of some hosts. To change the node count or "
+      "to remove a server, calibrate with --pooled.");
   return result;
 }
 

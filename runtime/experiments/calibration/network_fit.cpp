@@ -91,9 +91,10 @@ public:
       if (best.parameters[i].status != fit_status::given)
         assess(best, result.parameters, i);
     result.error = evaluate(result.parameters).error;
-    result.is_confounded = !traffic_.has_different_sizes()
-                           && start[latency].status != fit_status::given
-                           && best.error > error_resolution;
+    result.is_confounded
+      = !traffic_.has_different_sizes()
+        && start[latency].status != fit_status::given
+        && (replay_.is_random() || best.error > error_resolution);
     auto is_reliable = !result.is_confounded && traffic_.has_aligned_clocks();
     for (auto& x : result.parameters)
       if (!is_reliable && x.status == fit_status::fitted)

@@ -155,7 +155,7 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
     if (link != links.end() && network->is_ideal())
       x.outcome = link->second.send(message.sent, x.request.bytes);
     else if (link != links.end())
-      link->second.apply_to(x, message.sent);
+      link->second.apply_to(x, message.sent, x.request.bytes);
     model.send(message.sent, x.request);
     result.push_back(to_seconds(x.outcome.delays[0]));
   }

@@ -14,6 +14,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <string>
@@ -34,6 +35,12 @@ fs::path fork_trace_directory(const fs::path& out, bool force) {
       "{}: already exists; choose another --out, or overwrite it with --force",
       result.string()));
   return result;
+}
+
+bool changes_network(const std::string& setting) {
+  return std::ranges::any_of(tables_of_setting(setting), [](const auto& x) {
+    return x == "network" || x == "host" || x == "site";
+  });
 }
 
 } // namespace
@@ -73,7 +80,8 @@ exit_code fork_run(const fork_options& options, const components& known) {
   reports.force = options.force;
   reports.origin = fmt::format("from {}, forked after event {}",
                                options.recording.string(), at);
-  if (plan.content.clock == "real") {
+  auto uses_traces = plan.content.clock == "real";
+  if (uses_traces) {
     auto times = fork_trace_directory(reports.out, options.force);
     plan = make_calibrated_plan(std::move(plan), file, times, known,
                                 consent_of(options, options.recording), &setup);
@@ -97,6 +105,9 @@ exit_code fork_run(const fork_options& options, const components& known) {
                      "membership changes next; to keep that change, choose an "
                      "event after the following run snapshot",
                      options.at, at));
+  if (uses_traces && std::ranges::any_of(changes, changes_network))
+    warn("the recorded delays stay in effect, and the new network settings add "
+         "to them; to predict another network, use 'calibrate'");
   reports.changes = prepare_fork(file, plan, at, changes, known);
   if (plan.changes)
     for (const auto& x : plan.changes->warnings())

@@ -1,10 +1,12 @@
 #include "runtime/recording/replay/fork.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/base/file_text.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -20,6 +22,23 @@ bool changes_update_rule(const std::string& setting) {
   return std::ranges::any_of(tables_of_setting(setting), [](const auto& x) {
     return x == "optimizer" || x == "lr_schedule" || x == "protocol";
   });
+}
+
+/// Adds the absolute path and the digest of a new matrix file, as a resolved
+/// scenario has them.
+std::vector<std::string> with_pinned_matrix(std::vector<std::string> settings) {
+  auto assigned = assigned_values(settings);
+  auto matrix = assigned.find("network.matrix");
+  if (matrix == assigned.end() || assigned.contains("network.matrix_digest"))
+    return settings;
+  auto file
+    = parse_setting("file=" + matrix->second)["file"].value_or(std::string{});
+  if (std::error_code unknown; std::filesystem::is_regular_file(file, unknown))
+    settings.push_back(
+      fmt::format("network={{matrix={}, matrix_digest=\"{}\"}}",
+                  toml_string(std::filesystem::absolute(file).string()),
+                  sha256_text(text_of_file(file))));
+  return settings;
 }
 
 } // namespace
@@ -146,7 +165,7 @@ prepare_fork(recording_file& file, run_plan& plan, int64_t after,
   std::erase_if(result,
                 [&](const scenario_change& x) { return x.after > after; });
   if (!settings.empty())
-    result.push_back({after, settings});
+    result.push_back({after, with_pinned_matrix(settings)});
   plan.changes.reset();
   if (!result.empty())
     plan.changes

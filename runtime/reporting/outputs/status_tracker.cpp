@@ -92,6 +92,9 @@ run_end status_tracker::assess(run_end end) const {
       end.degraded = true;
       end.warnings.insert(end.warnings.begin(), *text);
     }
+  // Lost nodes have their own warnings.
+  if (!late_edge_.empty() && !end.degraded)
+    end.warnings.push_back(late_edge_);
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
@@ -116,6 +119,7 @@ void status_tracker::notify(const run_event& event) {
                fmt::format("view {}: {}", view.number, view.cause));
     },
     [&](const link_report& x) { check_links(x); },
+    [&](const edge_row& x) { check_edge(x); },
     [&](const node_event& x) { record(x.severity, x.text); },
     [&](const node_loss& x) {
       record(event_severity::degraded, x.report.text);
@@ -153,6 +157,15 @@ void status_tracker::check_row(const metrics_row& row) {
     last_loss_ = *loss;
   }
   consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
+}
+
+void status_tracker::check_edge(const edge_row& row) {
+  if (late_edge_.empty() && row.missed >= 3
+      && 4 * row.missed > 3 * row.messages_sent)
+    late_edge_ = fmt::format(
+      "node {} stopped waiting for {} of {} messages from node {}; if the "
+      "links are slow, increase communication.timeout",
+      row.to, row.missed, row.messages_sent, row.from);
 }
 
 void status_tracker::check_links(const link_report& report) {

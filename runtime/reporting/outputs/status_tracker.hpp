@@ -40,6 +40,7 @@ public:
 private:
   void check_row(const metrics_row& row);
   void check_links(const link_report& report);
+  void check_edge(const edge_row& row);
   void record(event_severity severity, std::string text);
   std::optional<std::string> consensus_warning() const;
   std::optional<std::string> loss_warning() const;
@@ -58,6 +59,8 @@ private:
   double time_ = 0;
   std::multimap<double, std::string> timed_warnings_;
   std::optional<straggler_bias> stragglers_;
+  /// Describes an edge on which nearly all messages timed out; empty for none.
+  std::string late_edge_;
   bool messages_replaced_ = false;
   bool degraded_ = false;
   std::vector<std::string> warnings_;

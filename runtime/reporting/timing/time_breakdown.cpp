@@ -45,15 +45,21 @@ node_time mean_time(const std::vector<node_time>& nodes) {
   return result;
 }
 
+/// Whether the nodes spend most of their time on latency.
+bool is_latency_bound(const time_breakdown& x) {
+  return fraction_of(mean_time(x.nodes), &node_time::latency) > 0.5;
+}
+
 /// Returns null if there is none.
 const link_load* find_bottleneck(const time_breakdown& x) {
   double transfer = 0;
   for (const auto& node : x.nodes)
     if (!node.is_server)
       transfer = std::max(transfer, fraction_of(node, &node_time::transfer));
+  auto is_link_bound = !is_latency_bound(x);
   auto result = std::ranges::find_if(x.links, [&](const link_load& link) {
     return link.utilization >= saturated_utilization
-           || (link.active_utilization >= limiting_utilization
+           || (is_link_bound && link.active_utilization >= limiting_utilization
                && std::min(link.utilization, transfer) >= significant_fraction);
   });
   return result != x.links.end() ? &*result : nullptr;
@@ -161,7 +167,8 @@ std::vector<node_time> overview_of(const time_breakdown& x) {
 std::string bottleneck_text(const time_breakdown& x) {
   auto bottleneck = find_bottleneck(x);
   if (bottleneck == nullptr)
-    return fmt::format("No link is a bottleneck. The busiest is {}.",
+    return fmt::format("No link is a bottleneck{}. The busiest is {}.",
+                       is_latency_bound(x) ? ", but latency is" : "",
                        link_text(x.links.front()));
   auto similar = std::ranges::count_if(x.links, [&](const link_load& link) {
     return &link != bottleneck

@@ -123,6 +123,8 @@ private:
     if (text.find('\0') != text.npos)
       throw input_error(fmt::format(
         "{}: contains NUL bytes; expected uncompressed UTF-8 text", file_));
+    if (text.starts_with("\xEF\xBB\xBF")) // a byte order mark
+      text.erase(0, 3);
     edge_collector edges{empty_graph(nodes, directed_), "line"};
     std::istringstream lines{std::move(text)};
     std::string line;

@@ -154,12 +154,12 @@ TEST_CASE("slow start doubles the window and restarts after idling",
   constexpr uint64_t bytes = 200'000;
   network_model cubic{network_of(2, unlimited, 50ms), 1};
   CHECK(is_close(transfer_time(cubic, 0s, bytes), 0.35));
-  CHECK(is_close(transfer_time(cubic, 500ms, bytes), 0.05));
+  CHECK(is_close(transfer_time(cubic, 500ms, bytes / 2), 0.05));
   CHECK(is_close(transfer_time(cubic, 60s, bytes), 0.35));
   network_model bbr{
     network_of(2, unlimited, 50ms, 0, {congestion_control::bbr}), 1};
   CHECK(is_close(transfer_time(bbr, 0s, bytes), 0.35));
-  CHECK(is_close(transfer_time(bbr, 60s, bytes), 0.05));
+  CHECK(is_close(transfer_time(bbr, 60s, bytes / 2), 0.05));
 }
 
 TEST_CASE("the socket buffers limit a long path", "[network_model]") {
@@ -189,12 +189,12 @@ TEST_CASE("a connection delivers all messages in order", "[network_model]") {
 }
 
 TEST_CASE("small messages leave a host one after another", "[network_model]") {
-  auto alone = packetize(20'000).wire_bytes / 1e6;
+  auto alone = packetize(12'000).wire_bytes / 1e6;
   for (auto is_fair : {false, true}) {
     network_model model{
       network_of(4, 1e6, 0s, 0, {.is_fair_queueing = is_fair}), 1};
     for (node_id to : {1, 2, 3})
-      model.send(0s, {0, to, 20'000});
+      model.send(0s, {0, to, 12'000});
     for (auto [ticket, time] : drain(model))
       CHECK(is_close(seconds(time),
                      alone * (is_fair ? 3 : static_cast<double>(ticket + 1)),

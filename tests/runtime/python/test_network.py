@@ -148,7 +148,16 @@ def test_six_hosts_behind_token_buckets(box, settings, measured):
         (["host=[{nodes=[0, 1], uplink='8Mbit/s'}]"], 4),
         # Node 0 sends its parameters once to the host of the three others, and acknowledges theirs.
         (["host=[{nodes=[0], uplink='8Mbit/s'}, {nodes=[1, 2, 3]}]"], 1.07),
-        (["network.message_overhead=1us", "link.bandwidth=8Mbit/s"], 1),
+        # An edge's limit counts no headers, and does not hold up other edges.
+        (["network.message_overhead=1us", "link.bandwidth=8Mbit/s"], 0.95),
+        (
+            [
+                "network.latency=1us",
+                "link.bandwidth=8Mbit/s",
+                "host=[{nodes=[0, 1]}, {nodes=[2, 3]}]",
+            ],
+            0.95,
+        ),
     ],
 )
 def test_messages_per_step_on_the_bottleneck(box, settings, per_step):
@@ -178,6 +187,11 @@ def test_latencies_add_up_along_a_route(box):
     found = {(x, y): round(1e3 * (end - start)) for x, y, start, end, _ in messages(box)}
     expected = {(0, 1): 3, (0, 2): 16, (2, 0): 16, (1, 3): 32, (3, 1): 24, (2, 3): 30, (3, 2): 40}
     assert {x: found[x] for x in expected} == expected
+
+
+def test_messages_that_always_time_out_cause_a_warning(box):
+    box.train("s", "network.uplink=400kbit/s", "communication.timeout=500ms")
+    assert any("stopped waiting" in x or "timeout" in x for x in summary(box)["warnings"])
 
 
 def test_packet_loss_delays_messages_and_loses_none(box):
@@ -230,6 +244,15 @@ def test_a_fork_changes_the_network(box, before, change, is_faster):
     box.command(*fork, "--from-start", "--out=from_start")
     assert events(box, "from_start") == events(box, "fork")
     box.command("replay", "fork/run.caps", "--verify")
+
+
+def test_a_fork_pins_its_matrix(box):
+    box.train("s", "nodes.count=2")
+    (box.path / "m.csv").write_text("from,to,latency\n0,1,50ms\n")
+    box.command("fork", "out/run.caps", "--at=10", "--set=network.matrix=m.csv", "--out=fork")
+    box.command("replay", "fork/run.caps", "--verify")
+    (box.path / "m.csv").write_text("from,to,latency\n0,1,60ms\n")
+    assert "SHA-256" in box.command("replay", "fork/run.caps", "--verify", code=2)
 
 
 def test_a_fork_cannot_move_nodes(box):

@@ -123,7 +123,7 @@ def test_hosts_share_the_link_of_a_site(box):
         check_limit(box, "--hosts=hosts.toml", "site")
 
 
-@pytest.mark.parametrize(("fault", "copies"), [("duplicate", 2), ("drop", 0)])
+@pytest.mark.parametrize(("fault", "copies"), [("duplicate", 2), ("message_loss", 0)])
 def test_link_faults_apply_in_processes(box, fault, copies):
     settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=30"]
     settings += [f"edge=[{{from=0, to=1, {fault}=1.0}}]"]

@@ -177,7 +177,14 @@ def test_edge_bandwidth_is_a_link(sandbox):
 def test_no_bottleneck(sandbox, settings):
     result = breakdown(sandbox, *settings)
     assert result["bottleneck"] is None
-    assert result["findings"][1].startswith("No link is a bottleneck. The busiest is the uplink")
+    assert result["findings"][1].startswith("No link is a bottleneck")
+    assert "The busiest is the uplink" in result["findings"][1]
+
+
+def test_latency_is_the_bottleneck_of_an_all_reduce(sandbox):
+    network = "network={uplink='30Mbit/s', latency='20ms'}"
+    result = breakdown(sandbox, "protocol.name=allreduce_sgd", network)
+    assert result["findings"][1].startswith("No link is a bottleneck, but latency is.")
 
 
 def test_offline_time(sandbox):
