@@ -190,8 +190,8 @@ def test_latencies_add_up_along_a_route(box):
 
 
 def test_messages_that_always_time_out_cause_a_warning(box):
-    box.train("s", "network.uplink=400kbit/s", "communication.timeout=500ms")
-    assert any("stopped waiting" in x or "timeout" in x for x in summary(box)["warnings"])
+    box.train("s", "network.uplink=400kbit/s", "communication.timeout=800ms")
+    assert "increase communication.timeout" in summary(box)["warnings"][0]
 
 
 def test_packet_loss_delays_messages_and_loses_none(box):
