@@ -1,6 +1,7 @@
 # Third-party libraries, all through imported targets, so that their headers
 # are SYSTEM. bootstrap lists their Debian packages.
 find_package(CAF 0.17.6 REQUIRED COMPONENTS io)
+find_package(CURL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(Threads REQUIRED)
 find_package(spdlog REQUIRED)

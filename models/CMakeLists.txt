@@ -67,6 +67,7 @@ caps_sources(models GROUP data
   data/partition_shards.cpp
   data/preprocessing.cpp
   data/private_data.cpp
+  data/published_data.cpp
   data/resharding.cpp
   data/row_dataset.cpp
   data/sample_source.cpp
@@ -77,6 +78,7 @@ caps_sources(models GROUP data
   data/token_dataset.cpp
   data/token_sequence.cpp
   io/atomic_file.cpp
+  io/cache_folder.cpp
   io/csv_records.cpp
   io/csv_table.cpp
   io/folder_entries.cpp

@@ -47,6 +47,10 @@ registry<dataset_factory> built_in_datasets() {
               "next-token prediction on a text or token file, or on a folder "
               "with train and test files",
               make_text_factory});
+  result.add({"tiny_shakespeare",
+              "Tiny Shakespeare, 1,115,394 characters of plays, read like text "
+              "(Karpathy 2015)",
+              make_tiny_shakespeare_factory});
   return result;
 }
 

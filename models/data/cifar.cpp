@@ -109,27 +109,15 @@ dataset_pair load(const data_source& source, const cifar_layout& layout,
                              source.saved.get(), layout.class_names);
 }
 
-dataset_search wanted(const std::string& dataset, const std::string& archive,
-                      std::vector<std::string> subdirectories,
-                      const std::string& probe) {
-  dataset_search result;
-  result.dataset = dataset;
-  result.subdirectories = std::move(subdirectories);
-  result.probe = {probe};
-  result.hint
-    = fmt::format("unpack {} (https://www.cs.toronto.edu/~kriz/cifar.html) and "
-                  "set data.path or CAPS_DATA_DIR to its directory",
-                  archive);
-  return result;
-}
-
 class cifar10_factory : public dataset_factory {
 public:
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
-    layout.wanted
-      = wanted("CIFAR-10", "cifar-10-binary.tar.gz",
-               {"cifar-10-batches-bin", "cifar10"}, "data_batch_1.bin");
+    layout.wanted = {"CIFAR-10",
+                     "cifar10",
+                     {"cifar-10-batches-bin"},
+                     {"data_batch_1.bin"},
+                     ""};
     layout.labels = {{"class", 10}};
     layout.class_names = {"airplane", "automobile", "bird",  "cat",  "deer",
                           "dog",      "frog",       "horse", "ship", "truck"};
@@ -151,8 +139,8 @@ public:
 
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
-    layout.wanted = wanted("CIFAR-100", "cifar-100-binary.tar.gz",
-                           {"cifar-100-binary", "cifar100"}, "train.bin");
+    layout.wanted
+      = {"CIFAR-100", "cifar100", {"cifar-100-binary"}, {"train.bin"}, ""};
     layout.labels = {{"coarse", 20}, {"fine", 100}};
     layout.train_files = {"train.bin"};
     layout.test_file = "test.bin";

@@ -1,10 +1,10 @@
 #include "models/data/data_search.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/data/published_data.hpp"
 
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <filesystem>
 
 namespace caps {
@@ -15,6 +15,7 @@ std::vector<data_directory> places(const data_source& source,
                                    const dataset_search& wanted) {
   std::vector<data_directory> result;
   auto add = [&](const std::filesystem::path& base, bool chosen) {
+    result.push_back({(base / wanted.name).string(), chosen});
     for (const auto& subfolder : wanted.subdirectories)
       result.push_back({(base / subfolder).string(), chosen});
     result.push_back({base.string(), chosen});
@@ -23,8 +24,7 @@ std::vector<data_directory> places(const data_source& source,
     add(source.path, true);
     return result;
   }
-  if (auto folder = std::getenv("CAPS_DATA_DIR"); folder && *folder != '\0')
-    add(folder, false);
+  add(data_folder(), false);
   if (!wanted.system_directory.empty())
     result.push_back({wanted.system_directory, false});
   return result;
@@ -42,10 +42,10 @@ data_directory find_data(const data_source& source,
   for (const auto& place : candidates)
     searched.push_back(place.path);
   throw data_error(fmt::format(
-    "no {} data: {} not found{}; {}", wanted.dataset, wanted.probe.front(),
-    searched.empty() ? " (neither data.path nor CAPS_DATA_DIR is set)"
-                     : " in " + join(searched),
-    wanted.hint));
+    "no {} data: {} not found in {}; {}run 'caps_runtime download {}'; {}",
+    wanted.dataset, wanted.probe.front(), join(searched),
+    source.path.empty() ? "" : "correct data.path, or remove it and ",
+    wanted.name, offline_instructions(wanted.name)));
 }
 
 std::optional<std::string> find_file(const std::string& folder,

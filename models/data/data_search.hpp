@@ -12,14 +12,14 @@ namespace caps {
 struct dataset_search {
   /// Name of the dataset in messages.
   std::string dataset;
-  /// Subdirectories to try before each search directory itself.
+  /// Its key in `published_datasets()`.
+  std::string name;
+  /// Subdirectories to try after `name` and before the search directory itself.
   std::vector<std::string> subdirectories;
   /// Alternative names of a file that identifies the directory.
   std::vector<std::string> probe;
   /// Install directory of the system package; may be empty.
   std::string system_directory;
-  /// How to get the data, for the error message.
-  std::string hint;
 };
 
 /// A directory that contains the dataset.
@@ -31,8 +31,8 @@ struct data_directory {
 };
 
 /// Locates a dataset in `source.path` if set, and otherwise in
-/// `$CAPS_DATA_DIR`, then in the system directory.
-/// @throws data_error listing the searched directories
+/// `data_folder()`, then in the system directory.
+/// @throws data_error with the searched directories and how to get the data
 data_directory find_data(const data_source& source,
                          const dataset_search& wanted);
 

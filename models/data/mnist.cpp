@@ -111,18 +111,17 @@ private:
 std::unique_ptr<dataset_factory> make_mnist_factory() {
   dataset_search wanted;
   wanted.dataset = "MNIST";
-  wanted.subdirectories = {"mnist", "MNIST"};
-  wanted.hint
-    = "set data.path or CAPS_DATA_DIR to a directory with its four IDX files";
+  wanted.name = "mnist";
+  wanted.subdirectories = {"MNIST"};
   return std::make_unique<mnist_factory>(std::move(wanted), false);
 }
 
 std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
   dataset_search wanted;
   wanted.dataset = "Fashion-MNIST";
-  wanted.subdirectories = {"fashion_mnist", "fashion-mnist", "FashionMNIST"};
+  wanted.name = "fashion_mnist";
+  wanted.subdirectories = {"fashion-mnist", "FashionMNIST"};
   wanted.system_directory = "/usr/share/datasets/fashion-mnist";
-  wanted.hint = "install it with: apt-get install dataset-fashion-mnist";
   return std::make_unique<mnist_factory>(std::move(wanted), true);
 }
 

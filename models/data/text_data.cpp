@@ -132,7 +132,7 @@ corpus binary_corpus(const std::vector<std::string>& files,
   return result;
 }
 
-class text_factory final : public dataset_factory {
+class text_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.choice(
@@ -229,10 +229,27 @@ private:
   double test_fraction_ = text_test_fraction;
 };
 
+class tiny_shakespeare_factory final : public text_factory {
+public:
+  dataset_pair make(const data_source& source) const override {
+    const std::vector<std::string> names{"input.txt"};
+    auto folder = find_data(
+      source,
+      {"Tiny Shakespeare", "tiny_shakespeare", {"tinyshakespeare"}, names, ""});
+    auto located = source;
+    located.path = require_file(folder.path, names);
+    return text_factory::make(located);
+  }
+};
+
 } // namespace
 
 std::unique_ptr<dataset_factory> make_text_factory() {
   return std::make_unique<text_factory>();
+}
+
+std::unique_ptr<dataset_factory> make_tiny_shakespeare_factory() {
+  return std::make_unique<tiny_shakespeare_factory>();
 }
 
 } // namespace caps

@@ -1,8 +1,8 @@
 #include "models/io/image_cache.hpp"
 
 #include "models/base/checksums.hpp"
+#include "models/io/cache_folder.hpp"
 
-#include <cstdlib>
 #include <filesystem>
 
 #include <fcntl.h>
@@ -14,19 +14,6 @@ namespace caps {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// Returns the user's cache directory; empty if there is none.
-fs::path cache_folder() {
-  auto variable = [](const char* name) -> fs::path {
-    auto value = std::getenv(name);
-    return value == nullptr ? "" : value;
-  };
-  if (auto own = variable("XDG_CACHE_HOME"); own.is_absolute())
-    return own / "caps";
-  if (auto home = variable("HOME"); home.is_absolute())
-    return home / ".cache" / "caps";
-  return {};
-}
 
 int open_cache(const fs::path& path, uint64_t content) {
   for (int attempt = 0; attempt < 2; ++attempt) {

@@ -24,6 +24,7 @@ Exit codes: 0 success, 1 system error, 2 invalid scenario or command line,
 130 interrupted (partial results are saved).
 
 Examples:
+  caps_runtime download fashion_mnist
   caps_runtime --scenario scenarios/ring3.toml
   caps_runtime --scenario scenarios/ring3.toml --set optimizer.lr=0.05 --seed 7
   caps_runtime --scenario scenarios/ring3.toml --processes 3

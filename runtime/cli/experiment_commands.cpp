@@ -16,6 +16,7 @@ namespace {
 
 void declare_compare(CLI::App& app, compare_options& options) {
   app.add_option("scenarios", options.scenarios, "Scenario files (TOML)")
+    ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
   add_settings_option(
@@ -37,6 +38,7 @@ void declare_compare(CLI::App& app, compare_options& options) {
 
 void declare_study(CLI::App& app, study_options& options) {
   app.add_option("study", options.file, "Study file (TOML)")
+    ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
   add_settings_option(
@@ -153,6 +155,7 @@ void declare_new(CLI::App& app, new_protocol_options& options) {
 
 void declare_chaos(CLI::App& app, chaos_test_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+    ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
   add_settings_option(app, options.settings,

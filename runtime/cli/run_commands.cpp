@@ -1,5 +1,7 @@
+#include "models/data/published_data.hpp"
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/download/download_dataset.hpp"
 #include "runtime/experiments/runner/elected_run.hpp"
 #include "runtime/experiments/runner/fork_run.hpp"
 #include "runtime/experiments/runner/resume_run.hpp"
@@ -66,6 +68,7 @@ exit_code run_command(const candidate_options& options,
 
 void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option("--scenario", options.scenario, "Scenario file to run (TOML)")
+    ->transform(local_or_installed)
     ->type_name("PATH");
   app
     .add_option("--out", options.out,
@@ -96,10 +99,33 @@ void declare_run(CLI::App& app, candidate_options& options) {
 
 void declare_check(CLI::App& app, run_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
+    ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
   add_override_options(app, options);
   add_json_option(app, options);
+}
+
+void declare_download(CLI::App& app, download_options& options) {
+  std::vector<std::string> names;
+  for (const auto& entry : published_datasets())
+    names.push_back(entry.first);
+  app
+    .add_option("dataset", options.dataset,
+                "Dataset to store in $CAPS_DATA_DIR [~/.cache/caps/datasets]")
+    ->required()
+    ->check(CLI::IsMember(names));
+  app
+    .add_option("--mirror", options.mirror,
+                "Directory with the dataset's files (http, https or file URL) "
+                "[the official site]")
+    ->type_name("URL");
+  app
+    .add_option("--sha256", options.checksums,
+                "Also accept a file with this checksum, such as a repacked "
+                "archive; repeatable")
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false);
 }
 
 void declare_resume(CLI::App& app, resume_options& options) {
@@ -156,6 +182,8 @@ void add_run_commands(command_line& cli) {
     "check",
     "Validate a scenario and print its resolved settings and estimated cost.",
     declare_check, validate_scenario);
+  cli.add("download", "Download a standard dataset and verify its checksums.",
+          declare_download, download_dataset);
   cli.add("resume", "Resume an interrupted, killed or failed run.",
           declare_resume, resume_run);
   cli.add("fork", "Branch a recording at an event, with new settings.",

@@ -2,6 +2,16 @@
 
 namespace caps {
 
+std::string local_or_installed(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code unknown;
+  auto program = fs::read_symlink("/proc/self/exe", unknown);
+  auto example = program.parent_path().parent_path() / "share/caps" / path;
+  return !fs::exists(path, unknown) && fs::is_regular_file(example, unknown)
+           ? example.string()
+           : path;
+}
+
 void add_recording_argument(CLI::App& app, const std::string& name,
                             std::filesystem::path& result) {
   app.add_option(name, result, "Recording (run.caps) or run directory")

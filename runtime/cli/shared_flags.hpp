@@ -10,6 +10,11 @@
 
 namespace caps {
 
+/// Returns `path` if it exists, or else the installed example of that name, so
+/// that `scenarios/ring3.toml` works without a clone. If there is neither,
+/// returns `path`.
+std::string local_or_installed(const std::string& path);
+
 /// Adds a required argument that takes a recording or its run directory.
 void add_recording_argument(CLI::App& app, const std::string& name,
                             std::filesystem::path& result);

@@ -1,5 +1,6 @@
 # Running a scenario with all its outputs, and the tools built on that: studies,
-# calibration, analyses, chaos tests and the protocol conformance suite.
+# calibration, analyses, chaos tests, the protocol conformance suite and
+# dataset downloads.
 caps_library(experiments OPTIMIZE -Og
   LINK caps::reporting)
 
@@ -35,6 +36,11 @@ caps_sources(experiments GROUP experiments
 caps_sources(experiments GROUP scaffold
   scaffold/new_protocol.cpp
   scaffold/templates.cpp)
+
+caps_sources(experiments GROUP download
+  download/download_dataset.cpp
+  download/fetch_url.cpp)
+target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
 caps_sources(experiments GROUP failover
   runner/elected_run.cpp

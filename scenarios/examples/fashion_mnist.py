@@ -1,11 +1,15 @@
-"""Fashion-MNIST from the Debian package dataset-fashion-mnist, so that no download is needed."""
+"""Fashion-MNIST from `caps_runtime download fashion_mnist` or Debian's dataset-fashion-mnist."""
 
 import gzip
+import os
 from pathlib import Path
 
 import torch
 
-FOLDER = Path("/usr/share/datasets/fashion-mnist")
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+DOWNLOAD = Path(os.environ.get("CAPS_DATA_DIR") or CACHE / "caps/datasets", "fashion_mnist")
+PACKAGE = Path("/usr/share/datasets/fashion-mnist")
+FOLDER = PACKAGE if PACKAGE.exists() else DOWNLOAD
 
 
 def read_idx(name, header_bytes):

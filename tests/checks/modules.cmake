@@ -22,5 +22,5 @@ set(modules_runtime
   reporting/timing reporting/report reporting/landscape reporting/viewer
   experiments/calibration experiments/runner experiments/analysis
   experiments/study experiments/chaos experiments/conformance
-  experiments/scaffold
+  experiments/scaffold experiments/download
   cli)

@@ -73,14 +73,12 @@ TEST_CASE("an explicit path accepts any data in MNIST format", "[mnist]") {
 
 TEST_CASE("a missing dataset reports the search paths and how to install it",
           "[mnist]") {
-  environment no_folder{"CAPS_DATA_DIR", std::nullopt};
   temporary_folder empty;
   auto chosen = load_error("fashion_mnist", empty.path());
   CHECK(contains(chosen, "train-images-idx3-ubyte"));
   CHECK(contains(chosen, empty.path() + "/fashion-mnist, "));
-  CHECK(contains(chosen, "apt-get install dataset-fashion-mnist"));
+  CHECK(contains(chosen, "caps_runtime download fashion_mnist"));
   CHECK_FALSE(contains(chosen, system_folder)); // no fallback from data.path
-  CHECK(contains(load_error("mnist"), "neither data.path nor CAPS_DATA_DIR"));
   environment folder{"CAPS_DATA_DIR", empty.path()};
   CHECK(contains(load_error("mnist"), empty.path() + "/mnist, "));
 }

@@ -5,6 +5,7 @@
 #include "actors/node/protocol.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/partition.hpp"
+#include "models/data/published_data.hpp"
 #include "models/nets/net.hpp"
 #include "models/optim/optimizer.hpp"
 #include "runtime/scenario/topology/graph.hpp"
@@ -163,7 +164,7 @@ TEST_CASE("a model that does not fit the data is rejected", "[bad_input]") {
     "width] of at least 12 x 12 pixels, got shape [1, 8, 8]");
 }
 
-TEST_CASE("missing data names the package to install", "[bad_input]") {
+TEST_CASE("missing data names the download command", "[bad_input]") {
   cli_sandbox sandbox{"[data]\nname = \"fashion_mnist\"\npath = \"nowhere\"\n"};
   auto nowhere = (sandbox / "nowhere").string();
   check_rejected(sandbox, sandbox.train(),
@@ -171,7 +172,9 @@ TEST_CASE("missing data names the package to install", "[bad_input]") {
                  "in "
                    + nowhere + "/fashion_mnist, " + nowhere + "/fashion-mnist, "
                    + nowhere + "/FashionMNIST, " + nowhere
-                   + "; install it with: apt-get install dataset-fashion-mnist",
+                   + "; correct data.path, or remove it and run 'caps_runtime "
+                     "download fashion_mnist'; "
+                   + caps::offline_instructions("fashion_mnist"),
                  3);
 }
 

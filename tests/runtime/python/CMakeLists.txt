@@ -39,6 +39,7 @@ set(names
   calibrate
   federated_data
   availability
+  download
   edge_list
   robust
   federated

@@ -1,0 +1,101 @@
+#include "runtime/experiments/download/download_dataset.hpp"
+
+#include "models/base/file_digest.hpp"
+#include "models/base/file_text.hpp"
+#include "models/data/published_data.hpp"
+#include "models/io/atomic_file.hpp"
+#include "models/io/folder_entries.hpp"
+#include "runtime/experiments/download/fetch_url.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Creates `folder` and waits until no other download uses it.
+unique_fd lock_download_folder(const fs::path& folder) {
+  std::error_code problem;
+  fs::create_directories(folder, problem);
+  if (problem)
+    throw error(fmt::format(
+      "cannot create {}: {}; set CAPS_DATA_DIR to a writable directory",
+      folder.string(), problem.message()));
+  unique_fd result{::open(folder.c_str(), O_RDONLY | O_CLOEXEC)};
+  ::flock(result.get(), LOCK_EX); // some network file systems have no locks
+  return result;
+}
+
+bool is_accepted(const std::string& checksum, const published_file& file,
+                 const download_options& options) {
+  return checksum == file.sha256
+         || std::ranges::count(options.checksums, checksum) > 0;
+}
+
+std::string fetch_verified(const published_file& file,
+                           const download_options& options) {
+  auto url = options.mirror.empty()
+               ? published_datasets().at(options.dataset).url
+               : options.mirror;
+  url += (url.ends_with('/') ? "" : "/") + file.name;
+  print("downloading {}\n", url);
+  flush_standard_output();
+  std::string content;
+  try {
+    content = fetch_url(url);
+  } catch (const data_error& e) {
+    throw data_error(fmt::format("{}; try again or use --mirror; {}", e.what(),
+                                 offline_instructions(options.dataset)));
+  }
+  if (auto found = sha256_text(content); !is_accepted(found, file, options))
+    throw data_error(fmt::format(
+      "{} has SHA-256 {}, expected {}; try again or use another --mirror", url,
+      found, file.sha256));
+  return content;
+}
+
+/// Moves the files of an archive's top directory next to the archive.
+void unpack_archive(const fs::path& archive) {
+  auto folder = archive.parent_path();
+  auto staging = folder / "unpacking.tmp";
+  fs::remove_all(staging);
+  fs::create_directory(staging);
+  run_subprocess(
+    {"tar", "--extract", "--gzip", "--no-same-owner", "--strip-components=1",
+     "--file", fs::absolute(archive).string(), "--directory", staging.string()},
+    "tar", {});
+  for (const auto& file : folder_entries(staging))
+    fs::rename(file, folder / file.filename());
+  fs::remove(staging);
+}
+
+} // namespace
+
+exit_code download_dataset(const download_options& options) {
+  auto folder = data_folder() / options.dataset;
+  auto lock = lock_download_folder(folder);
+  for (const auto& file : published_datasets().at(options.dataset).files) {
+    auto path = folder / file.name;
+    if (!is_accepted(sha256_text(text_of_file(path)), file, options)) {
+      auto content = fetch_verified(file, options);
+      atomic_file out{path};
+      out.write(std::as_bytes(std::span{content}));
+      out.commit();
+    }
+    if (file.name.ends_with(".tar.gz"))
+      unpack_archive(path);
+  }
+  print("{} is in {}\n", options.dataset, folder.string());
+  flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps
