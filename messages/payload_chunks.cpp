@@ -34,10 +34,15 @@ std::vector<tensor_payload> to_payload_chunks(std::string bytes) {
   auto most = payload_bytes_max();
   if (bytes.size() > payload_chunks_max * most)
     throw std::length_error("data exceeds the maximum message size");
+  return to_payload_chunks(std::move(bytes), most);
+}
+
+std::vector<tensor_payload> to_payload_chunks(std::string bytes,
+                                              size_t chunk_bytes) {
   auto whole = std::make_shared<const std::string>(std::move(bytes));
   std::vector<tensor_payload> result;
-  for (size_t at = 0; at < whole->size(); at += most) {
-    auto part = std::string_view{*whole}.substr(at, most);
+  for (size_t at = 0; at < whole->size(); at += chunk_bytes) {
+    auto part = std::string_view{*whole}.substr(at, chunk_bytes);
     result.emplace_back(element_type::uint8,
                         std::vector{static_cast<int64_t>(part.size())},
                         std::make_shared<string_slice_storage>(whole, part));

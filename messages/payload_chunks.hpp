@@ -18,6 +18,11 @@ constexpr size_t payload_chunks_max = 48;
 ///   chunks
 std::vector<tensor_payload> to_payload_chunks(std::string bytes);
 
+/// Splits a byte string into payloads of at most `chunk_bytes` bytes, without
+/// copying.
+std::vector<tensor_payload> to_payload_chunks(std::string bytes,
+                                              size_t chunk_bytes);
+
 /// Returns views of the chunks' bytes, in order, valid as long as the payloads.
 /// @pre the payloads are in host memory, like those from `to_payload_chunks`
 std::vector<std::string_view>

@@ -64,7 +64,8 @@ stream_pair streams_between(between what) {
 /// Sends a message over a link. The receiver echoes it if `answers` is set.
 class ping_pong {
 public:
-  ping_pong(between what, size_t payload_bytes, bool answers) {
+  ping_pong(between what, size_t payload_bytes, bool answers)
+    : storage_(payload_bytes), bytes_(static_cast<int64_t>(payload_bytes)) {
     config_.add_message_types<caf::id_block::caps_messages>();
     system_ = std::make_unique<caf::actor_system>(config_);
     auto streams = streams_between(what);
@@ -89,13 +90,7 @@ public:
     far_->start();
     for (size_t i = 0; i < 2; ++i)
       threads_[i] = std::thread{[this, i] { io_[i].run(); }};
-    parameters content;
-    auto storage = std::make_shared<host_storage>(payload_bytes);
-    std::memset(storage->data(), 1, payload_bytes);
-    content.weights = {element_type::uint8,
-                       {static_cast<int64_t>(payload_bytes)},
-                       std::move(storage)};
-    message_ = caf::make_message(content);
+    std::memset(storage_.data(), 1, payload_bytes);
   }
 
   ~ping_pong() {
@@ -108,7 +103,12 @@ public:
   }
 
   void operator()() {
-    near_->send(0, 1, message_);
+    // A link would not copy the same payload object again.
+    parameters content;
+    content.weights
+      = {element_type::uint8, bytes_,
+         std::shared_ptr<const payload_storage>{&storage_, [](auto*) {}}};
+    near_->send(0, 1, caf::make_message(std::move(content)));
     done_.acquire();
   }
 
@@ -116,6 +116,8 @@ private:
   using guard
     = boost::asio::executor_work_guard<boost::asio::io_context::executor_type>;
 
+  host_storage storage_;
+  int64_t bytes_;
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
   boost::asio::io_context io_[2];
@@ -123,7 +125,6 @@ private:
   std::shared_ptr<wire_link> near_;
   std::shared_ptr<wire_link> far_;
   std::thread threads_[2];
-  caf::message message_;
   std::binary_semaphore done_{0};
 };
 

@@ -180,7 +180,7 @@ public:
     auto bytes = serialize_share(std::move(x));
     std::lock_guard lock{mutex_};
     if (auto hub = caf::actor_cast<caf::actor>(hub_))
-      send_snapshot(hub, process_, bytes);
+      send_snapshot(hub, process_, std::move(bytes));
   }
 
   /// Reports a failure to `over`.
@@ -188,10 +188,11 @@ public:
                caf::actor_system& system, const std::vector<node_handle>& nodes,
                const std::shared_ptr<run_outcome_latch>& over,
                const std::function<void()>& on_success) {
-    auto report = [over, on_success](const std::exception_ptr& failure) {
+    auto report = [this, over, on_success](const std::exception_ptr& failure) {
       try {
         if (failure)
           std::rethrow_exception(failure);
+        snapshot_.nodes.clear(); // the nodes have read their states
         on_success();
       } catch (const std::exception& e) {
         over->set({static_cast<int32_t>(exit_code::failure),

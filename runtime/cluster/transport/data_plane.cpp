@@ -20,6 +20,25 @@
 
 namespace caps {
 
+namespace {
+
+/// Returns a pool that covers the slots of all links, if the address space of
+/// the receivers allows it.
+slot_shape pool_shape(const std::vector<wire_limits>& links) {
+  constexpr size_t mapped_bytes_max = size_t{256} << 30;
+  slot_shape largest;
+  size_t total = 0;
+  for (const auto& x : links) {
+    total += x.slots.count;
+    if (x.slots.count > largest.count)
+      largest = x.slots;
+  }
+  total = std::min(total, mapped_bytes_max / largest.stride());
+  return {largest.bytes, std::max(largest.count, static_cast<uint32_t>(total))};
+}
+
+} // namespace
+
 /// Holds the link that carries the messages for each process: its own, the
 /// head's if it is relayed, or null. Thread-safe.
 class data_plane::route_table {
@@ -75,6 +94,8 @@ data_plane::~data_plane() {
   io_.stop();
   if (thread_.joinable())
     thread_.join();
+  if (slots_ != nullptr)
+    slots_->close(); // the peers may outlive their links
   // Lets all sessions send their remaining data concurrently.
   for (const auto& x : links_)
     if (auto link = x.lock())
@@ -109,11 +130,22 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
                                "messages from node {} in favor of newer ones",
                                to, from));
   };
-  auto result = std::make_shared<wire_link>(io_, std::move(stream), system_,
-                                            limits, std::move(events), meter_);
+  auto result
+    = std::make_shared<wire_link>(io_, std::move(stream), system_, limits,
+                                  std::move(events), meter_, slots_for(limits));
   std::erase_if(links_, [](const auto& x) { return x.expired(); });
   links_.push_back(result);
   return result;
+}
+
+/// Returns the pool that the local links share. With devices, each link has its
+/// own, because it pairs each slot with a device buffer.
+std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
+  if (link.slots.count == 0 || !link.devices.empty())
+    return nullptr;
+  if (slots_ == nullptr)
+    slots_ = std::make_shared<slot_pool>(pool_shape(settings_.limits));
+  return slots_;
 }
 
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {

@@ -121,6 +121,7 @@ private:
 
   std::shared_ptr<wire_link> make_link(size_t process,
                                        std::unique_ptr<byte_stream> stream);
+  std::shared_ptr<slot_pool> slots_for(const wire_limits& link);
   void wait_for_streams();
   bool is_relayed(size_t process) const;
   std::optional<size_t> process_of(node_id node) const;
@@ -145,8 +146,9 @@ private:
   /// Shared with the proxies, which may outlive this object.
   std::shared_ptr<route_table> routes_;
   std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
-  /// These three are accessed only on the I/O thread while it runs.
+  /// These four are accessed only on the I/O thread while it runs.
   std::vector<peer_state> peers_;
+  std::shared_ptr<slot_pool> slots_;
   std::vector<std::weak_ptr<wire_link>> links_;
   std::set<std::pair<size_t, size_t>> relayed_pairs_;
   std::thread thread_;

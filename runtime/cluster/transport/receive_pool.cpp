@@ -1,5 +1,6 @@
 #include "runtime/cluster/transport/receive_pool.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -10,60 +11,70 @@ namespace {
 /// The allocator already reuses blocks below this size.
 constexpr size_t small_payload = size_t{64} << 10;
 
+/// The number of payloads that one edge can have in use.
+constexpr size_t spare_buffers_max = 8;
+constexpr size_t spare_bytes_max = size_t{256} << 20;
+
 } // namespace
 
 /// Payload storage that returns its buffer to the pool on destruction.
 class receive_pool::lease final : public payload_storage {
 public:
-  lease(std::shared_ptr<receive_pool> pool,
-        std::unique_ptr<host_storage> memory, size_t bytes)
-    : pool_(std::move(pool)), memory_(std::move(memory)), bytes_(bytes) {}
+  lease(std::shared_ptr<receive_pool> pool, buffer x, size_t bytes)
+    : pool_(std::move(pool)), buffer_(std::move(x)), bytes_(bytes) {}
 
-  ~lease() override { pool_->give_back(std::move(memory_)); }
+  ~lease() override { pool_->give_back(std::move(buffer_)); }
 
-  std::byte* data() noexcept { return memory_->data(); }
+  std::byte* data() noexcept { return buffer_.memory->data(); }
 
   const std::byte* host_data() const noexcept override {
-    return memory_->host_data();
+    return buffer_.memory->host_data();
   }
 
   void copy_to(std::byte* destination) const override {
-    std::memcpy(destination, memory_->host_data(), bytes_);
+    std::memcpy(destination, host_data(), bytes_);
   }
 
 private:
   std::shared_ptr<receive_pool> pool_;
-  std::unique_ptr<host_storage> memory_;
+  buffer buffer_;
   size_t bytes_;
 };
 
 receive_pool::place receive_pool::take(size_t bytes) {
-  if (bytes < small_payload || bytes > bytes_) {
+  if (bytes < small_payload) {
     auto result = std::make_shared<host_storage>(bytes);
     auto data = result->data();
     return {std::move(result), data};
   }
-  std::unique_ptr<host_storage> memory;
-  {
-    std::lock_guard lock{mutex_};
-    if (!free_.empty()) {
-      memory = std::move(free_.back());
-      free_.pop_back();
-    }
-  }
-  // Pages that are never written take no memory.
-  if (memory == nullptr)
-    memory = std::make_unique<host_storage>(bytes_);
-  auto result
-    = std::make_shared<lease>(shared_from_this(), std::move(memory), bytes);
+  auto result = std::make_shared<lease>(shared_from_this(),
+                                        find_or_allocate(bytes), bytes);
   auto data = result->data();
   return {std::move(result), data};
 }
 
-void receive_pool::give_back(std::unique_ptr<host_storage> x) {
+receive_pool::buffer receive_pool::find_or_allocate(size_t bytes) {
   std::lock_guard lock{mutex_};
-  if (free_.size() < spare_)
-    free_.push_back(std::move(x));
+  auto i = std::ranges::find_if(free_, [bytes](const buffer& x) {
+    return bytes <= x.capacity && x.capacity < 2 * bytes;
+  });
+  if (i == free_.end())
+    return {std::make_unique<host_storage>(bytes), bytes};
+  auto result = std::move(*i);
+  free_.erase(i);
+  free_bytes_ -= result.capacity;
+  return result;
+}
+
+void receive_pool::give_back(buffer x) {
+  std::lock_guard lock{mutex_};
+  free_bytes_ += x.capacity;
+  free_.push_front(std::move(x));
+  while (free_.size()
+         > (free_bytes_ > spare_bytes_max ? 1 : spare_buffers_max)) {
+    free_bytes_ -= free_.back().capacity;
+    free_.pop_back();
+  }
 }
 
 } // namespace caps

@@ -2,20 +2,17 @@
 
 #include "messages/tensor_payload.hpp"
 
+#include <list>
 #include <memory>
 #include <mutex>
-#include <vector>
 
 namespace caps {
 
 /// A pool of buffers for payloads received over a socket. Buffers are reused
-/// because faulting in fresh pages costs as much as filling them.
+/// because faulting in fresh pages costs as much as filling them. It retains
+/// up to 8 free buffers within 256 MiB, or a single larger one.
 class receive_pool : public std::enable_shared_from_this<receive_pool> {
 public:
-  /// @param bytes maximum payload size
-  /// @param spare maximum number of free buffers to retain
-  receive_pool(size_t bytes, size_t spare) : bytes_(bytes), spare_(spare) {}
-
   /// A payload buffer, which must be filled before it is shared. Small buffers
   /// bypass the pool.
   struct place {
@@ -27,12 +24,18 @@ public:
 private:
   class lease;
 
-  void give_back(std::unique_ptr<host_storage> x);
+  struct buffer {
+    std::unique_ptr<host_storage> memory;
+    size_t capacity = 0;
+  };
 
-  size_t bytes_;
-  size_t spare_;
+  buffer find_or_allocate(size_t bytes);
+  void give_back(buffer x);
+
   std::mutex mutex_;
-  std::vector<std::unique_ptr<host_storage>> free_;
+  /// Most recently used first.
+  std::list<buffer> free_;
+  size_t free_bytes_ = 0;
 };
 
 } // namespace caps

@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -35,11 +37,46 @@ std::span<device_offer> offers_in(const mapped_memory& table) {
   return {reinterpret_cast<device_offer*>(table.data()), device_offers_max};
 }
 
-/// Flags are lock-free atomics shared by both processes.
-std::atomic<uint32_t>& flag_in(const mapped_memory& table, uint32_t slot) {
+slot_references references_in(const mapped_memory& table, uint32_t slots) {
+  // Only lock-free atomics work across processes.
   static_assert(std::atomic<uint32_t>::is_always_lock_free);
-  return reinterpret_cast<std::atomic<uint32_t>*>(table.data()
-                                                  + offers_bytes)[slot];
+  return {reinterpret_cast<std::atomic<uint32_t>*>(table.data() + offers_bytes),
+          slots};
+}
+
+unique_fd make_sealed_memory(size_t bytes) {
+  unique_fd file{
+    memfd_create("caps payloads", MFD_CLOEXEC | MFD_ALLOW_SEALING)};
+  if (!file)
+    fail_to_share("memfd_create");
+  if (ftruncate(file.get(), static_cast<off_t>(bytes)) != 0
+      || fcntl(file.get(), F_ADD_SEALS, slot_seals) != 0)
+    fail_to_share("memfd");
+  return file;
+}
+
+/// Returns 0 if the file can be resized.
+size_t sealed_size(const unique_fd& file) {
+  struct stat facts{};
+  auto seals = fcntl(file.get(), F_GET_SEALS);
+  auto is_sealed = seals >= 0 && (seals & slot_seals) == slot_seals;
+  return is_sealed && fstat(file.get(), &facts) == 0
+           ? static_cast<size_t>(facts.st_size)
+           : 0;
+}
+
+/// Returns the shape of the pool in `slot_writer::files`.
+slot_shape checked_shape(std::span<const unique_fd> files,
+                         const slot_shape& least) {
+  if (files.size() == 2) {
+    auto bytes = sealed_size(files[1]);
+    slot_shape result{least.bytes,
+                      static_cast<uint32_t>(bytes / least.stride())};
+    if (result.count >= least.count && result.pool_bytes() == bytes
+        && result.table_bytes() == sealed_size(files[0]))
+      return result;
+  }
+  throw error("a shared memory region that is unsealed or has the wrong size");
 }
 
 /// A payload in a slot.
@@ -66,12 +103,10 @@ private:
 
 } // namespace
 
-mapped_memory::mapped_memory(int file, size_t offset, size_t bytes,
-                             bool writable)
+mapped_memory::mapped_memory(int file, size_t bytes, bool writable)
   : bytes_(bytes) {
   auto protection = writable ? PROT_READ | PROT_WRITE : PROT_READ;
-  auto address = mmap(nullptr, bytes, protection, MAP_SHARED, file,
-                      static_cast<off_t>(offset));
+  auto address = mmap(nullptr, bytes, protection, MAP_SHARED, file, 0);
   if (address == MAP_FAILED)
     fail_to_share("mmap");
   data_ = static_cast<std::byte*>(address);
@@ -89,91 +124,141 @@ size_t slot_shape::table_bytes() const noexcept {
   return whole_pages(offers_bytes + count * sizeof(uint32_t));
 }
 
-size_t slot_shape::total_bytes() const noexcept {
-  return table_bytes() + count * stride();
+// -- the pool -----------------------------------------------------------------
+
+slot_pool::slot_pool(const slot_shape& shape)
+  : shape_(shape), file_(make_sealed_memory(shape.pool_bytes())),
+    memory_(file_.get(), shape.pool_bytes(), true) {}
+
+std::byte* slot_pool::data(uint32_t slot) const noexcept {
+  return memory_.data() + slot * shape_.stride();
 }
 
-slot_writer::slot_writer(const slot_shape& shape,
-                         const std::vector<c10::Device>& devices)
-  : shape_(shape),
-    file_(memfd_create("caps payloads", MFD_CLOEXEC | MFD_ALLOW_SEALING)) {
-  if (file_ < 0)
-    fail_to_share("memfd_create");
-  if (ftruncate(file_, static_cast<off_t>(shape_.total_bytes())) != 0
-      || fcntl(file_, F_ADD_SEALS, slot_seals) != 0) {
-    ::close(file_);
-    fail_to_share("memfd");
-  }
-  table_.emplace(file_, 0, shape_.table_bytes(), true);
-  slots_.emplace(file_, shape_.table_bytes(),
-                 shape_.total_bytes() - shape_.table_bytes(), true);
-  if (!devices.empty())
-    on_devices_.emplace(devices, offers_in(*table_), shape_.count,
-                        shape_.bytes);
+void slot_pool::add_receiver(slot_references x) {
+  std::lock_guard lock{mutex_};
+  receivers_.push_back(x);
 }
 
-slot_writer::~slot_writer() {
-  ::close(file_);
+void slot_pool::remove_receiver(slot_references x) {
+  std::lock_guard lock{mutex_};
+  std::erase_if(receivers_, [x](auto y) { return y.data() == x.data(); });
 }
 
-std::atomic<uint32_t>& slot_writer::flag(uint32_t slot) const noexcept {
-  return flag_in(*table_, slot);
+void slot_pool::close() {
+  std::lock_guard lock{mutex_};
+  closed_ = true;
 }
 
-std::optional<uint32_t> slot_writer::take(size_t bytes) {
-  if (bytes > shape_.bytes)
+std::optional<slot_pool::grant> slot_pool::acquire(const payload_segment& x,
+                                                   slot_references receiver,
+                                                   uint32_t quota) {
+  std::lock_guard lock{mutex_};
+  if (closed_ || x.bytes > shape_.bytes)
     return std::nullopt;
-  // Prefer the lowest free slot, whose pages are most likely resident.
-  for (uint32_t i = 0; i < shape_.count; ++i) {
-    uint32_t free = 0;
-    if (flag(i).load(std::memory_order_relaxed) == free
-        && flag(i).compare_exchange_strong(free, 1, std::memory_order_acquire))
+  auto filled = find_filled(x);
+  auto is_held = [](const auto& references) { return references > 0; };
+  if (slots_.size() >= quota && !(filled && is_held(receiver[*filled]))
+      && std::ranges::count_if(receiver.first(slots_.size()), is_held) >= quota)
+    return std::nullopt;
+  auto slot = filled ? filled : take_free(x.bytes);
+  if (!slot)
+    return std::nullopt;
+  ++receiver[*slot];
+  return grant{*slot, filled.has_value()};
+}
+
+void slot_pool::mark_filled(uint32_t slot, const payload_segment& x) {
+  std::lock_guard lock{mutex_};
+  slots_[slot].content = x.storage;
+  slots_[slot].content_bytes = x.bytes;
+}
+
+std::optional<uint32_t> slot_pool::find_filled(const payload_segment& x) const {
+  for (uint32_t i = 0; i < slots_.size(); ++i)
+    if (const auto& y = slots_[i]; y.content_bytes == x.bytes
+                                   && !y.content.owner_before(x.storage)
+                                   && !x.storage.owner_before(y.content))
       return i;
-  }
   return std::nullopt;
 }
 
-void slot_writer::give_back(uint32_t slot) {
-  flag(slot).store(0, std::memory_order_release);
+/// Takes the slot whose resident size fits best. Otherwise small payloads would
+/// occupy the large slots, and all slots would grow large.
+std::optional<uint32_t> slot_pool::take_free(size_t bytes) {
+  std::optional<uint32_t> best;
+  auto misfit = SIZE_MAX;
+  for (uint32_t i = 0; i < slots_.size() && misfit > 0; ++i) {
+    auto [low, high] = std::minmax(slots_[i].resident_bytes, bytes);
+    if (high - low < misfit && is_free(i)) {
+      best = i;
+      misfit = high - low;
+    }
+  }
+  if (misfit > bytes && slots_.size() < shape_.count) {
+    best = static_cast<uint32_t>(slots_.size());
+    slots_.emplace_back();
+  }
+  if (best)
+    slots_[*best] = {{}, 0, std::max(slots_[*best].resident_bytes, bytes)};
+  return best;
 }
 
-std::byte* slot_writer::data(uint32_t slot) const noexcept {
-  return slots_->data() + slot * shape_.stride();
+bool slot_pool::is_free(uint32_t slot) const {
+  return std::ranges::all_of(receivers_,
+                             [slot](auto x) { return x[slot] == 0; });
 }
 
-bool slot_writer::write(uint32_t slot, const payload_segment& x) {
-  if (on_devices_ && on_devices_->write(slot, x, data(slot)))
-    return true;
-  x.storage->copy_to(data(slot));
-  return false;
-}
+// -- the two ends of a link ---------------------------------------------------
 
-slot_reader::slot_reader(int file, const slot_shape& shape,
+slot_writer::slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota,
                          const std::vector<c10::Device>& devices)
-  : shape_(shape) {
-  struct closer {
-    int file;
-    ~closer() { ::close(file); }
-  } close_it{file};
-  struct stat facts{};
-  auto seals = fcntl(file, F_GET_SEALS);
-  if (fstat(file, &facts) != 0
-      || static_cast<size_t>(facts.st_size) != shape_.total_bytes() || seals < 0
-      || (seals & slot_seals) != slot_seals)
-    throw error(
-      "a shared memory region that is unsealed or has the wrong size");
-  table_.emplace(file, 0, shape_.table_bytes(), true);
-  slots_.emplace(file, shape_.table_bytes(),
-                 shape_.total_bytes() - shape_.table_bytes(), false);
+  : pool_(std::move(pool)), quota_(quota),
+    file_(make_sealed_memory(pool_->shape().table_bytes())),
+    table_(file_.get(), pool_->shape().table_bytes(), true),
+    references_(references_in(table_, pool_->shape().count)) {
   if (!devices.empty())
-    on_devices_.emplace(devices, offers_in(*table_));
+    on_devices_.emplace(devices, offers_in(table_), pool_->shape().count,
+                        pool_->shape().bytes);
+  pool_->add_receiver(references_);
+}
+
+slot_writer::~slot_writer() {
+  pool_->remove_receiver(references_);
+}
+
+std::optional<written_slot> slot_writer::write(const payload_segment& x) {
+  auto granted = pool_->acquire(x, references_, quota_);
+  if (!granted)
+    return std::nullopt;
+  auto [slot, is_filled] = *granted;
+  if (is_filled)
+    return written_slot{slot, false};
+  if (on_devices_ && on_devices_->write(slot, x, pool_->data(slot)))
+    return written_slot{slot, true};
+  x.storage->copy_to(pool_->data(slot));
+  pool_->mark_filled(slot, x);
+  return written_slot{slot, false};
+}
+
+void slot_writer::give_back(uint32_t slot) {
+  --references_[slot];
+}
+
+slot_reader::slot_reader(std::span<const unique_fd> files,
+                         const slot_shape& least,
+                         const std::vector<c10::Device>& devices)
+  : shape_(checked_shape(files, least)),
+    table_(files[0].get(), shape_.table_bytes(), true),
+    slots_(files[1].get(), shape_.pool_bytes(), false) {
+  if (!devices.empty())
+    on_devices_.emplace(devices, offers_in(table_));
 }
 
 std::shared_ptr<const payload_storage>
 slot_reader::read(uint32_t slot, size_t bytes, bool on_device) {
   if (slot >= shape_.count || bytes > shape_.bytes)
     return nullptr;
-  const auto* data = slots_->data() + slot * shape_.stride();
+  const auto* data = slots_.data() + slot * shape_.stride();
   if (!on_device)
     return std::make_shared<slot_storage>(shared_from_this(), slot, data,
                                           bytes);
@@ -185,7 +270,7 @@ slot_reader::read(uint32_t slot, size_t bytes, bool on_device) {
 }
 
 void slot_reader::free(uint32_t slot) noexcept {
-  flag_in(*table_, slot).store(0, std::memory_order_release);
+  --references_in(table_, shape_.count)[slot];
 }
 
 } // namespace caps

@@ -2,30 +2,33 @@
 
 #include "messages/tensor_payload.hpp"
 #include "runtime/cluster/transport/device_payloads.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace caps {
 
-// Transfers payloads between two local processes through fixed-size slots in
-// shared memory. The writer copies a payload into a free slot; the reader uses
-// it in place and frees the slot when the last reference is dropped. Untouched
-// pages use no memory.
+// Transfers payloads between local processes through slots in shared memory.
+// The sender copies a payload into a free slot of its pool once, for all
+// receivers. They use it in place, and the slot is free again when the last
+// reference is dropped. Untouched pages use no memory.
 //
-// Layout: a table with the device offers (device_payloads.hpp) and one flag per
-// slot (0 free, 1 in use), followed by the slots. Both are page-aligned.
+// Each direction of a link also has a table in shared memory: the device offers
+// (device_payloads.hpp), followed by the receiver's reference count per slot.
 
 /// A shared memory mapping that is unmapped on destruction.
 class mapped_memory {
 public:
-  /// Maps `bytes` bytes of `file`, starting at `offset`.
+  /// Maps the first `bytes` bytes of `file`.
   /// @throws error if `mmap` fails
-  mapped_memory(int file, size_t offset, size_t bytes, bool writable);
+  mapped_memory(int file, size_t bytes, bool writable);
   ~mapped_memory();
 
   mapped_memory(const mapped_memory&) = delete;
@@ -38,7 +41,7 @@ private:
   size_t bytes_;
 };
 
-/// The size and number of slots, which both processes derive from the run plan.
+/// The size and number of slots.
 struct slot_shape {
   size_t bytes = 0;
   uint32_t count = 0;
@@ -46,60 +49,120 @@ struct slot_shape {
   /// Slot size rounded up to whole pages.
   size_t stride() const noexcept;
   size_t table_bytes() const noexcept;
-  size_t total_bytes() const noexcept;
+  size_t pool_bytes() const noexcept { return count * stride(); }
 };
 
-/// The sending side of a shared-memory region.
+/// One receiver's references to each slot of a pool.
+using slot_references = std::span<std::atomic<uint32_t>>;
+
+/// The slots that the links of a process send from. Thread-safe.
+class slot_pool {
+public:
+  /// @throws error if the memory cannot be created or mapped
+  explicit slot_pool(const slot_shape& shape);
+
+  const slot_shape& shape() const noexcept { return shape_; }
+  int file() const noexcept { return file_.get(); }
+  std::byte* data(uint32_t slot) const noexcept;
+
+  /// A slot is in use while a registered receiver refers to it.
+  void add_receiver(slot_references x);
+  void remove_receiver(slot_references x);
+
+  struct grant {
+    uint32_t slot;
+    /// Whether the slot already holds the payload.
+    bool is_filled;
+  };
+
+  /// Adds a reference to the slot that holds `x`, or else to a free one.
+  /// @returns `nullopt` if there is none, or if the receiver would then refer
+  ///   to more than `quota` slots
+  std::optional<grant> acquire(const payload_segment& x,
+                               slot_references receiver, uint32_t quota);
+
+  /// Declares that an acquired slot now holds `x`.
+  void mark_filled(uint32_t slot, const payload_segment& x);
+
+  /// Makes `acquire` fail from now on. Call before removing receivers that may
+  /// still read.
+  void close();
+
+private:
+  struct slot_state {
+    std::weak_ptr<const payload_storage> content;
+    size_t content_bytes = 0;
+    /// Size of the largest payload so far, whose pages stay resident.
+    size_t resident_bytes = 0;
+  };
+
+  std::optional<uint32_t> find_filled(const payload_segment& x) const;
+  std::optional<uint32_t> take_free(size_t bytes);
+  bool is_free(uint32_t slot) const;
+
+  slot_shape shape_;
+  unique_fd file_;
+  mapped_memory memory_;
+  std::mutex mutex_;
+  /// The slots that have been used, which are the first ones.
+  std::vector<slot_state> slots_;
+  std::vector<slot_references> receivers_;
+  bool closed_ = false;
+};
+
+/// Where a payload was written.
+struct written_slot {
+  uint32_t slot;
+  /// Whether the data stayed on its device and the slot holds an IPC handle.
+  bool on_device;
+};
+
+/// The sending side of a link. Its destruction releases the slots of the
+/// receiver.
 class slot_writer {
 public:
-  /// Creates the region.
+  /// @param quota number of slots that the receiver may hold at a time
   /// @param devices the devices that payloads may reside on
-  /// @throws error if the memory cannot be created or mapped
-  explicit slot_writer(const slot_shape& shape,
-                       const std::vector<c10::Device>& devices = {});
+  /// @throws error if the table cannot be created or mapped
+  slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota,
+              const std::vector<c10::Device>& devices = {});
   ~slot_writer();
 
   slot_writer(const slot_writer&) = delete;
   slot_writer& operator=(const slot_writer&) = delete;
 
-  /// The descriptor to pass to the reader; owned by this object.
-  int file() const noexcept { return file_; }
+  /// The descriptors of the table and the pool, to pass to the reader.
+  std::vector<int> files() const { return {file_.get(), pool_->file()}; }
 
-  /// Acquires a free slot; `nullopt` if the payload is too large or all slots
-  /// are in use. Thread-safe.
-  std::optional<uint32_t> take(size_t bytes);
+  /// Puts a payload in a slot; `nullopt` if it is too large or no slot is
+  /// available. Thread-safe.
+  std::optional<written_slot> write(const payload_segment& x);
 
   /// Releases a slot that was never announced to the reader.
   void give_back(uint32_t slot);
 
-  /// Writes a payload to an acquired slot. Returns true if the data stayed on
-  /// its device and the slot holds an IPC handle.
-  bool write(uint32_t slot, const payload_segment& x);
-
 private:
-  std::byte* data(uint32_t slot) const noexcept;
-  std::atomic<uint32_t>& flag(uint32_t slot) const noexcept;
-
-  slot_shape shape_;
-  int file_;
-  std::optional<mapped_memory> table_;
-  std::optional<mapped_memory> slots_;
+  std::shared_ptr<slot_pool> pool_;
+  uint32_t quota_;
+  unique_fd file_;
+  mapped_memory table_;
+  slot_references references_;
   std::optional<device_writer> on_devices_;
 };
 
-/// The receiving side of a shared-memory region. Payloads in its slots keep it
-/// alive.
+/// The receiving side of a link. Payloads in its slots keep it alive.
 class slot_reader : public std::enable_shared_from_this<slot_reader> {
 public:
-  /// Maps the writer's region and closes `file`.
-  /// @throws error if the region has the wrong size or is not sealed against
+  /// Maps the `slot_writer::files`.
+  /// @param least the slot size, and the least number of slots in the pool
+  /// @throws error if a file has the wrong size or is not sealed against
   ///   resizing
-  slot_reader(int file, const slot_shape& shape,
+  slot_reader(std::span<const unique_fd> files, const slot_shape& least,
               const std::vector<c10::Device>& devices = {});
 
   /// Returns the payload in a slot, or null if the index or size is invalid.
-  /// Destroying the payload frees the slot.
-  /// @param on_device the result of `slot_writer::write`
+  /// Destroying the payload releases the slot.
+  /// @param on_device see `written_slot`
   std::shared_ptr<const payload_storage> read(uint32_t slot, size_t bytes,
                                               bool on_device);
 
@@ -107,8 +170,8 @@ public:
 
 private:
   slot_shape shape_;
-  std::optional<mapped_memory> table_;
-  std::optional<mapped_memory> slots_;
+  mapped_memory table_;
+  mapped_memory slots_;
   std::optional<device_reader> on_devices_;
 };
 

@@ -57,10 +57,10 @@ void wire_frame::add_entry(const payload_segment& x) {
   wire_entry entry;
   entry.bytes = x.bytes;
   if (writer_ != nullptr && x.bytes >= slot_payload_min)
-    if (auto slot = writer_->take(x.bytes)) {
-      entry.slot = *slot;
+    if (auto written = writer_->write(x)) {
+      entry.slot = written->slot;
+      entry.on_device = written->on_device ? 1 : 0;
       slot_bytes_ += x.bytes;
-      entry.on_device = writer_->write(*slot, x) ? 1 : 0;
     }
   entries_.push_back(entry);
   if (entry.slot == wire_entry::no_slot) {

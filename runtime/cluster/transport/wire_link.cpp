@@ -42,9 +42,8 @@ bool holds_state_transfer(const caf::message& x) {
 constexpr size_t parts_max = 64;
 constexpr size_t call_bytes = size_t{64} << 10;
 
-/// Free receive buffers to retain: the number of payloads that one edge can
-/// have in use.
-constexpr size_t spare_payloads = 8;
+/// The text that accompanies the descriptors of the shared memory.
+constexpr std::string_view slot_handshake = "caps";
 
 /// A message body may exceed the size of the largest payload by this much.
 constexpr size_t body_overhead_max = size_t{1} << 20;
@@ -95,14 +94,17 @@ bool nests_too_deep(std::string_view text) {
 
 wire_link::wire_link(asio::io_context& io, std::unique_ptr<byte_stream> stream,
                      caf::actor_system& system, const wire_limits& limits,
-                     wire_events events, std::shared_ptr<link_meter> meter)
+                     wire_events events, std::shared_ptr<link_meter> meter,
+                     std::shared_ptr<slot_pool> slots)
   : io_(io), socket_(std::in_place, io, stream->handle()),
     stream_(std::move(stream)), system_(system), limits_(limits),
-    events_(std::move(events)),
-    pool_(std::make_shared<receive_pool>(limits.payload_bytes, spare_payloads)),
-    meter_(std::move(meter)) {
-  if (limits.slots.count > 0)
-    writer_ = std::make_shared<slot_writer>(limits.slots, limits.devices);
+    events_(std::move(events)), meter_(std::move(meter)) {
+  if (limits.slots.count == 0)
+    return;
+  if (slots == nullptr)
+    slots = std::make_shared<slot_pool>(limits.slots);
+  writer_ = std::make_shared<slot_writer>(std::move(slots), limits.slots.count,
+                                          limits.devices);
 }
 
 wire_link::~wire_link() {
@@ -131,7 +133,9 @@ void wire_link::start() {
     return;
   }
   // The peer may have exited before the handshake.
-  send_fd(stream_->handle(), writer_->file()) ? read_handshake() : close();
+  auto sent = send_fds(stream_->handle(), slot_handshake, writer_->files(),
+                       MSG_DONTWAIT);
+  sent ? read_handshake() : close();
 }
 
 void wire_link::end() {
@@ -280,25 +284,27 @@ void wire_link::wait_to_write() {
 // -- receiving ----------------------------------------------------------------
 
 void wire_link::read_handshake() {
-  socket_->async_wait(
-    descriptor::wait_read, [self = shared_from_this()](const auto& problem) {
-      if (problem)
-        return;
-      auto memory = receive_fd(self->stream_->handle());
-      if (!memory) { // the peer exited before the handshake
-        self->close();
-        return;
-      }
-      try {
-        self->reader_ = std::make_shared<slot_reader>(
-          memory->file, self->limits_.slots, self->limits_.devices);
-      } catch (const error& e) {
-        self->fail(e.what());
-        return;
-      }
-      self->open();
-      self->read();
-    });
+  socket_->async_wait(descriptor::wait_read, [self = shared_from_this()](
+                                               const auto& problem) {
+    if (problem)
+      return;
+    auto memory = receive_fds(self->stream_->handle(), slot_handshake.size(), 2,
+                              MSG_DONTWAIT);
+    if (!memory) { // the peer exited before the handshake
+      self->close();
+      return;
+    }
+    try {
+      std::vector<unique_fd> files(memory->files.begin(), memory->files.end());
+      self->reader_ = std::make_shared<slot_reader>(files, self->limits_.slots,
+                                                    self->limits_.devices);
+    } catch (const error& e) {
+      self->fail(e.what());
+      return;
+    }
+    self->open();
+    self->read();
+  });
 }
 
 void wire_link::open() {
@@ -440,6 +446,8 @@ bool wire_link::expect_inline_payload(const wire_entry& x) {
   auto keeps = x.reuse == payload_reuse::keep && limits_.has_node(head_.from);
   if (!keeps && x.reuse != payload_reuse::none)
     return fail("a payload with an invalid cache mode");
+  if (keeps)
+    kept_.erase(place); // its buffer may be reusable
   auto memory = pool_->take(x.bytes);
   wanted_.push_back({memory.data, x.bytes});
   payloads_.push_back({std::move(memory.storage), x.bytes});

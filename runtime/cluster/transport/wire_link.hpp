@@ -28,7 +28,7 @@ namespace caps {
 struct wire_limits {
   /// Size of the run's largest payload.
   size_t payload_bytes = 0;
-  /// Shared-memory slots; none between hosts.
+  /// The shared-memory slots that the receiver may hold; none between hosts.
   slot_shape slots;
   /// Capacity of the send queue.
   size_t waiting_bytes = 0;
@@ -65,16 +65,18 @@ struct wire_events {
 /// Node addresses start at 0; other actors have addresses below `no_node`.
 class wire_link : public std::enable_shared_from_this<wire_link> {
 public:
+  /// @param slots the pool to send from; null to give the link its own
   wire_link(boost::asio::io_context& io, std::unique_ptr<byte_stream> stream,
             caf::actor_system& system, const wire_limits& limits,
             wire_events events,
-            std::shared_ptr<link_meter> meter = std::make_shared<link_meter>());
+            std::shared_ptr<link_meter> meter = std::make_shared<link_meter>(),
+            std::shared_ptr<slot_pool> slots = nullptr);
   ~wire_link();
 
   wire_link(const wire_link&) = delete;
   wire_link& operator=(const wire_link&) = delete;
 
-  /// Passes the shared-memory descriptor to the peer and starts receiving.
+  /// Passes the shared-memory descriptors to the peer and starts receiving.
   void start();
 
   /// Sends or queues a message. If the queue is full and `drop_superseded` is
@@ -166,7 +168,7 @@ private:
   wire_events events_;
   std::shared_ptr<slot_writer> writer_;
   std::shared_ptr<slot_reader> reader_;
-  std::shared_ptr<receive_pool> pool_;
+  std::shared_ptr<receive_pool> pool_ = std::make_shared<receive_pool>();
 
   std::mutex mutex_;
   std::condition_variable emptied_;
