@@ -31,6 +31,13 @@ namespace caps {
 
 namespace {
 
+/// Run snapshots and recordings contain serialized messages, which must remain
+/// readable however large the model is.
+void allow_payloads_of(const parameter_layout& layout) {
+  auto bytes = static_cast<size_t>(layout.numel()) * sizeof(double);
+  payload_bytes_max(std::max(payload_bytes_max(), bytes));
+}
+
 /// Returns an instance of the scenario's optimizer, to query its properties.
 std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
                                            const source_map& places) {
@@ -504,6 +511,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   if (needs_float64)
     x.dtype = "float64";
   check_memory_limit(result, places);
+  allow_payloads_of(result.model->layout());
   auto servers = x.protocol.factory()->servers().servers;
   begin("building the topology");
   exchange_plan communication;

@@ -170,10 +170,14 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
     = plan.environment->protocol->servers().shared_steps;
   coordination.has_clients = plan.environment->unit == progress_unit::round;
   coordination.observer = services.observer;
+  auto allowance = transfer_allowance(plan);
+  coordination.stop_timeout += allowance;
   if (plan.membership != nullptr) {
     auto rules = make_membership_config(plan, coordination);
-    rules.proposal_timeout = std::max<std::chrono::nanoseconds>(
-      plan.membership->deadline, failure_detector::adaptive_max);
+    rules.proposal_timeout
+      = std::max<std::chrono::nanoseconds>(plan.membership->deadline,
+                                           failure_detector::adaptive_max)
+        + allowance;
     rules.released = [&released](uint32_t x) { released.add(x); };
     install_snapshot_hooks(services, rules);
     coordination.membership = system.spawn(membership, std::move(rules));
@@ -188,6 +192,8 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                              plane.make_proxy(to_hub, to_host, i),
                              all.where().nodes_of(i)});
   own.identity = identity_of(plan);
+  if (own.snapshot_for) // the nodes' states cross the links first
+    own.join_timeout += allowance * plan.environment->nodes;
   own.snapshot_bytes_max = snapshot_share_bytes_max(plan);
   own.coordinator = result.coordinator;
   own.membership = coordination.membership;
@@ -340,7 +346,8 @@ run_end run_head(run_plan& plan, const run_settings& settings,
     plane.start(own.receivers());
     auto end = supervise_run(watch, settings, all, *hub, plane, released);
     caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
-    stop_processes(all, plane, watch.started() ? worker_exit_grace : 0s);
+    auto grace = worker_exit_grace + transfer_allowance(plan);
+    stop_processes(all, plane, watch.started() ? grace : 0ms);
     return end;
   });
 }

@@ -3,6 +3,7 @@
 #include "messages/actors.hpp"
 #include "models/base/checksums.hpp"
 #include "models/base/file_text.hpp"
+#include "models/base/options.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
@@ -127,6 +128,25 @@ size_t snapshot_share_bytes_max(const run_plan& plan) {
     holders += 1 + x.out_neighbors.size();
   return std::max(static_cast<size_t>(plan.content.recording_budget),
                   vectors_max * holders * largest_payload(plan));
+}
+
+std::chrono::milliseconds transfer_allowance(const run_plan& plan) {
+  constexpr int64_t bytes_per_millisecond = 12'500;
+  auto width
+    = static_cast<int64_t>(plan.environment->options.dtype().itemsize());
+  return std::chrono::milliseconds{plan.model->layout().numel() * width
+                                   / bytes_per_millisecond};
+}
+
+std::optional<std::string> transfer_timeout_warning(const run_plan& plan) {
+  auto needed = transfer_allowance(plan) / 10;
+  auto timeout = plan.environment->communication.timeout;
+  if (needed <= timeout)
+    return std::nullopt;
+  return fmt::format(
+    "communication.timeout ({}) is shorter than the transfer of the model at 1 "
+    "Gbit/s ({}); increase it unless the hosts have faster links",
+    to_text(timeout), to_text(std::chrono::nanoseconds{needed}));
 }
 
 run_identity identity_of(const run_plan& plan) {

@@ -7,6 +7,10 @@
 
 #include <caf/actor_system_config.hpp>
 
+#include <chrono>
+#include <optional>
+#include <string>
+
 namespace caps {
 
 // Link settings that both ends derive from the run plan. The head has the
@@ -19,6 +23,14 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
 /// Returns the size in bytes beyond which the head discards a process's share
 /// of a run snapshot.
 size_t snapshot_share_bytes_max(const run_plan& plan);
+
+/// Returns the time that one parameter vector takes at 100 Mbit/s. The head
+/// adds it to its timeouts, because a reply can be queued behind a model.
+std::chrono::milliseconds transfer_allowance(const run_plan& plan);
+
+/// Returns a warning if one parameter vector cannot cross a link of 1 Gbit/s
+/// within `communication.timeout`.
+std::optional<std::string> transfer_timeout_warning(const run_plan& plan);
 
 /// Returns the version and the model, data and plugin digests that must match
 /// in all processes.
