@@ -2,6 +2,7 @@
 
 #include "models/base/options.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/os/memory_meter.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/stateful_actor.hpp>
@@ -92,12 +93,16 @@ struct agent_state {
   std::optional<pending_stop> stop;
   /// The offered shard.
   std::filesystem::path shard;
+  /// Unset on the head's host, whose processes the head measures.
+  std::optional<memory_meter> memory;
 };
 
 agent_actor::behavior_type
 agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
   self->state.launcher = worker_launcher{std::move(config.launcher)};
   self->state.config = std::move(config);
+  if (self->state.config.head_timeout.count() > 0)
+    self->state.memory.emplace();
   self->set_down_handler([self](const caf::down_msg&) {
     self->state.lose_head("closed the connection");
   });
@@ -107,7 +112,8 @@ agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
       self->state.hear_from_head();
       if (!x.revocations.empty())
         self->state.config.delegate->on_revocations(x.revocations);
-      return agent_reply{};
+      return agent_reply{
+        {}, self->state.memory ? self->state.memory->peak_bytes() : 0};
     },
     [self](launch_request& x) {
       self->state.hear_from_head();

@@ -63,6 +63,8 @@ struct release_request {
 struct agent_reply {
   /// Empty if the request succeeded.
   std::string error;
+  /// In reply to a heartbeat: the peak memory of the agent and its processes.
+  uint64_t peak_memory_bytes = 0;
 };
 
 struct process_exited {
@@ -115,7 +117,7 @@ typename Inspector::result_type inspect(Inspector& f, release_request& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, agent_reply& x) {
-  return f(x.error);
+  return f(x.error, x.peak_memory_bytes);
 }
 
 template <class Inspector>

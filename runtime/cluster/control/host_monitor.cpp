@@ -98,7 +98,10 @@ struct host_monitor_state {
       session.revocations.check(session.certificate.get());
       request.revocations = revocations_sent = std::move(text);
     }
-    ask<agent_reply>(std::move(request), [](const agent_reply&) {});
+    ask<agent_reply>(std::move(request), [this](const agent_reply& x) {
+      if (config.on_peak_memory)
+        config.on_peak_memory(x.peak_memory_bytes);
+    });
   }
 
   void tick() {

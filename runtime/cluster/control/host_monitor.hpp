@@ -34,6 +34,8 @@ struct host_monitor_config {
 
   /// Called once the agent is reachable.
   std::function<void(host_monitor_actor self)> on_connected{};
+  /// Called with `agent_reply::peak_memory_bytes` of each heartbeat.
+  std::function<void(uint64_t bytes)> on_peak_memory{};
   /// Called at most once for each launched process.
   std::function<void(const process_exited&)> on_process_exited{};
   /// Called last, with the time since the last heartbeat. The reason is empty

@@ -171,6 +171,8 @@ void process_group::add_remote_host(size_t process, host_spec host,
   config.session.failure_timeout = request_.failure_timeout;
   if (shards_)
     config.shard = shards_.file(process);
+  config.on_peak_memory
+    = std::bind_front(&memory_meter::add_host, settings_.memory, process);
   config.on_connected = [=, this](const host_monitor_actor& monitor) {
     boost::asio::post(io_, [=, this] {
       auto& x = members_[process];

@@ -4,6 +4,7 @@
 #include "runtime/cluster/control/agent.hpp"
 #include "runtime/cluster/control/host_monitor.hpp"
 #include "runtime/engine/run.hpp"
+#include "runtime/os/memory_meter.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -41,6 +42,8 @@ public:
     std::optional<network_spec> network{};
     /// May be null.
     std::shared_ptr<fork_server> forkserver{};
+    /// Receives the peak memory of other hosts; null if there are none.
+    memory_meter* memory = nullptr;
   };
 
   struct arrival {

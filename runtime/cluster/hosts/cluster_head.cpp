@@ -97,7 +97,7 @@ public:
   cluster_launcher(const run_plan& plan, const run_settings& settings,
                    const hosts_file& hosts,
                    const std::filesystem::path& scenario_file,
-                   std::function<nlohmann::json()> status)
+                   memory_meter& memory, std::function<nlohmann::json()> status)
     : plan_(plan), hosts_(hosts), own_(load_head_identity(hosts.identity)),
       head_socket_(listen_on(hosts.listen)),
       head_port_(port_of(head_socket_.get())),
@@ -105,7 +105,8 @@ public:
       group_(plan, settings,
              {process_names(all_), scenario_file,
               network_spec{run_, hosts.identity.string(), worker_socket_.get(),
-                           own_.subject.name, "", head_port_}}),
+                           own_.subject.name, "", head_port_},
+              nullptr, &memory}),
       rendezvous_(hosts, run_, group_, std::move(status)),
       listener_({head_socket_.release(), std::make_shared<tls_context>(own_),
                  std::bind_front(&rendezvous::decide, &rendezvous_),
@@ -218,11 +219,11 @@ void check_placement(const run_plan& plan, const hosts_file& hosts) {
 run_end run_on_hosts(run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,
-                     run_observer& observer,
+                     run_observer& observer, memory_meter& memory,
                      const std::function<nlohmann::json()>& status,
                      const std::function<void(launch_spec)>& on_unused) {
   ensure_head_threads(settings);
-  cluster_launcher all{plan, settings, hosts, scenario_file, status};
+  cluster_launcher all{plan, settings, hosts, scenario_file, memory, status};
   if (settings.setup != nullptr)
     settings.setup->begin("waiting for the hosts");
   auto end = run_head(plan, settings, observer, all.group(), all.gather());

@@ -3,6 +3,7 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
 #include "runtime/engine/run.hpp"
+#include "runtime/os/memory_meter.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -19,6 +20,7 @@ void check_placement(const run_plan& plan, const hosts_file& hosts);
 /// Runs a plan on a cluster, with this process as the head. Waits for the hosts
 /// to connect and places the nodes on them.
 /// @param scenario_file the resolved scenario, which is sent to the hosts
+/// @param memory receives the peak memory of the other hosts
 /// @param status returns the reply to status requests from cluster hosts
 /// @param on_unused called after the run for each process whose host never
 ///   joined
@@ -26,7 +28,7 @@ void check_placement(const run_plan& plan, const hosts_file& hosts);
 run_end run_on_hosts(run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,
-                     run_observer& observer,
+                     run_observer& observer, memory_meter& memory,
                      const std::function<nlohmann::json()>& status,
                      const std::function<void(launch_spec)>& on_unused);
 

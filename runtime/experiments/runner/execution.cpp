@@ -3,6 +3,7 @@
 #include "models/kernels/device/device.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
@@ -73,6 +74,8 @@ execution::execution(run_plan& plan, run_settings& settings, size_t processes,
   if (hosts_) {
     check_placement(plan, *hosts_);
     pin_data_schema(plan);
+    if (auto text = transfer_timeout_warning(plan))
+      plan.warnings.push_back(std::move(*text));
   } else if (processes > 1) {
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
@@ -82,6 +85,7 @@ execution::execution(run_plan& plan, run_settings& settings, size_t processes,
 }
 
 run_end execution::run(const std::filesystem::path& out, run_observer& observer,
+                       memory_meter& memory,
                        std::optional<uint16_t> metrics_port) {
   live_status_tracker tracker{observer, plan_.content.name,
                               plan_.environment->nodes,
@@ -92,7 +96,7 @@ run_end execution::run(const std::filesystem::path& out, run_observer& observer,
   auto scenario_file = out / "scenario.toml";
   if (hosts_)
     return run_on_hosts(
-      plan_, settings_, *hosts_, scenario_file, tracker,
+      plan_, settings_, *hosts_, scenario_file, tracker, memory,
       [&] { return to_json(tracker.current_status()); },
       std::bind_front(write_empty_shard, std::ref(plan_), settings_.parts));
   if (settings_.processes > 1)

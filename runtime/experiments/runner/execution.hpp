@@ -4,6 +4,7 @@
 #include "runtime/engine/run.hpp"
 #include "runtime/experiments/runner/run_options.hpp"
 #include "runtime/os/heartbeat.hpp"
+#include "runtime/os/memory_meter.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -28,8 +29,10 @@ public:
 
   /// Runs the plan to its end.
   /// @param out the output directory, which holds the resolved scenario
+  /// @param memory receives the peak memory of other hosts
   /// @param metrics_port local port of the Prometheus endpoint
   run_end run(const std::filesystem::path& out, run_observer& observer,
+              memory_meter& memory,
               std::optional<uint16_t> metrics_port = std::nullopt);
 
 private:

@@ -120,9 +120,10 @@ exit_code fork_run(const fork_options& options, const components& known) {
   reports.prefix_length = spec.order_until;
   reports.quiet = options.quiet;
   reports.json = options.json;
-  return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    return resimulation{file, plan, settings, spec}.run(observer);
-  });
+  return run_and_report(
+    plan, settings, reports, [&](run_observer& observer, memory_meter&) {
+      return resimulation{file, plan, settings, spec}.run(observer);
+    });
 }
 
 } // namespace caps

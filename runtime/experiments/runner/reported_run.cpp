@@ -363,6 +363,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     log->warn("the mixing weights are not doubly stochastic: {}",
               plan.mixing_properties.not_doubly_stochastic);
 
+  memory_meter memory;
   status_tracker all{[&] { return initial_weight_norm(*plan.environment); }};
   for (const auto& text : plan.warnings) {
     log->warn("{}", text);
@@ -402,8 +403,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       keep.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               keep, plan.model, run_metadata);
-  auto& outcome
-    = all.add<summary>(out / "summary.json", summary_facts(plan, settings));
+  auto& outcome = all.add<summary>(out / "summary.json",
+                                   summary_facts(plan, settings), memory);
   if (recording != nullptr)
     outcome.attach(*recording);
   if (availability_stats != nullptr)
@@ -417,9 +418,10 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     auto& terminal = all.add<console>(stdout, console_options(plan));
     if (availability_stats != nullptr)
       terminal.attach(*availability_stats);
+    terminal.attach(memory);
     terminal.print(header(plan, settings, out));
   }
-  auto end = all.assess(execute(all));
+  auto end = all.assess(execute(all, memory));
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_shards(
       settings.parts, settings.processes, out / "run.caps",

@@ -15,6 +15,7 @@
 
 namespace caps {
 
+class memory_meter;
 struct external_observer;
 
 /// Controls the output files and console output of a run.
@@ -56,8 +57,8 @@ std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
                                               const launch_spec& order);
 
 /// Executes a plan and returns the outcome. Events go to the sink in the plan's
-/// environment.
-using run_driver = std::function<run_end(run_observer&)>;
+/// environment, and the peak memory of other hosts to the meter.
+using run_driver = std::function<run_end(run_observer&, memory_meter&)>;
 
 /// Runs a plan with all outputs: result files, recording, log and console.
 /// @returns the exit code of the run

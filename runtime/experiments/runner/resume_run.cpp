@@ -254,11 +254,13 @@ exit_code resume_run(const resume_options& options, const components& known) {
     resume_point += fmt::format(", in one process (originally {})", *processes);
   if (!options.quiet && !options.json)
     print("{}: {}\n", file.path().string(), resume_point);
-  return run_and_report(plan, settings, reports, [&](run_observer& observer) {
-    if (on_real_clock)
-      return training.run(reports.out, observer, options.metrics_port);
-    return replay.emplace(file, plan, settings, spec).run(observer);
-  });
+  return run_and_report(
+    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+      if (on_real_clock)
+        return training.run(reports.out, observer, memory,
+                            options.metrics_port);
+      return replay.emplace(file, plan, settings, spec).run(observer);
+    });
 }
 
 } // namespace caps

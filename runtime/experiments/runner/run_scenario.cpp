@@ -78,13 +78,13 @@ exit_code run_with_launch_spec(const run_options& options,
                                 ? &options.extra_observer->cancel_requested
                                 : nullptr;
   std::optional<viewer_process> page;
-  auto code
-    = run_and_report(plan, settings, reports, [&](run_observer& observer) {
-        // Earlier results have been moved aside by now.
-        if (options.view)
-          page.emplace(out, options.json);
-        return training.run(out, observer, options.metrics_port);
-      });
+  auto code = run_and_report(
+    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+      // Earlier results have been moved aside by now.
+      if (options.view)
+        page.emplace(out, options.json);
+      return training.run(out, observer, memory, options.metrics_port);
+    });
   if (page)
     page->wait_for_interrupt();
   return code;

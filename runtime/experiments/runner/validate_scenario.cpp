@@ -7,6 +7,7 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/console.hpp"

@@ -1,5 +1,6 @@
 #include "runtime/reporting/outputs/console.hpp"
 
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 
@@ -130,6 +131,9 @@ void console::finish(const run_end& end) {
   if (availability_ != nullptr)
     if (auto costs = availability_->conclude(); costs.views > 0)
       print("\n" + to_text(costs) + "\n");
+  if (terminal_ && memory_ != nullptr && !last_.empty())
+    print(fmt::format("\npeak memory: {}\n",
+                      human_bytes(static_cast<double>(memory_->peak_bytes()))));
   print_status(end);
 }
 

@@ -12,6 +12,8 @@
 
 namespace caps {
 
+class memory_meter;
+
 /// Prints a run's progress: one line per evaluation and a final table of the
 /// nodes. On a terminal, it also draws a progress bar with throughput and
 /// remaining time.
@@ -41,6 +43,10 @@ public:
   /// before this observer and outlive it.
   void attach(const availability& x) { availability_ = &x; }
 
+  /// Adds the peak memory to the final output on a terminal. `x` must outlive
+  /// this observer.
+  void attach(const memory_meter& x) { memory_ = &x; }
+
   void notify(const run_event& event) override;
 
 private:
@@ -57,6 +63,7 @@ private:
 
   std::FILE* out_;
   const availability* availability_ = nullptr;
+  const memory_meter* memory_ = nullptr;
   options run_;
   bool terminal_;
   bool bar_shown_ = false;

@@ -15,7 +15,6 @@
 #include <iterator>
 #include <sstream>
 
-#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -112,8 +111,9 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
 
 } // namespace
 
-summary::summary(std::filesystem::path file, summary_metadata facts)
-  : file_(std::move(file)), facts_(std::move(facts)) {}
+summary::summary(std::filesystem::path file, summary_metadata facts,
+                 memory_meter& memory)
+  : file_(std::move(file)), facts_(std::move(facts)), memory_(memory) {}
 
 void summary::notify(const run_event& event) {
   match(
@@ -198,7 +198,8 @@ void summary::finish(const run_end& end) {
   out["steps_per_second"]
     = seconds > 0 ? static_cast<double>(steps() - steps_before_) / seconds
                   : 0.0;
-  out["peak_memory_bytes"] = peak_memory_bytes();
+  memory_.measure();
+  out["peak_memory_bytes"] = memory_.peak_bytes();
   out["bytes_sent"] = bytes;
   out["messages_sent"] = messages;
   out["consensus_distance"] = to_json(consensus_distance_);
@@ -256,12 +257,6 @@ double process_age_seconds() {
   return static_cast<double>(now.tv_sec)
          + static_cast<double>(now.tv_nsec) * 1e-9
          - ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
-}
-
-uint64_t peak_memory_bytes() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  return static_cast<uint64_t>(usage.ru_maxrss) * 1024; // Linux counts KiB
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
@@ -39,7 +40,9 @@ struct summary_metadata {
 class summary final : public run_observer {
 public:
   /// Writes no file if `file` is empty.
-  summary(std::filesystem::path file, summary_metadata facts);
+  /// @param memory must outlive this observer
+  summary(std::filesystem::path file, summary_metadata facts,
+          memory_meter& memory);
 
   /// Includes the recording's statistics. `x` must finish before this observer
   /// and outlive it.
@@ -74,6 +77,7 @@ private:
 
   std::filesystem::path file_;
   summary_metadata facts_;
+  memory_meter& memory_;
   stopwatch since_start_;
   /// Steps completed before the run was resumed.
   int64_t steps_before_ = 0;
@@ -95,8 +99,5 @@ private:
 
 /// Seconds since process start, including library loading, at 10 ms resolution.
 double process_age_seconds();
-
-/// Largest resident memory of this process so far, in bytes.
-uint64_t peak_memory_bytes();
 
 } // namespace caps

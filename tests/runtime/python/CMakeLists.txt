@@ -46,6 +46,7 @@ set(names
   allreduce
   network
   real_network
+  transport
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   time_breakdown
@@ -54,6 +55,9 @@ foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
 endforeach()
+caps_pytest(large_payloads ${bin}/python ${here}/test_large_payloads.py
+  LABELS long REQUIRES python.pip_install)
+set_tests_properties(python.large_payloads PROPERTIES RUN_SERIAL ON)
 caps_pytest(new_protocol ${bin}/python ${here}/test_new_protocol.py
   REQUIRES python.pip_install)
 caps_pytest(example_protocols ${bin}/python ${here}/test_example_protocols.py

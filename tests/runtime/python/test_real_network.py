@@ -71,6 +71,22 @@ def arguments(flag, *settings):
     ]
 
 
+@contextlib.contextmanager
+def second_host(box, nodes):
+    """Writes hosts.toml with `nodes` on a host on the loopback interface, and yields its agent."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    hosts = f'listen = "{address}"\nhost = [{{ name = "b", nodes = {nodes} }}]\n'
+    (box.path / "hosts.toml").write_text(hosts)
+    box.command("cluster", "init", "cluster", "--name=head")
+    (box.path / "token").touch(0o600)
+    (box.path / "token").write_text(box.command("cluster", "add", "b", "--identity=cluster"))
+    join = ["join", address, "--identity=b", "--token-file=token", "--threads=1"]
+    with box.start(*join) as agent, contextlib.ExitStack() as stack:
+        stack.callback(agent.terminate)
+        yield agent
+
+
 def training_seconds(box):
     """Returns the time between the first and the last event, which excludes the setup."""
     sql = "SELECT max(time) - min(time) FROM event"
@@ -110,16 +126,7 @@ def test_run_is_no_faster_than_its_bottleneck(box, flag, bottleneck):
 
 
 def test_hosts_share_the_link_of_a_site(box):
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
-    hosts = f'listen = "{address}"\nhost = [{{ name = "b", nodes = [1, 3] }}]\n'
-    (box.path / "hosts.toml").write_text(hosts)
-    box.command("cluster", "init", "cluster", "--name=head")
-    (box.path / "token").touch(0o600)
-    (box.path / "token").write_text(box.command("cluster", "add", "b", "--identity=cluster"))
-    join = ["join", address, "--identity=b", "--token-file=token", "--threads=1"]
-    with box.start(*join) as agent, contextlib.ExitStack() as stack:
-        stack.callback(agent.terminate)
+    with second_host(box, [1, 3]):
         check_limit(box, "--hosts=hosts.toml", "site")
 
 

@@ -1,0 +1,182 @@
+#include "runtime/os/memory_meter.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Repeats a job at an interval, or less often if it would take more than 1% of
+/// a core.
+class sampling_schedule {
+public:
+  explicit sampling_schedule(std::chrono::milliseconds interval)
+    : interval_(interval) {}
+
+  template <class F>
+  void run_if_due(F job) {
+    if (std::chrono::steady_clock::now() < due_)
+      return;
+    auto before = cpu_time();
+    job();
+    due_ = std::chrono::steady_clock::now()
+           + std::max(interval_, 100 * (cpu_time() - before));
+  }
+
+private:
+  static std::chrono::nanoseconds cpu_time() {
+    timespec x{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &x);
+    return std::chrono::seconds{x.tv_sec} + std::chrono::nanoseconds{x.tv_nsec};
+  }
+
+  std::chrono::nanoseconds interval_;
+  std::chrono::steady_clock::time_point due_{};
+};
+
+/// Reads the lines "Name: 12 kB" of a file in /proc/PID, as bytes by "Name:".
+/// Empty if the process has exited.
+std::map<std::string, int64_t> read_proc_sizes(pid_t pid, const char* file) {
+  std::map<std::string, int64_t> result;
+  std::ifstream in{fmt::format("/proc/{}/{}", pid, file)};
+  for (std::string line; std::getline(in, line);)
+    if (auto end = line.find(':') + 1; line.ends_with(" kB"))
+      result[line.substr(0, end)] = 1024 * std::atoll(&line[end]);
+  return result;
+}
+
+void add_process_tree(pid_t root, std::set<pid_t>& result) {
+  if (!result.insert(root).second)
+    return;
+  std::set<pid_t> children;
+  std::error_code exited;
+  for (std::filesystem::directory_iterator
+         i{fmt::format("/proc/{}/task", root), exited},
+       end;
+       i != end; i.increment(exited)) {
+    std::ifstream in{i->path() / "children"};
+    for (pid_t child = 0; in >> child;)
+      children.insert(child);
+  }
+  for (auto child : children)
+    add_process_tree(child, result);
+}
+
+std::set<pid_t> own_process_tree() {
+  std::set<pid_t> result;
+  add_process_tree(getpid(), result);
+  return result;
+}
+
+} // namespace
+
+uint64_t peak_memory_bytes() {
+  // Unlike this value, `ru_maxrss` includes the parent's memory before `exec`.
+  return static_cast<uint64_t>(read_proc_sizes(getpid(), "status")["VmHWM:"]);
+}
+
+memory_meter::memory_meter() {
+  try {
+    thread_
+      = std::jthread{[this](const std::stop_token& x) { sample_until(x); }};
+  } catch (const std::system_error&) {
+    // `ensure_threads` reports the lack of threads.
+  }
+}
+
+memory_meter::usage memory_meter::read_rss(pid_t pid) {
+  auto x = read_proc_sizes(pid, "status");
+  return {x["RssAnon:"], x["RssFile:"], x["RssShmem:"]};
+}
+
+memory_meter::process_usage memory_meter::read_usage(pid_t pid) {
+  auto x = read_proc_sizes(pid, "smaps_rollup");
+  auto rss = read_rss(pid);
+  if (!x.contains("Pss_Anon:")) // before Linux 5.3
+    return {{rss.anonymous, 0, 0}, rss};
+  // The process may have allocated memory between the two reads.
+  rss.anonymous = x["Anonymous:"];
+  return {{x["Pss_Anon:"], x["Pss_File:"], x["Pss_Shmem:"]}, rss};
+}
+
+void memory_meter::sample_until(const std::stop_token& stop) {
+  using namespace std::chrono_literals;
+  constexpr auto rss_interval = 20ms;
+  constexpr auto pss_interval = 200ms;
+  sampling_schedule rss{rss_interval}, pss{pss_interval};
+  std::set<pid_t> known;
+  process_map all;
+  std::mutex mutex;
+  std::condition_variable_any never;
+  std::unique_lock lock{mutex};
+  while (!stop.stop_requested()) {
+    pss.run_if_due([&] {
+      auto before = std::exchange(known, own_process_tree());
+      all.clear();
+      // A process that has just been spawned reports its parent's memory.
+      for (auto pid : known)
+        if (known.size() > 1 && before.contains(pid))
+          all[pid] = read_usage(pid);
+    });
+    rss.run_if_due([&] { update_peak(all); });
+    never.wait_for(lock, stop, all.empty() ? pss_interval : rss_interval,
+                   [] { return false; });
+  }
+}
+
+void memory_meter::measure() {
+  process_map all;
+  if (auto tree = own_process_tree(); tree.size() > 1)
+    for (auto pid : tree)
+      all[pid] = read_usage(pid);
+  update_peak(all);
+}
+
+void memory_meter::update_peak(const process_map& all) {
+  usage sum, largest;
+  for (const auto& [pid, x] : all) {
+    auto now = read_rss(pid);
+    sum.anonymous += std::max<int64_t>(0, x.pss.anonymous + now.anonymous
+                                            - x.rss.anonymous);
+    sum.file += x.pss.file;
+    sum.shared += x.pss.shared;
+    largest.file = std::max(largest.file, now.file);
+    largest.shared = std::max(largest.shared, now.shared);
+  }
+  // A sum of PSS may be outdated, and omits the shares of unrelated processes
+  // in the same libraries. The RSS of any one process is also a lower bound.
+  auto total = sum.anonymous + std::max(sum.file, largest.file)
+               + std::max(sum.shared, largest.shared);
+  std::lock_guard lock{mutex_};
+  peak_ = std::max(peak_, static_cast<uint64_t>(total));
+}
+
+void memory_meter::add_host(size_t host, uint64_t peak_bytes) {
+  std::lock_guard lock{mutex_};
+  hosts_[host] = std::max(hosts_[host], peak_bytes);
+}
+
+uint64_t memory_meter::peak_bytes() const {
+  auto own = peak_memory_bytes();
+  std::lock_guard lock{mutex_};
+  auto result = std::max(own, peak_);
+  for (const auto& [host, bytes] : hosts_)
+    result += bytes;
+  return result;
+}
+
+} // namespace caps
