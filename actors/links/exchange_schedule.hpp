@@ -97,6 +97,9 @@ struct exchange_plan {
   /// Consecutive exchanges a neighbor may miss before the node stops waiting
   /// for it. With 0, the first miss ends the run.
   int64_t missed_max = 3;
+  /// Whether the scenario injects faults that lose messages. Otherwise a
+  /// message that a newer one has overtaken is still awaited in `sync` mode.
+  bool loses_messages = false;
 };
 
 } // namespace caps

@@ -463,6 +463,15 @@ void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
       plan.warnings.push_back(mismatch);
 }
 
+bool loses_messages(const run_plan& plan) {
+  auto has_lossy_link = [](const node_config& x) {
+    return std::ranges::any_of(
+      x.links, [](const auto& link) { return link.second.drop > 0; });
+  };
+  return std::ranges::any_of(plan.nodes, has_lossy_link)
+         || (plan.membership != nullptr && !plan.membership->faults.empty());
+}
+
 /// Throws if portable arithmetic is requested but not active in this process.
 void check_arithmetic(const scenario& x, const source_map& places) {
   places.locate("cpu_kernels", [&] {
@@ -544,6 +553,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.nodes = make_nodes(result, places);
   assign_devices(result, places);
   plan_membership(result, places);
+  result.environment->communication.loses_messages = loses_messages(result);
   check_batch_size(result, places);
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);

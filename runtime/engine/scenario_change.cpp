@@ -176,7 +176,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
                          std::move(protocol),
                          changed_nodes(plan),
                          rules,
-                         network};
+                         network,
+                         plan.environment->communication.loses_messages};
     warnings_ = std::move(plan.warnings);
   }
   std::erase_if(warnings_,
@@ -185,10 +186,9 @@ change_schedule::change_schedule(const std::string& scenario_text,
 
 void change_schedule::up_to(int64_t sequence,
                             node_environment& environment) const {
-  // Changes are cumulative, so the latest one suffices.
-  auto next = changes_.upper_bound(sequence);
-  if (next != changes_.begin())
-    after(std::prev(next)->first, environment);
+  for (const auto& [position, x] : changes_)
+    if (position <= sequence)
+      after(position, environment);
 }
 
 const change_schedule::ready_change*
@@ -221,6 +221,8 @@ void change_schedule::after(int64_t sequence,
   if (i->second.protocol)
     environment.protocol = i->second.protocol;
   environment.changed = i->second.nodes;
+  // A message that was lost before the change may still be awaited.
+  environment.communication.loses_messages |= i->second.loses_messages;
 }
 
 } // namespace caps

@@ -72,6 +72,7 @@ private:
     /// Null if no change so far has replaced the faults of an elastic run.
     std::shared_ptr<const membership_rules> rules;
     std::shared_ptr<const network_topology> network;
+    bool loses_messages = false;
   };
 
   /// Returns the last change applied to `environment`; null if there is none.

@@ -335,8 +335,12 @@ bool peer_protocol::due(const inbox& x) const {
 }
 
 bool peer_protocol::has_arrived(const inbox& x) const {
-  return std::ranges::any_of(x.arrivals, [this](const arrival& y) {
-    return y.stamp.step >= context_.step();
+  // Where messages can be lost, a newer one means that waiting is futile.
+  auto accepts_newer = context_.communication().loses_messages
+                       || context_.view().value_or(0) > 0;
+  return std::ranges::any_of(x.arrivals, [&](const arrival& y) {
+    return y.stamp.step == context_.step()
+           || (accepts_newer && y.stamp.step > context_.step());
   });
 }
 

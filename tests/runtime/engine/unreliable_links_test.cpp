@@ -194,7 +194,6 @@ TEST_CASE("with max_missed 0 a missed exchange fails the run",
 
 TEST_CASE("latency below the timeout does not change the result",
           "[unreliable_links]") {
-  // The jitter is too small for reordering, which would discard older messages.
   for (const auto& protocol : synchronous_protocols()) {
     INFO(protocol);
     auto settings = settings_of(protocol);

@@ -157,6 +157,15 @@ def test_killed_run_resumes_and_forks_with_the_same_bits(box, name, flag):
     check_fork(box, "network.uplink=2MB/s")
 
 
+@pytest.mark.parametrize("name", ["dsgd", "pdmm_sgd", "choco_sgd", "gradient_tracking"])
+def test_reordered_messages_do_not_change_a_synchronous_run(box, name):
+    # A fork of a real-clock run reorders messages too, by its trace of latencies.
+    settings = [f"protocol.name={name}", "training.steps=40"]
+    box.train("s", *settings, out="ordered")
+    box.train("s", *settings, "link={reorder=0.2, reorder_delay='1s'}")
+    assert weights(box, "out") == weights(box, "ordered")
+
+
 @pytest.mark.parametrize("name", ["dsgd", "fedavg"])
 def test_snapshots_of_one_process_hold_the_messages_in_the_network(box, name):
     settings = [f"protocol.name={name}", *LONG[name], *SLOW]
