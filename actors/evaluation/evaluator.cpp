@@ -294,10 +294,9 @@ void evaluator_state::close(int64_t position, position_record& record) {
   metric_set mean_model;
   if (!nodes.empty()) {
     auto weights = tensors(nodes, &vectors::weights, config.options.device());
-    auto mean = mean_of(weights);
-    disagreement = consensus_distance(weights, mean);
+    disagreement = consensus_distance(weights);
     if (config.mean_model)
-      mean_model = evaluate_mean_model(nodes, record, mean);
+      mean_model = evaluate_mean_model(nodes, record, mean_of(weights));
   }
   for (auto& [id, row] : record.rows) {
     row.consensus_distance = disagreement;
@@ -318,9 +317,8 @@ evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
     return only->second.test;
   auto buffers
     = mean_of(tensors(nodes, &vectors::buffers, config.options.device()));
-  auto type = config.options.dtype();
   try {
-    return measure(config.test, weights.to(type), buffers.to(type));
+    return measure(config.test, weights, buffers);
   } catch (const std::exception& e) {
     fail("the mean model", e);
     return {};

@@ -3,6 +3,7 @@
 #include "models/base/random_stream.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
+#include <ATen/ops/empty.h>
 #include <ATen/ops/zeros.h>
 
 namespace caps {
@@ -12,12 +13,12 @@ namespace {
 /// @param owner the node to initialize; `no_node` for the common initialization
 preset_weights draw(const node_environment& environment, node_id owner) {
   const auto& layout = environment.model->layout();
-  preset_weights result{
-    at::zeros({layout.numel()}, environment.options),
-    at::zeros({layout.buffer_numel()}, environment.options)};
+  preset_weights result;
+  result.buffers = at::zeros({layout.buffer_numel()}, environment.options);
   if (environment.start_weights.defined()) {
-    result.weights.copy_(environment.start_weights);
+    result.weights = environment.start_weights.to(environment.options);
   } else {
+    result.weights = at::empty({layout.numel()}, environment.options);
     auto generator = at::detail::createCPUGenerator(
       derive_seed(environment.seed, owner, "initial parameters"));
     initialize(layout, environment.start, generator, result.weights,
@@ -38,6 +39,11 @@ preset_weights initial_weights::of(const node_environment& environment,
   if (!common_.weights.defined())
     common_ = draw(environment, no_node);
   return common_;
+}
+
+void initial_weights::release() {
+  std::lock_guard guard{mutex_};
+  common_ = {};
 }
 
 at::Tensor initial_weights::zeros(const node_environment& environment) {

@@ -20,6 +20,10 @@ public:
   /// Thread-safe.
   at::Tensor zeros(const node_environment& environment);
 
+  /// Drops the common initialization, so that it is freed once all nodes have
+  /// made an update. `of` draws it again. Thread-safe.
+  void release();
+
 private:
   std::mutex mutex_;
   preset_weights common_;

@@ -1,5 +1,6 @@
 #include "actors/node/node.hpp"
 
+#include "actors/node/initial_weights.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/start_sequence.hpp"
 #include "messages/error_code.hpp"
@@ -240,6 +241,9 @@ void node::connect_peers(const peer_table& x) {
   resolve_peer_ = x.resolve_peer;
   outbox_.open(x.neighbors, node_config_.links);
   outbox_.connect({id(), x.network, environment_->network});
+  // All nodes exist by now, but clients return to the initial weights.
+  if (environment_->unit != progress_unit::round)
+    environment_->first->release();
 }
 
 void node::start(const start_training& x) {

@@ -31,11 +31,13 @@ inline constexpr size_t appended_field_bytes<node_snapshot> = 1;
 template <class T>
 void visit_serialized(caf::actor_system& system, state_visitor& visitor,
                       std::string_view name, T& value) {
-  caf::binary_serializer::container_type written;
-  caf::binary_serializer sink{system, written};
-  if (sink(value))
-    throw error("the state '" + std::string{name} + "' cannot be serialized");
-  std::string now{written.begin(), written.end()};
+  auto now = [&] {
+    caf::binary_serializer::container_type written;
+    caf::binary_serializer sink{system, written};
+    if (sink(value))
+      throw error("the state '" + std::string{name} + "' cannot be serialized");
+    return std::string{written.begin(), written.end()};
+  }();
   auto wanted = now;
   visitor.bytes(name, wanted);
   if (wanted == now)

@@ -7,17 +7,14 @@
 namespace caps {
 
 /// Returns the mean of vectors of equal length and dtype, summed in order in
-/// double precision. Returns an undefined tensor for empty input.
+/// double precision and rounded to that dtype. Returns an undefined tensor for
+/// empty input.
 at::Tensor mean_of(std::span<const at::Tensor> vectors);
 
 /// Returns the mean Euclidean distance between each node's parameters and the
 /// global mean, or 0 for empty input. Sums in order in double precision, so the
 /// result is deterministic. All vectors have shape [P] and the same dtype.
 double consensus_distance(std::span<const at::Tensor> parameters);
-
-/// Overload for a precomputed mean.
-double consensus_distance(std::span<const at::Tensor> parameters,
-                          const at::Tensor& mean);
 
 /// Returns the Euclidean distance between two vectors of equal length and
 /// dtype.

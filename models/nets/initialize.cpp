@@ -54,7 +54,9 @@ void initialize(const parameter_layout& layout, initialization how,
     throw error("cannot initialize parameters without a random generator");
   at::NoGradGuard no_grad;
   auto host = [](const at::Tensor& like) {
-    return at::empty(like.sizes(), like.options().device(at::kCPU));
+    return like.is_cpu()
+             ? like
+             : at::empty(like.sizes(), like.options().device(at::kCPU));
   };
   auto flat = host(weights);
   auto parameters = parameter_views(layout, flat);

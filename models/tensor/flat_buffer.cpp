@@ -3,15 +3,11 @@
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/zeros.h>
 
-#include <algorithm>
 #include <utility>
 
 namespace caps {
 
 namespace {
-
-/// Maximum pool size. Further old versions are freed by their last holder.
-constexpr size_t spare_max = 6;
 
 bool unshared(const at::Tensor& x) {
   return x.use_count() == 1 && x.storage().use_count() == 1;
@@ -30,22 +26,13 @@ bool flat_buffer::is_own() const {
 }
 
 at::Tensor flat_buffer::target() {
-  if (is_own())
-    return current_;
-  auto free = std::find_if(spare_.begin(), spare_.end(), unshared);
-  if (free == spare_.end())
-    return at::empty_like(current_);
-  auto result = std::move(*free);
-  spare_.erase(free);
-  return result;
+  return is_own() ? current_ : at::empty_like(current_);
 }
 
 void flat_buffer::commit(at::Tensor next) {
   ++version_;
   if (next.is_same(current_))
     return;
-  if (!borrowed_ && spare_.size() < spare_max)
-    spare_.push_back(std::move(current_));
   current_ = std::move(next);
   borrowed_ = false;
 }

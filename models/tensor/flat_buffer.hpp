@@ -4,14 +4,13 @@
 
 #include <cstdint>
 #include <utility>
-#include <vector>
 
 namespace caps {
 
-/// A copy-on-write flat tensor with a pool of reusable buffers. A version that
-/// is shared with a message, gradient job or evaluation is never modified:
-/// writers get the current tensor only if it is unshared, and another buffer
-/// otherwise.
+/// A copy-on-write flat tensor. A version that is shared with a message,
+/// gradient job or evaluation is never modified: writers get the current tensor
+/// only if it is unshared, and a new one otherwise. The last holder of an old
+/// version frees it.
 ///
 /// Not thread-safe, but other threads may hold and read shared versions.
 class flat_buffer {
@@ -19,8 +18,7 @@ public:
   /// A zero tensor of `numel` elements.
   flat_buffer(int64_t numel, at::TensorOptions options);
 
-  /// Starts with `first`. If it is already shared, it is never modified or
-  /// pooled.
+  /// Starts with `first`. If it is already shared, it is never modified.
   explicit flat_buffer(at::Tensor first);
 
   /// The current version. Copies of the handle keep this version alive and
@@ -49,8 +47,8 @@ public:
     }
   }
 
-  /// Makes an externally owned tensor the current version. It is never modified
-  /// or pooled.
+  /// Makes an externally owned tensor the current version. It is never
+  /// modified.
   void adopt(at::Tensor borrowed);
 
   /// Returns the current version for in-place writes, copying it first if it is
@@ -60,9 +58,6 @@ public:
   /// A counter that increases whenever the contents may have changed.
   uint64_t version() const noexcept { return version_; }
 
-  /// Number of buffers alive for this vector, for memory accounting.
-  size_t buffers() const noexcept { return spare_.size() + 1; }
-
 private:
   /// Whether the current version may be written to.
   bool is_own() const;
@@ -70,7 +65,6 @@ private:
   at::Tensor current_;
   bool borrowed_ = false;
   uint64_t version_ = 0;
-  std::vector<at::Tensor> spare_;
 };
 
 } // namespace caps

@@ -28,7 +28,8 @@ preset_weights load_initial_weights(const scenario& x,
     return {};
   auto bytes = read_pinned_file(x.init_from, x.init_from_digest,
                                 "a safetensors checkpoint");
-  preset_weights result{at::zeros({layout.numel()}, at::kDouble),
+  auto type = x.dtype == "float64" ? at::kDouble : at::kFloat;
+  preset_weights result{at::zeros({layout.numel()}, type),
                         at::zeros({layout.buffer_numel()}, at::kDouble)};
   import_weights(
     layout,

@@ -31,7 +31,7 @@ metric_names probe_metrics(const run_plan& plan) {
   if (samples.indices.empty() || samples.data->shape().classes > 0)
     return declared_metrics(plan);
   const auto& environment = *plan.environment;
-  auto initial = environment.first->of(environment, 0);
+  auto initial = initial_weights{}.of(environment, 0);
   auto chunks
     = evaluation_chunks(samples.indices, plan.content.evaluation_batch_size);
   auto sum = plan.model->evaluate(initial.weights, initial.buffers,
@@ -44,7 +44,7 @@ bool has_training_accuracy(const run_plan& plan) {
   const auto& data = *probe;
   if (data.shape().classes > 0)
     return true;
-  auto initial = plan.environment->first->of(*plan.environment, 0);
+  auto initial = initial_weights{}.of(*plan.environment, 0);
   gradient_tensors tensors{.weights = initial.weights,
                            .gradient = initial.weights.clone(),
                            .buffers = initial.buffers.clone()};

@@ -127,9 +127,6 @@ void client_runner::end_round() {
                 static_cast<uint64_t>(round()));
   training_ = false;
   received_ = {};
-  // Free the pooled versions of the state.
-  for (const auto& x : state().entries())
-    state().buffer(x.field.name) = flat_buffer{x.value.read()};
   context_.end_round();
 }
 

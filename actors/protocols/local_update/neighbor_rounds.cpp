@@ -29,7 +29,7 @@ public:
       if (!weights.defined())
         return;
       auto& from = declared().of_neighbor(x.stamp.source);
-      from.set("received", weights);
+      from.buffer("received").adopt(weights);
       from.set("fresh", 1);
     });
   }
@@ -74,6 +74,10 @@ private:
                      declared().of_in_neighbors("received"), fresh, next,
                      aggregation_);
     weights.commit(std::move(next));
+    own.reset();
+    // Each message is averaged once, so it need not outlast the round.
+    for (const auto& x : context().in_neighbors())
+      declared().of_neighbor(x.id).buffer("received").adopt({});
     rule_->end_round(context());
   }
 

@@ -10,8 +10,7 @@ namespace {
 class isvr_algorithm final : public primal_dual_algorithm {
 public:
   explicit isvr_algorithm(bool averaging)
-    : primal_dual_algorithm(averaging ? "admm_isvr" : "pdmm_isvr"),
-      averaging_(averaging) {
+    : primal_dual_algorithm(averaging ? "admm_isvr" : "pdmm_isvr", averaging) {
     options_.piw = averaging ? 2 : 1;
   }
 
@@ -39,7 +38,7 @@ private:
                   const at::Tensor& next) const override {
     auto options = options_of(node.context().communication());
     auto rate = node.learning_rate();
-    if (averaging_)
+    if (is_averaging())
       caps::admm_isvr(options, rate, node.weights(), gradient, edges, next);
     else
       caps::pdmm_isvr(options, rate, node.weights(), gradient, edges, next);
@@ -51,7 +50,6 @@ private:
     return result;
   }
 
-  bool averaging_;
   isvr_options options_;
 };
 

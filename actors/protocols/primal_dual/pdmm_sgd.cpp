@@ -10,8 +10,7 @@ namespace {
 class pdmm_sgd_algorithm final : public primal_dual_algorithm {
 public:
   explicit pdmm_sgd_algorithm(bool averaging)
-    : primal_dual_algorithm(averaging ? "admm_sgd" : "pdmm_sgd"),
-      averaging_(averaging) {}
+    : primal_dual_algorithm(averaging ? "admm_sgd" : "pdmm_sgd", averaging) {}
 
   void options(option_visitor& visitor) override {
     visitor.real("mu", options_.mu, positive(),
@@ -39,7 +38,7 @@ private:
                   const at::Tensor& next) const override {
     auto rate = node.learning_rate();
     const auto& layout = node.context().parameters().layout();
-    if (averaging_)
+    if (is_averaging())
       caps::admm_sgd(options_, rate, layout, node.weights(), gradient, edges,
                      next);
     else
@@ -47,7 +46,6 @@ private:
                      next);
   }
 
-  bool averaging_;
   pdmm_sgd_options options_;
 };
 

@@ -31,9 +31,12 @@ peer_traits primal_dual_algorithm::traits() const {
 }
 
 std::vector<state_field> primal_dual_algorithm::state() const {
-  return {
-    {.name = "outgoing_dual", .per_neighbor = true},
-    {.name = "mean_dual", .start = initial::weights, .per_neighbor = true}};
+  std::vector<state_field> result{
+    {.name = "outgoing_dual", .per_neighbor = true}};
+  if (averaging_)
+    result.push_back(
+      {.name = "mean_dual", .start = initial::weights, .per_neighbor = true});
+  return result;
 }
 
 named_values primal_dual_algorithm::message(const peer_node& node,
@@ -59,7 +62,8 @@ void primal_dual_algorithm::receive(peer_node& node, peer_neighbor& from,
 dual_edge primal_dual_algorithm::edge_to(const peer_node& node,
                                          peer_neighbor& j) const {
   auto a = sign(node.id(), j.id);
-  auto mean = j.state.buffer("mean_dual").writable();
+  auto mean
+    = averaging_ ? j.state.buffer("mean_dual").writable() : at::Tensor{};
   // Replace a dropped neighbor's dual by z = a w, whose multiplier is zero. The
   // dual prepared from it is neutral too, so the edge restarts smoothly.
   // Removing the edge instead would change the node's degree, by which the
@@ -68,7 +72,8 @@ dual_edge primal_dual_algorithm::edge_to(const peer_node& node,
     j.message.set({"dual", node.weights().mul(a)});
     if (sends_weights())
       j.message.set({"weights", node.weights()});
-    mean.copy_(j.message["dual"]);
+    if (averaging_)
+      mean.copy_(j.message["dual"]);
   }
   return {.sign = a,
           .received = j.message["dual"],

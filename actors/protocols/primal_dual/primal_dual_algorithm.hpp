@@ -13,7 +13,9 @@ namespace caps {
 /// starts at zero at both ends.
 class primal_dual_algorithm : public peer_algorithm {
 public:
-  using peer_algorithm::peer_algorithm;
+  /// @param averaging whether the rule uses averaged duals, as ADMM does
+  primal_dual_algorithm(std::string name, bool averaging)
+    : peer_algorithm(std::move(name)), averaging_(averaging) {}
 
   peer_traits traits() const final;
   std::vector<state_field> state() const final;
@@ -22,6 +24,9 @@ public:
   void receive(peer_node& node, peer_neighbor& from,
                named_values message) const final;
   void update(peer_node& node) const final;
+
+protected:
+  bool is_averaging() const noexcept { return averaging_; }
 
 private:
   /// Returns the edge sign a_ij.
@@ -34,9 +39,12 @@ private:
   /// All tensors have shape [P].
   virtual void apply_rule(peer_node& node, const at::Tensor& gradient,
                           std::span<const dual_edge> edges,
-                          const at::Tensor& next) const = 0;
+                          const at::Tensor& next) const
+    = 0;
 
   dual_edge edge_to(const peer_node& node, peer_neighbor& j) const;
+
+  bool averaging_;
 };
 
 } // namespace caps

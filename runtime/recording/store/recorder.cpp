@@ -1,6 +1,7 @@
 #include "runtime/recording/store/recorder.hpp"
 
 #include "actors/node/node_context.hpp"
+#include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_columns.hpp"
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
@@ -255,7 +256,8 @@ std::optional<snapshot_frequency> recorder::snapshots() const {
 
 bool recorder::wants_run_snapshot() const {
   std::lock_guard lock{mutex_};
-  return !stopped_ && options_.snapshots.every > 0 && cadence_.is_due();
+  return !stopped_ && options_.takes_run_snapshots
+         && options_.snapshots.every > 0 && cadence_.is_due();
 }
 
 void recorder::keep(run_snapshot x) {
@@ -424,8 +426,9 @@ void recorder::write(const event_row& row, const model_snapshot& x) {
   auto add = [&](const char* kind, const tensor_payload& content) {
     if (content.empty() || content.numel() == 0)
       return;
-    std::vector<std::byte> bytes(content.size_bytes());
-    content.storage()->copy_to(bytes.data());
+    auto host = to_tensor(content).cpu();
+    std::span bytes{static_cast<const std::byte*>(host.data_ptr()),
+                    host.nbytes()};
     writer_->add(recording_writer::snapshot_row{
       row.sequence, row.destination, row.node_step, x.position, kind,
       std::string{to_string(content.type())}, bytes});

@@ -53,6 +53,9 @@ struct recorder_options {
   /// For a worker's shard of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
+  /// Whether to request run snapshots. Each is a copy of the run's state in
+  /// memory until it is written.
+  bool takes_run_snapshots = true;
 };
 
 /// Summary of a finished recording.

@@ -1,6 +1,26 @@
 #include "runtime/recording/store/recording_budget.hpp"
 
+#include <algorithm>
+
 namespace caps {
+
+namespace {
+
+/// Leaves a margin below SQLite's limit of 10^9 bytes per row.
+constexpr size_t row_bytes_max = 900'000'000;
+
+} // namespace
+
+size_t recording_budget::snapshot_bytes_max() const noexcept {
+  return std::clamp(bytes_ / 4, size_t{64} << 20, row_bytes_max);
+}
+
+bool recording_budget::admit_run_snapshots(size_t bytes) {
+  run_snapshot_bytes_ += bytes;
+  if (run_snapshot_bytes_ > bytes_ / 4 || bytes > row_bytes_max)
+    run_snapshots_fit_ = false;
+  return run_snapshots_fit_;
+}
 
 void recording_budget::use(size_t bytes) {
   used_ = bytes;
@@ -15,7 +35,7 @@ void recording_budget::use(size_t bytes) {
 
 bool recording_budget::admit_snapshot(node_id node, int64_t step, int64_t round,
                                       snapshot_reason reason, size_t bytes) {
-  auto keeps = used_ + bytes <= bytes_;
+  auto keeps = used_ + bytes <= bytes_ && bytes <= snapshot_bytes_max();
   if (reason == snapshot_reason::epoch) {
     auto last = last_.find(node);
     keeps = keeps && remaining_bytes_ > 0 && round % every_ == 0
@@ -36,10 +56,8 @@ void run_snapshot_policy::resume_from(const copied_prefix& x) {
 
 void run_snapshot_policy::count_node_snapshot(snapshot_reason reason,
                                               size_t bytes) {
-  // Parameters, gradients, optimizer and protocol state, and messages.
-  constexpr size_t vectors_per_node = 4;
   if (reason == snapshot_reason::start)
-    next_state_bytes_ += vectors_per_node * bytes;
+    next_state_bytes_ += assumed_vectors_per_node * bytes;
   else
     ++new_node_snapshots_;
 }

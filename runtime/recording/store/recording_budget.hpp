@@ -23,6 +23,11 @@ public:
   recording_budget(size_t bytes, int64_t steps_between)
     : bytes_(bytes), remaining_bytes_(bytes), steps_between_(steps_between) {}
 
+  /// The size of the largest node snapshot that is stored. A single one would
+  /// otherwise use up the budget, and writing it takes three times its size in
+  /// memory.
+  size_t snapshot_bytes_max() const noexcept;
+
   /// Sets the total number of bytes used so far.
   void use(size_t bytes);
 
@@ -33,11 +38,8 @@ public:
                       snapshot_reason reason, size_t bytes);
 
   /// Counts run snapshots of total size `bytes`. Returns whether all so far fit
-  /// into a quarter of the budget.
-  bool admit_run_snapshots(size_t bytes) {
-    run_snapshot_bytes_ += bytes;
-    return run_snapshot_bytes_ <= bytes_ / 4;
-  }
+  /// into a quarter of the budget, and each into a row.
+  bool admit_run_snapshots(size_t bytes);
 
   /// Registers that a snapshot of `node` was stored at `step`.
   void mark_snapshot_stored(node_id node, int64_t step) { last_[node] = step; }
@@ -59,6 +61,7 @@ private:
   std::map<node_id, int64_t> last_;
   int64_t skipped_snapshots_ = 0;
   size_t run_snapshot_bytes_ = 0;
+  bool run_snapshots_fit_ = true;
 };
 
 /// Decides when the recorder takes a run snapshot: after each round of node
@@ -70,6 +73,10 @@ public:
   /// plus a fraction of the message bytes so far.
   static constexpr size_t base_allowance_bytes = size_t{256} << 10;
   static constexpr size_t message_bytes_per_state_byte = 20;
+
+  /// Assumed size of the first run snapshot, in node snapshots: parameters,
+  /// gradients, optimizer and protocol state, and messages.
+  static constexpr size_t assumed_vectors_per_node = 4;
 
   /// @param snapshot_nodes number of nodes whose parameters are snapshotted
   /// @param is_required lifts the bound on the write time

@@ -43,6 +43,8 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
     from = nearest->bytes;
   }
   result x{how.text(), caps::delta_encode(bytes, from, how.word())};
+  if (bytes.size() > base_bytes_max)
+    return x;
   added->bytes.assign(bytes.begin(), bytes.end());
   if (added->depth <= common_depth_max)
     keep(common, added);

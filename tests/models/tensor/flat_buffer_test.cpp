@@ -11,7 +11,6 @@ TEST_CASE("an unshared buffer is written in place", "[flat_buffer]") {
   auto before = x.read().data_ptr();
   x.writable().fill_(2);
   CHECK(x.read().data_ptr() == before);
-  CHECK(x.buffers() == 1);
   CHECK(x.read()[3].item<float>() == 2);
 }
 
@@ -31,19 +30,11 @@ TEST_CASE("a tensor view also triggers copy-on-write", "[flat_buffer]") {
   CHECK(view[0].item<float>() == 0);
 }
 
-TEST_CASE("released buffers are reused", "[flat_buffer]") {
+TEST_CASE("an old version belongs to its last holder", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
-  auto first = x.read().data_ptr();
-  for (int i = 0; i < 100; ++i) {
-    auto lent = x.read(); // as a message in flight would
-    auto next = x.target();
-    next.fill_(i);
-    x.commit(next);
-  }
-  CHECK(x.buffers() == 2);
-  auto lent = x.read();
-  auto reused = x.target().data_ptr();
-  CHECK((reused == first || lent.data_ptr() == first));
+  auto lent = x.read(); // as a message in flight would
+  x.writable().fill_(1);
+  CHECK(lent.use_count() == 1);
 }
 
 TEST_CASE("a buffer can be initialized from a shared tensor", "[flat_buffer]") {
