@@ -116,6 +116,7 @@ caps_sources(actors GROUP node
   node/node_reporter.cpp
   node/outbox.cpp
   node/payload_tensor.cpp
+  node/protocol.cpp
   node/running_protocol.cpp
   node/training_state.cpp
   node/view_tracker.cpp

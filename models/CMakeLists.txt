@@ -157,7 +157,8 @@ caps_sources(models GROUP rules
 caps_sources(models GROUP robust
   consensus/aggregation.cpp
   kernels/trimmed_mean.cpp
-  training/byzantine.cpp)
+  training/byzantine.cpp
+  training/state_size.cpp)
 
 caps_sources(models GROUP compression
   compression/built_in_compressors.cpp

@@ -111,6 +111,8 @@ struct node_setting {
   double learning_rate = 0;
   /// Number of nodes in the run.
   node_id nodes = 0;
+  /// Steps per training node, or rounds of a federated run.
+  int64_t steps = 0;
 };
 
 /// Communication cost of one node per round.
@@ -123,6 +125,20 @@ struct round_cost {
   double vectors = 0;
   /// The same for averaged buffers; unset if each message carries all of them.
   std::optional<double> buffers{};
+};
+
+/// Memory use of one node, in multiples of the parameter vector's size. It
+/// includes the parameters and the gradient, but not the state of the
+/// scenario's optimizer.
+struct memory_cost {
+  /// The peak if all nodes share a process. Messages then travel by reference,
+  /// so each counts only at its sender.
+  double resident = 0;
+  /// The node's part of a run snapshot, with copies of the messages to it.
+  double stored = 0;
+  /// Size of the node's messages relative to `round_cost::vectors`, which
+  /// ignores compression.
+  double compression = 1;
 };
 
 /// The rounds of a federated protocol. Its workers are clients: they train only
@@ -230,6 +246,11 @@ public:
 
   /// Returns a node's communication cost per round.
   virtual round_cost cost(const node_setting& node) const = 0;
+
+  /// Returns a node's memory use, for `check` and for refusing runs that cannot
+  /// fit. The default assumes no state besides the last message of each
+  /// neighbor.
+  virtual memory_cost memory(const node_setting& node) const;
 
   /// @throws input_error if the protocol does not support the node's topology
   ///   or settings

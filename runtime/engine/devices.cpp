@@ -9,6 +9,8 @@ namespace caps {
 
 void check_memory_limit(const run_plan& plan, const source_map& places) {
   const auto& x = plan.content;
+  if (x.clock != "virtual") // the nodes may run on other hosts
+    return;
   auto numel = plan.model->layout().numel();
   auto width = x.dtype == "float64" ? 8 : 4;
   auto is_cpu = [](const std::string& device) {

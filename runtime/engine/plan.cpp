@@ -498,6 +498,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   result.communication = &plan.environment->communication;
   result.mixing = &plan.mixing;
   result.nodes = plan.environment->nodes;
+  result.steps = plan.environment->steps_total();
   result.learning_rate = learning_rate;
   return result;
 }

@@ -42,6 +42,10 @@ caps_sources(experiments GROUP download
   download/fetch_url.cpp)
 target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
+caps_sources(experiments GROUP estimate
+  runner/resource_estimate.cpp
+  runner/step_probe.cpp)
+
 caps_sources(experiments GROUP failover
   runner/elected_run.cpp
   runner/term_directory.cpp)

@@ -5,6 +5,7 @@
 #include "models/compression/stream_compressor.hpp"
 #include "models/optim/update.hpp"
 #include "models/training/gradient.hpp"
+#include "models/training/state_size.hpp"
 
 #include <ATen/ops/empty_like.h>
 
@@ -82,6 +83,13 @@ public:
 
   round_cost cost(const node_setting& node) const override {
     return allreduce_cost(node, 1);
+  }
+
+  memory_cost memory(const node_setting& node) const override {
+    // Besides parameters and gradient: the mean, and a compressed term.
+    auto stream = size_of_stream(compression_);
+    auto kept = compression_.none() ? 3 : 4 + stream.state;
+    return {kept + 1.0 / node.nodes, kept};
   }
 
   void check(const node_setting&) const override {

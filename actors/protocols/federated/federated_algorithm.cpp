@@ -3,8 +3,12 @@
 #include "actors/protocols/federated/client_runner.hpp"
 #include "actors/protocols/federated/server_runner.hpp"
 #include "actors/protocols/server/parameter_server_options.hpp"
+#include "models/training/state_size.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
 
 namespace caps {
 
@@ -75,6 +79,33 @@ round_cost federated_algorithm::cost(const node_setting& node) const {
     return {1, messages, messages * traits().broadcast_vectors};
   messages /= clients; // on average
   return {1, messages, messages * traits().upload_vectors};
+}
+
+memory_cost federated_algorithm::memory(const node_setting& node) const {
+  auto own = traits();
+  auto rounds = *servers().rounds;
+  auto clients = node.nodes - 1;
+  auto uploads = static_cast<double>(rounds.uploads_of(clients));
+  auto concurrent = static_cast<double>(rounds.concurrency_of(clients));
+  if (node.role == node_role::parameter_server) {
+    auto kept = 2 + count_vectors(server_state(), false)
+                + optimizer_vectors_of(common_.outer);
+    // The uploads of a synchronous round replace the models of its clients.
+    auto buffered = own.asynchronous ? uploads * own.upload_vectors : 0;
+    return {kept + 1 + own.broadcast_vectors + buffered, kept + buffered / 2};
+  }
+  // An average client: only some train, and only those sampled have state.
+  auto active = concurrent / clients;
+  auto sampled
+    = std::max(active, 1 - std::pow(1 - uploads / clients, node.steps));
+  auto stream = size_of_stream(common_.compression);
+  // The state before the last round is kept for a rollback.
+  auto kept = sampled
+              * (2 * count_vectors(client_state(), false)
+                 + own.upload_vectors * stream.state);
+  auto received = own.asynchronous ? own.broadcast_vectors : 0;
+  return {kept + active * (2 + received),
+          kept + active * (1 + own.broadcast_vectors), stream.message};
 }
 
 void federated_algorithm::check(const node_setting& node) const {

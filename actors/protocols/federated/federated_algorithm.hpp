@@ -72,6 +72,7 @@ public:
   server_requirements servers() const final;
   used_settings uses(const exchange_plan& communication) const final;
   round_cost cost(const node_setting& node) const final;
+  memory_cost memory(const node_setting& node) const final;
   void check(const node_setting& node) const final;
 
   const federated_options& common_options() const noexcept { return common_; }

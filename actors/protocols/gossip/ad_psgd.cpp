@@ -397,6 +397,11 @@ public:
     return {.steps = 1, .messages = 2, .vectors = 2};
   }
 
+  memory_cost memory(const node_setting&) const override {
+    // A gradient is computed on a version that averaging has since replaced.
+    return {3, 4};
+  }
+
   void check(const node_setting& node) const override {
     if (node.directed)
       throw input_error(

@@ -176,6 +176,13 @@ public:
     return exchange_cost(node, 1);
   }
 
+  memory_cost memory(const node_setting& node) const override {
+    // The public copies of the node and of its neighbors.
+    auto kept = 3 + static_cast<double>(node.in_neighbors.size());
+    return {kept, kept + 1,
+            options_.factory->make()->retained_fraction(1 << 20)};
+  }
+
   void check(const node_setting& node) const override {
     require_undirected(node, "choco_sgd");
     require_every_step(node, "choco_sgd");

@@ -92,6 +92,12 @@ public:
     return exchange_cost(node, 1);
   }
 
+  memory_cost memory(const node_setting& node) const override {
+    // Each neighbor has its own message, and keeps the previous one.
+    auto degree = static_cast<double>(node.in_neighbors.size());
+    return {2 + 2 * degree, 3 + 3 * degree};
+  }
+
   void check(const node_setting& node) const override {
     require_undirected(node, "gossip_sgd");
   }

@@ -370,6 +370,11 @@ public:
     return exchange_cost(node, 1);
   }
 
+  memory_cost memory(const node_setting& node) const override {
+    // The numerator, and the part of it that is sent.
+    return {5, 5 + static_cast<double>(node.in_neighbors.size())};
+  }
+
 private:
   push_sum_options options_;
 };

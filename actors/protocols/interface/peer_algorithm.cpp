@@ -2,6 +2,7 @@
 
 #include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/interface/peer_runner.hpp"
+#include "models/training/state_size.hpp"
 
 #include <fmt/format.h>
 
@@ -75,6 +76,28 @@ used_settings peer_algorithm::uses(const exchange_plan& communication) const {
 
 round_cost peer_algorithm::cost(const node_setting& node) const {
   return exchange_cost(node, traits().message_vectors);
+}
+
+memory_cost peer_algorithm::memory(const node_setting& node) const {
+  auto own = traits();
+  auto fields = state();
+  auto degree = static_cast<double>(node.in_neighbors.size());
+  auto per_edge = count_vectors(fields, true);
+  auto flows = own.zero_sum.empty() ? 0 : degree;
+  auto kept = 2 + count_vectors(fields, false) + per_edge * degree + flows;
+  auto message = own.message_vectors;
+  if (compression_.none()) {
+    // Neighbors keep the previous message. Only its fields from per-neighbor
+    // state differ between them.
+    auto distinct = std::min(message, per_edge);
+    return {kept + distinct * degree + (message - distinct),
+            kept + 1 + 2 * message * degree};
+  }
+  // An encoder and each receiver have a replica; receivers also keep a copy.
+  auto stream = size_of_stream(compression_);
+  auto encoders = own.same_message_to_all ? 1 : degree;
+  kept += message * (encoders * (1 + stream.message) + 2 * degree);
+  return {kept, kept + 1 + message * stream.message * degree, stream.message};
 }
 
 void peer_algorithm::check(const node_setting& node) const {

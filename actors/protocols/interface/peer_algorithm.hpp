@@ -90,7 +90,8 @@ public:
   /// Returns the message for a neighbor. Its fields and their shapes must be
   /// the same in every call, including one before the first step.
   virtual named_values message(const peer_node& node,
-                               const peer_neighbor& to) const = 0;
+                               const peer_neighbor& to) const
+    = 0;
 
   /// Called for each message, before the update that uses it.
   virtual void receive(peer_node&, peer_neighbor& from,
@@ -113,6 +114,7 @@ public:
   bool tolerates_drops() const final;
   used_settings uses(const exchange_plan& communication) const final;
   round_cost cost(const node_setting& node) const final;
+  memory_cost memory(const node_setting& node) const final;
   void check(const node_setting& node) const final;
 
   const compressor_choice& compression() const noexcept { return compression_; }

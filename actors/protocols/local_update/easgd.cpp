@@ -166,6 +166,10 @@ public:
     return result;
   }
 
+  memory_cost memory(const node_setting& node) const override {
+    return parameter_server_memory(options_.serving, node);
+  }
+
 private:
   easgd_options options_;
 };

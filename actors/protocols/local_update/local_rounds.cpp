@@ -7,6 +7,7 @@
 #include "actors/protocols/local_update/ring_rounds.hpp"
 #include "actors/protocols/local_update/round_server.hpp"
 #include "actors/protocols/local_update/round_worker.hpp"
+#include "models/training/state_size.hpp"
 
 #include <fmt/format.h>
 
@@ -46,6 +47,15 @@ std::unique_ptr<protocol> peer_rounds_factory::make(node_context& node) const {
 round_cost peer_rounds_factory::cost(const node_setting& node) const {
   return forms_ring() ? allreduce_cost(node, local_steps())
                       : exchange_cost(node, 1);
+}
+
+memory_cost peer_rounds_factory::memory(const node_setting& node) const {
+  // The mean of a ring all-reduce, or the previous version of the parameters.
+  auto outer = outer_vectors();
+  double third = forms_ring() || outer == 0 ? 1 : 0;
+  auto senders = static_cast<double>(node.in_neighbors.size());
+  return {2 + outer + third,
+          3 + outer + senders / static_cast<double>(local_steps())};
 }
 
 void peer_rounds_factory::check(const node_setting& node) const {
@@ -104,6 +114,19 @@ round_cost local_rounds_factory::cost(const node_setting& node) const {
   auto result = parameter_server_cost(serving_, node);
   result.steps = local_steps();
   return result;
+}
+
+double local_rounds_factory::outer_vectors() const {
+  auto vectors = optimizer_vectors(
+    std::bind_front(&local_rounds_factory::make_outer, this));
+  // Peers also keep the parameters from the start of the round.
+  return vectors > 0 && serving_.servers == 0 ? vectors + 1 : vectors;
+}
+
+memory_cost local_rounds_factory::memory(const node_setting& node) const {
+  if (serving_.servers == 0)
+    return peer_rounds_factory::memory(node);
+  return parameter_server_memory(serving_, node, outer_vectors());
 }
 
 void local_rounds_factory::check(const node_setting& node) const {

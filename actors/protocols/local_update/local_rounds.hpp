@@ -28,10 +28,14 @@ public:
   used_settings uses(const exchange_plan& communication) const override;
   std::unique_ptr<protocol> make(node_context& node) const override;
   round_cost cost(const node_setting& node) const override;
+  memory_cost memory(const node_setting& node) const override;
   void check(const node_setting& node) const override;
 
 private:
   virtual const aggregation_rule& aggregation() const = 0;
+
+  /// The number of parameter-sized vectors that the outer step keeps.
+  virtual double outer_vectors() const = 0;
 
   virtual std::unique_ptr<round_rule> make_rule(node_context& node) const = 0;
 
@@ -49,6 +53,7 @@ public:
   used_settings uses(const exchange_plan& communication) const final;
   std::unique_ptr<protocol> make(node_context& node) const final;
   round_cost cost(const node_setting& node) const final;
+  memory_cost memory(const node_setting& node) const final;
   void check(const node_setting& node) const override;
 
 private:
@@ -56,9 +61,12 @@ private:
     return serving_.aggregation;
   }
 
+  double outer_vectors() const final;
+
   virtual std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
-             at::TensorOptions like) const = 0;
+             at::TensorOptions like) const
+    = 0;
 
   virtual std::string_view name() const = 0;
 

@@ -70,6 +70,10 @@ public:
 private:
   const aggregation_rule& aggregation() const override { return aggregation_; }
 
+  double outer_vectors() const override {
+    return options_.momentum > 0 ? 2 : 1;
+  }
+
   std::unique_ptr<round_rule> make_rule(node_context&) const override {
     return std::make_unique<slowmo_rule>(options_);
   }

@@ -8,6 +8,7 @@
 #include "models/optim/outer_optimizer.hpp"
 #include "models/optim/update.hpp"
 #include "models/tensor/state_values.hpp"
+#include "models/training/state_size.hpp"
 
 #include <ATen/ops/empty_like.h>
 
@@ -248,6 +249,11 @@ public:
     auto result = parameter_server_cost(options_.serving, node);
     result.steps = options_.local_steps;
     return result;
+  }
+
+  memory_cost memory(const node_setting& node) const override {
+    return parameter_server_memory(options_.serving, node,
+                                   optimizer_vectors_of(outer_));
   }
 
 private:

@@ -1,6 +1,7 @@
 #include "actors/protocols/server/parameter_server_options.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/training/state_size.hpp"
 
 #include <fmt/format.h>
 
@@ -83,6 +84,28 @@ round_cost parameter_server_cost(const parameter_server_options& options,
   // Each message carries one shard of a gradient or of the parameters.
   result.vectors = result.messages / static_cast<double>(options.servers);
   return result;
+}
+
+memory_cost parameter_server_memory(const parameter_server_options& options,
+                                    const node_setting& node,
+                                    double server_vectors) {
+  auto stream = size_of_stream(options.compression);
+  auto workers = static_cast<double>(node.nodes - options.servers);
+  if (node.role == node_role::parameter_server) {
+    auto kept = 2 + server_vectors + (options.compress_pulls ? workers : 0);
+    // Workers hold the previous version during an update.
+    auto fraction = 1 / static_cast<double>(options.servers);
+    return {(kept + 1) * fraction, kept * fraction};
+  }
+  // Workers share the parameters of a synchronous server with each other.
+  double pulled = options.asynchronous || options.compress_pulls ? 1 : 0;
+  double local = options.workers_update || options.servers > 1 ? 1 : 0;
+  // A synchronous server holds each decompressed gradient until the update.
+  auto compressed
+    = options.compression.none()
+        ? 0
+        : stream.state + stream.message + (options.asynchronous ? 0 : 1);
+  return {1 + pulled + local + compressed, 4 + stream.state, stream.message};
 }
 
 } // namespace caps

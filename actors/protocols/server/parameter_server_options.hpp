@@ -65,6 +65,13 @@ used_settings used_with_servers();
 round_cost parameter_server_cost(const parameter_server_options& options,
                                  const node_setting& node);
 
+/// Returns the memory use of a worker or a server.
+/// @param server_vectors parameter-sized state of all servers together, besides
+///   the parameters and the workers' messages
+memory_cost parameter_server_memory(const parameter_server_options& options,
+                                    const node_setting& node,
+                                    double server_vectors = 0);
+
 /// Sentinel version that marks the end of training.
 constexpr auto final_version = std::numeric_limits<uint64_t>::max();
 

@@ -57,6 +57,10 @@ public:
     return parameter_server_cost(options_.serving, node);
   }
 
+  memory_cost memory(const node_setting& node) const override {
+    return parameter_server_memory(options_.serving, node);
+  }
+
 private:
   sync_options options_;
 };

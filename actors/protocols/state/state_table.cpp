@@ -40,6 +40,14 @@ void visit_entry(state_visitor& visitor, state_table::entry& x) {
 
 } // namespace
 
+double count_vectors(std::span<const state_field> fields, bool per_neighbor) {
+  return static_cast<double>(
+    std::ranges::count_if(fields, [=](const state_field& x) {
+      return x.per_neighbor == per_neighbor
+             && (x.start == initial::zeros || x.start == initial::weights);
+    }));
+}
+
 state_table::state_table(std::span<const state_field> fields, bool per_neighbor)
   : per_neighbor_(per_neighbor) {
   for (const auto& x : fields) {

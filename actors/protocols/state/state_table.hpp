@@ -43,6 +43,9 @@ struct state_field {
   bool copied_on_join = false;
 };
 
+/// Counts the fields of shape [P] whose `per_neighbor` matches.
+double count_vectors(std::span<const state_field> fields, bool per_neighbor);
+
 /// The values of the declared state of a node, or of one of its neighbors.
 class state_table {
 public:
@@ -65,7 +68,7 @@ public:
   void set(std::string_view name, at::Tensor value);
   void set(std::string_view name, double value);
 
-  /// The copy-on-write storage of a value, for updates without allocation.
+  /// The copy-on-write storage of a value, for updates in place.
   flat_buffer& buffer(std::string_view name);
 
   // -- for the runtime --------------------------------------------------------

@@ -7,6 +7,7 @@
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/experiments/runner/resource_estimate.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -71,6 +72,10 @@ execution::execution(run_plan& plan, run_settings& settings, size_t processes,
                      std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   settings.processes = hosts_ ? hosts_->all().size() : processes;
+  if (auto warning = skipped_run_snapshots(plan))
+    plan.warnings.push_back(*warning);
+  if (!hosts_)
+    require_memory(plan, processes);
   if (hosts_) {
     check_placement(plan, *hosts_);
     pin_data_schema(plan);
@@ -129,8 +134,11 @@ void write_exit_reason(const launch_spec& order,
 exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
                               const launch_spec& order,
                               const std::filesystem::path& scenario_file) {
-  for (const auto& x :
-       load_node_data(plan, order.where.nodes_of(order.process)))
+  auto nodes = order.where.nodes_of(order.process);
+  if (order.network
+      && !nodes.empty()) // the head does not know this host's memory
+    require_memory(plan, 1, nodes);
+  for (const auto& x : load_node_data(plan, nodes))
     std::fputs(
       fmt::format("process {}: warning: {}\n", order.process, x).c_str(),
       stderr);

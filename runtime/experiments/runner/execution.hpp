@@ -23,7 +23,7 @@ public:
   /// Checks the placement and sets `settings.processes`. Call before starting
   /// threads. Both references must outlive this object.
   /// @param hosts the result of `hosts_of`
-  /// @throws input_error if the nodes cannot be placed
+  /// @throws input_error if the nodes cannot be placed or exceed the memory
   execution(run_plan& plan, run_settings& settings, size_t processes,
             std::optional<hosts_file> hosts);
 

@@ -10,6 +10,7 @@
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
 #include "runtime/experiments/runner/optional_outputs.hpp"
+#include "runtime/experiments/runner/resource_estimate.hpp"
 #include "runtime/experiments/runner/shard_merging.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -69,7 +70,7 @@ std::optional<double> predicted_contraction(const run_plan& plan) {
 }
 
 double initial_weight_norm(const node_environment& environment) {
-  auto weights = environment.first->of(environment, 0).weights;
+  auto weights = initial_weights{}.of(environment, 0).weights;
   return caps::norm(weights, {0, weights.numel()});
 }
 
@@ -242,6 +243,7 @@ recorder_options recording_options(const run_plan& plan) {
   result.snapshots = intervals_of(plan).snapshots;
   result.snapshot_steps = plan.content.recording_steps;
   result.budget = plan.content.recording_budget;
+  result.takes_run_snapshots = !skipped_run_snapshots(plan);
   return result;
 }
 

@@ -7,7 +7,7 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/engine/run_estimate.hpp"
-#include "runtime/os/memory_meter.hpp"
+#include "runtime/experiments/runner/resource_estimate.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -65,23 +65,18 @@ void print_graph(const run_plan& plan) {
                            : "unknown");
 }
 
-/// Estimates the run's memory, disk space and time on this machine.
-run_estimate estimate(const run_plan& plan, const run_options& options) {
-  return estimate_run(plan, options.thread_count(), options.processes,
-                      static_cast<double>(peak_memory_bytes()));
-}
-
-void print_estimate(const run_plan& plan, const run_options& options,
-                    const run_estimate& x) {
+void print_estimate(const run_options& options, const resource_estimate& x) {
   auto threads = options.thread_count();
-  print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
+  print("# estimate: {} of memory, a recording of {} ({} with all files), {} "
+        "on {} thread{}\n",
         human_bytes(x.memory_bytes), human_bytes(x.recording_bytes),
-        human_seconds(x.wall_seconds), threads, threads == 1 ? "" : "s");
-  auto limit = static_cast<double>(memory_limit_bytes());
+        human_bytes(x.disk_bytes), human_seconds(x.wall_seconds), threads,
+        threads == 1 ? "" : "s");
+  auto limit = static_cast<double>(memory_limit_bytes(options.processes));
   if (x.memory_bytes > limit)
     print("# warning: only {} of memory available\n", human_bytes(limit));
   auto free = static_cast<double>(std::filesystem::space(".").available);
-  if (x.recording_bytes + weights_bytes(plan) > free)
+  if (x.disk_bytes > free)
     print("# warning: only {} of disk space available\n", human_bytes(free));
 }
 
@@ -226,6 +221,7 @@ json_object scenario_json(scenario& x) {
 }
 
 json_object plan_json(run_plan& plan, const class_counts& classes,
+                      const resource_estimate& costs,
                       const run_options& options) {
   const auto& layout = plan.model->layout();
   auto sent = traffic_of(plan);
@@ -235,7 +231,6 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     shards.push_back(
       {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
   auto servers = plan.environment->servers.size();
-  auto costs = estimate(plan, options);
   json_object result{
     {"file", options.scenario.string()},
     {"nodes", plan.content.nodes},
@@ -259,6 +254,7 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     {"estimate",
      {{"memory_bytes", costs.memory_bytes},
       {"recording_bytes", costs.recording_bytes},
+      {"disk_bytes", costs.disk_bytes},
       {"wall_seconds", costs.wall_seconds}}},
     {"scenario", scenario_json(plan.content)}};
   if (plan.environment->unit == progress_unit::round) {
@@ -284,12 +280,17 @@ exit_code validate_scenario(const run_options& options,
   setup.end();
   if (hosts)
     check_placement(plan, *hosts);
+  else
+    require_memory(plan, options.processes);
+  if (auto warning = skipped_run_snapshots(plan))
+    plan.warnings.push_back(*warning);
+  // The estimate computes a gradient, which can still reject the scenario.
+  auto costs
+    = estimate_resources(plan, options.thread_count(), options.processes);
   if (options.json) {
-    print_json(plan_json(plan, classes, options));
+    print_json(plan_json(plan, classes, costs, options));
     return exit_code::success;
   }
-  // The estimate computes a gradient, which can still reject the scenario.
-  auto costs = estimate(plan, options);
   print("# {} is a valid scenario\n", options.scenario.string());
   for (const auto& x : plan.warnings)
     print("# warning: {}\n", x);
@@ -300,7 +301,7 @@ exit_code validate_scenario(const run_options& options,
   else
     print_servers(plan);
   print_cost(plan);
-  print_estimate(plan, options, costs);
+  print_estimate(options, costs);
   print_shards(plan, classes);
   print("\n{}", to_toml(plan.content));
   flush_standard_output();

@@ -81,7 +81,7 @@ TEST_CASE("check as JSON", "[json]") {
            "train_samples:integer validation_samples:integer "
            "test_samples:integer shards:[{samples:integer "
            "by_class:[integer]}] warnings:[] estimate:{memory_bytes:number "
-           "recording_bytes:number wall_seconds:number}}");
+           "recording_bytes:number disk_bytes:number wall_seconds:number}}");
   CHECK(got["steps"] == 10);
   CHECK(got["parameters"] == 386);
   CHECK(got["shards"].size() == 3);

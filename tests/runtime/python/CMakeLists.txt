@@ -47,6 +47,7 @@ set(names
   network
   real_network
   transport
+  memory
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   time_breakdown

@@ -1,0 +1,13 @@
+#include "actors/node/protocol.hpp"
+
+namespace caps {
+
+memory_cost protocol_factory::memory(const node_setting& node) const {
+  auto sent = cost(node);
+  auto message = sent.messages > 0 ? sent.vectors / sent.messages : 0;
+  auto senders = static_cast<double>(node.in_neighbors.size());
+  // A snapshot has the last and the pending gradient.
+  return {.resident = 2 + message, .stored = 3 + 2 * message * senders};
+}
+
+} // namespace caps

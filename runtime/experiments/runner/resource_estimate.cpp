@@ -1,0 +1,350 @@
+#include "runtime/experiments/runner/resource_estimate.hpp"
+
+#include "models/tensor/memory.hpp"
+#include "models/training/state_size.hpp"
+#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/experiments/runner/step_probe.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <numeric>
+#include <tuple>
+
+namespace caps {
+
+namespace {
+
+/// Empirical constants from measured runs.
+constexpr double seconds_per_event = 20e-6;
+constexpr double seconds_per_byte_sent = 1e-9;
+constexpr double memory_per_node = 30e3;
+constexpr double memory_per_idle_client = 12e3;
+constexpr double recorded_bytes_per_event = 130;
+constexpr double recorded_bytes_per_evaluation = 1e3;
+/// A node's part of a run snapshot besides its vectors.
+constexpr double stored_bytes_per_node = 8e3;
+/// Compressed size of a snapshot relative to its raw size.
+constexpr double snapshot_compression_ratio = 0.8;
+
+/// The estimate may be this much too high before a run is refused.
+constexpr double refusal_margin = 1.1;
+
+/// Number of evaluations per model, including the final one.
+int64_t evaluation_count(const run_plan& plan) {
+  const auto& every = plan.environment->evaluation_intervals;
+  auto last = plan.environment->length() - 1;
+  auto a = every.front(), b = every.back();
+  auto common = last / a / (b / std::gcd(a, b));
+  return last / a + last / b - common + 1;
+}
+
+/// Total samples evaluated during a run.
+double evaluated_samples(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto test = plan.data.test ? plan.data.test->size() : 0;
+  if (x.test_samples > 0)
+    test = std::min(test, x.test_samples);
+  auto measured = plan.environment->servers.empty() ? x.nodes : 1;
+  auto models = measured + (x.evaluation_mean_model ? 1 : 0);
+  return static_cast<double>(evaluation_count(plan) * models)
+         * static_cast<double>(test + std::ssize(plan.validation));
+}
+
+/// Number of nodes that hold a model at the same time.
+int64_t resident_models(const run_plan& plan) {
+  auto rounds = plan.environment->protocol->servers().rounds;
+  return rounds ? rounds->concurrency_of(plan.content.nodes) + 1
+                : std::ssize(plan.nodes);
+}
+
+// -- node state ---------------------------------------------------------------
+
+/// The copies of the scenario's optimizer that a node holds on average.
+double optimizer_share(const run_plan& plan, const node_config& node) {
+  auto needs = plan.environment->protocol->servers();
+  if (node.role == node_role::peer)
+    return 1;
+  if ((node.role == node_role::worker) != needs.workers_update)
+    return 0;
+  if (node.role == node_role::parameter_server)
+    return 1 / static_cast<double>(needs.servers);
+  return static_cast<double>(resident_models(plan))
+         / static_cast<double>(plan.nodes.size());
+}
+
+/// Sums the memory of `nodes`, or of all if it is empty, optimizers included.
+/// `compression` is the mean over them.
+memory_cost memory_of_nodes(const run_plan& plan,
+                            std::span<const node_id> nodes = {}) {
+  const auto& e = *plan.environment;
+  auto optimizer = optimizer_vectors_of(*e.optimizer);
+  // Protocols measure their components, which is too slow for every node.
+  std::map<std::pair<node_role, size_t>, memory_cost> by_kind;
+  memory_cost result{.compression = 0};
+  auto count = nodes.empty() ? plan.nodes.size() : nodes.size();
+  for (size_t i = 0; i < count; ++i) {
+    const auto& node
+      = plan.nodes[nodes.empty() ? i : static_cast<size_t>(nodes[i])];
+    auto [known, is_new]
+      = by_kind.try_emplace({node.role, node.in_neighbors.size()});
+    if (is_new)
+      known->second = e.protocol->memory(setting_of(plan, node, 0));
+    auto moments = optimizer * optimizer_share(plan, node);
+    if (node.device.value_or(at::kCPU).is_cpu())
+      result.resident += known->second.resident + moments;
+    result.stored += known->second.stored + moments;
+    result.compression
+      += known->second.compression / static_cast<double>(count);
+  }
+  return result;
+}
+
+// -- snapshots ----------------------------------------------------------------
+
+bool records_events(const run_plan& plan) {
+  return parse_recording_level(plan.content.recording)
+         >= recording_level::events;
+}
+
+/// The size of the models that nodes report: all peers', or the servers' one.
+double reported_bytes(const run_plan& plan) {
+  auto has_peers = plan.environment->servers.empty();
+  return static_cast<double>(has_peers ? plan.nodes.size() : 1)
+         * vector_bytes(plan);
+}
+
+/// How often nodes offer their parameters to the recorder before the end.
+int64_t snapshot_rounds(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  auto frequency = intervals_of(plan).snapshots;
+  if (frequency.per_epoch > 0)
+    return (e.steps_total() - 1)
+           * std::min(frequency.per_epoch, e.steps_per_epoch)
+           / e.steps_per_epoch;
+  return frequency.every > 0 ? (e.length() - 1) / frequency.every : 0;
+}
+
+double run_snapshot_bytes(const run_plan& plan) {
+  return memory_of_nodes(plan).stored * vector_bytes(plan)
+         + stored_bytes_per_node * static_cast<double>(plan.nodes.size());
+}
+
+double sent_bytes(const run_plan& plan) {
+  auto compression = memory_of_nodes(plan).compression;
+  // Servers reply with uncompressed parameters.
+  if (!plan.environment->servers.empty())
+    compression = (compression + 1) / 2;
+  return compression * traffic_of(plan).bytes;
+}
+
+/// The number of run snapshots according to `run_snapshot_policy`.
+double due_run_snapshots(const run_plan& plan) {
+  using policy = run_snapshot_policy;
+  if (!records_events(plan))
+    return 0;
+  auto rounds = static_cast<double>(snapshot_rounds(plan));
+  if (rounds == 0 || intervals_of(plan).snapshots.is_required)
+    return rounds;
+  auto allowance = policy::base_allowance_bytes
+                   + sent_bytes(plan) * rounds / (rounds + 1)
+                       / policy::message_bytes_per_state_byte;
+  if (allowance < policy::assumed_vectors_per_node * reported_bytes(plan))
+    return 0;
+  return std::clamp(std::floor(allowance / run_snapshot_bytes(plan)), 1.0,
+                    rounds);
+}
+
+double run_snapshots(const run_plan& plan) {
+  return skipped_run_snapshots(plan) ? 0 : due_run_snapshots(plan);
+}
+
+/// The raw size of the parameter snapshots in the recording.
+double node_snapshot_bytes(const run_plan& plan) {
+  const auto& x = plan.content;
+  recording_budget budget{static_cast<size_t>(x.recording_budget), 0};
+  if (!records_events(plan)
+      || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
+    return 0;
+  auto rounds = snapshot_rounds(plan);
+  if (auto frequency = intervals_of(plan).snapshots;
+      frequency.per_epoch == 0 && !frequency.is_required)
+    rounds = std::min(rounds, (steps_per_node(plan) - 1)
+                                / std::max<int64_t>(1, x.recording_steps));
+  // Equal initial parameters are stored once.
+  auto first = x.shared_init ? vector_bytes(plan) : reported_bytes(plan);
+  return first + static_cast<double>(rounds + 1) * reported_bytes(plan);
+}
+
+// -- disk ---------------------------------------------------------------------
+
+/// The number of run snapshots that fit into the recording.
+double recorded_run_snapshots(const run_plan& plan) {
+  auto quarter = static_cast<double>(plan.content.recording_budget) / 4;
+  return std::min(run_snapshots(plan),
+                  std::floor(quarter / run_snapshot_bytes(plan)));
+}
+
+double recording_bytes(const run_plan& plan) {
+  const auto& x = plan.content;
+  if (x.recording == "off")
+    return 0;
+  auto messages = traffic_of(plan).messages;
+  // Federated clients report each round that they take part in.
+  auto rows = x.unit() == progress_unit::round
+                ? messages / 2
+                : static_cast<double>(evaluation_count(plan) * x.nodes);
+  auto result = recorded_bytes_per_evaluation * rows;
+  if (!records_events(plan))
+    return result;
+  result += recorded_bytes_per_event * (steps_of_all(plan) + messages);
+  if (x.recording == "payloads")
+    result += sent_bytes(plan);
+  auto snapshots = node_snapshot_bytes(plan)
+                   + recorded_run_snapshots(plan) * run_snapshot_bytes(plan);
+  return result
+         + std::min(snapshot_compression_ratio * snapshots,
+                    static_cast<double>(x.recording_budget));
+}
+
+/// The size of the weight files, checkpoints and the latest run snapshot.
+double other_file_bytes(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto every = intervals_of(plan).checkpoint;
+  auto checkpoints = every > 0 ? plan.environment->length() / every : 0;
+  if (x.checkpoint_keep > 0)
+    checkpoints = std::min(checkpoints, x.checkpoint_keep);
+  auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
+  auto overflows = run_snapshots(plan) > recorded_run_snapshots(plan);
+  return static_cast<double>(copies) * reported_bytes(plan)
+         + (overflows ? run_snapshot_bytes(plan) : 0);
+}
+
+// -- memory -------------------------------------------------------------------
+
+/// The peak memory of a run in bytes, without the compute threads.
+struct memory_items {
+  /// The program, the data and the plan.
+  double program = 0;
+  double nodes = 0;
+  /// Messages and models on their way to other processes.
+  double transport = 0;
+  /// Evaluation, recording and run snapshots.
+  double outputs = 0;
+
+  double total() const noexcept {
+    return program + nodes + transport + outputs;
+  }
+};
+
+double output_memory(const run_plan& plan) {
+  auto result = 0.0;
+  if (plan.content.evaluation_mean_model && plan.environment->servers.empty())
+    result += vector_bytes(plan);
+  if (auto snapshots = node_snapshot_bytes(plan); snapshots > 0) {
+    constexpr auto bases_max
+      = static_cast<double>(snapshot_encoder::base_bytes_max);
+    // Queued versions, delta bases, and the buffers of one row.
+    result += std::min(reported_bytes(plan), 2.0 * recorder::queued_bytes_max)
+              + std::min(reported_bytes(plan), bases_max)
+              + 3 * vector_bytes(plan);
+  }
+  if (run_snapshots(plan) > 0)
+    result += 1.5 * run_snapshot_bytes(plan);
+  return result;
+}
+
+double transport_memory(const run_plan& plan, size_t processes) {
+  if (processes == 1)
+    return 0;
+  return 2 * traffic_of(plan).bytes_per_round + reported_bytes(plan);
+}
+
+memory_items memory_of_run(const run_plan& plan, size_t processes) {
+  auto nodes = static_cast<double>(plan.nodes.size());
+  auto models = static_cast<double>(resident_models(plan));
+  return {.program = resident_bytes(),
+          .nodes = memory_of_nodes(plan).resident * vector_bytes(plan)
+                   + memory_per_node * models
+                   + memory_per_idle_client * (nodes - models),
+          .transport = transport_memory(plan, processes),
+          .outputs = output_memory(plan)};
+}
+
+// -- time ---------------------------------------------------------------------
+
+double wall_seconds(const run_plan& plan, const step_profile& step,
+                    size_t threads) {
+  const auto& x = plan.content;
+  auto sent = traffic_of(plan);
+  auto steps = steps_of_all(plan);
+  auto computing
+    = steps * static_cast<double>(x.accumulation_steps) * step.gradient_seconds
+      + evaluated_samples(plan) * step.seconds_per_evaluated_sample;
+  auto result = computing / static_cast<double>(threads)
+                + seconds_per_event * (steps + sent.messages)
+                + seconds_per_byte_sent * sent.bytes;
+  if (x.clock == "real")
+    result += steps
+              / static_cast<double>(std::min(resident_models(plan), x.nodes))
+              * to_seconds(x.compute.delay);
+  return result;
+}
+
+} // namespace
+
+resource_estimate estimate_resources(const run_plan& plan, size_t threads,
+                                     size_t processes) {
+  threads = std::max<size_t>(1, threads);
+  auto memory = memory_of_run(plan, processes).total();
+  auto step = probe_step(plan);
+  auto recording = recording_bytes(plan);
+  return {.memory_bytes
+          = memory + static_cast<double>(threads) * step.working_bytes,
+          .recording_bytes = recording,
+          .disk_bytes = recording + other_file_bytes(plan),
+          .wall_seconds = wall_seconds(plan, step, threads)};
+}
+
+void require_memory(const run_plan& plan, size_t processes,
+                    std::span<const node_id> nodes) {
+  auto x = nodes.empty() ? memory_of_run(plan, processes)
+                         : memory_items{resident_bytes(),
+                                        memory_of_nodes(plan, nodes).resident
+                                          * vector_bytes(plan)};
+  auto limit = static_cast<double>(memory_limit_bytes(processes));
+  if (x.total() <= refusal_margin * limit)
+    return;
+  throw input_error(fmt::format(
+    "the run needs about {} of memory, but this machine allows {}: {} nodes "
+    "hold {:.0f} copies of a {} model ({}), messages between processes take "
+    "{}, "
+    "evaluation and recording {}, and the program and data {}; use fewer "
+    "nodes, "
+    "a smaller model or more hosts",
+    human_bytes(x.total()), human_bytes(limit),
+    nodes.empty() ? plan.nodes.size() : nodes.size(),
+    memory_of_nodes(plan, nodes).resident, human_bytes(vector_bytes(plan)),
+    human_bytes(x.nodes), human_bytes(x.transport), human_bytes(x.outputs),
+    human_bytes(x.program)));
+}
+
+std::optional<std::string> skipped_run_snapshots(const run_plan& plan) {
+  auto bytes = run_snapshot_bytes(plan);
+  if (intervals_of(plan).snapshots.is_required
+      || bytes <= static_cast<double>(memory_limit_bytes()) / 8
+      || due_run_snapshots(plan) == 0)
+    return std::nullopt;
+  return fmt::format(
+    "run snapshots are off, because each would take about {} of "
+    "memory, so 'resume' and 'fork' will recompute the run from its "
+    "start; to take them anyway, set recording.snapshot_every_steps",
+    human_bytes(bytes));
+}
+
+} // namespace caps

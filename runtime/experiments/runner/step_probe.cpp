@@ -1,0 +1,97 @@
+#include "runtime/experiments/runner/step_probe.hpp"
+
+#include "actors/node/initial_weights.hpp"
+#include "models/data/private_data.hpp"
+#include "models/tensor/threads.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <future>
+#include <numeric>
+
+namespace caps {
+
+namespace {
+
+/// Time budget of a measurement, unless a single call takes longer.
+constexpr std::chrono::milliseconds measuring_time{100};
+
+/// Returns the mean seconds per call of `f`, after one warm-up call.
+template <class F>
+double mean_seconds_of(F f) {
+  using clock = std::chrono::steady_clock;
+  auto start = clock::now();
+  f();
+  auto seconds = [](clock::duration x) {
+    return std::chrono::duration<double>{x}.count();
+  };
+  auto first = clock::now() - start;
+  if (first > measuring_time)
+    return seconds(first);
+  int64_t calls = 0;
+  start = clock::now();
+  while (clock::now() - start < measuring_time) {
+    f();
+    ++calls;
+  }
+  return seconds(clock::now() - start) / static_cast<double>(calls);
+}
+
+std::vector<int64_t> first_samples(const shards& all, int64_t batch) {
+  auto largest = std::ranges::max_element(
+    all, {}, [](const auto& xs) { return xs.size(); });
+  std::vector<int64_t> result{largest->begin(), largest->end()};
+  if (batch > 0 && batch < std::ssize(result))
+    result.resize(static_cast<size_t>(batch));
+  return result;
+}
+
+step_profile measure_step(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  step_profile result;
+  auto start = initial_weights{}.of(e, 0);
+  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
+  auto indices = first_samples(plan.shard_of_node, plan.content.batch_size);
+  auto probe = probe_data(plan.data);
+  for (auto& i : indices)
+    i %= probe->size();
+  // The allocator keeps freed memory, so the growth equals the peak.
+  auto before = resident_bytes();
+  result.gradient_seconds = mean_seconds_of(
+    [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
+  const auto& tested = plan.data.test ? *plan.data.test : *probe;
+  std::vector<int64_t> chunk(static_cast<size_t>(
+    std::min(plan.content.evaluation_batch_size, tested.size())));
+  std::iota(chunk.begin(), chunk.end(), 0);
+  result.seconds_per_evaluated_sample
+    = mean_seconds_of([&] {
+        plan.model->evaluate(tensors.weights, tensors.buffers, tested, chunk,
+                             1);
+      })
+      / static_cast<double>(chunk.size());
+  result.working_bytes = std::max(0.0, resident_bytes() - before);
+  return result;
+}
+
+} // namespace
+
+step_profile probe_step(const run_plan& plan) {
+  // Like a compute thread, a new one cannot reuse what loading has freed.
+  return std::async(std::launch::async,
+                    [&] {
+                      pin_math_to_one_thread();
+                      return measure_step(plan);
+                    })
+    .get();
+}
+
+double resident_bytes() {
+  double size = 0, resident = 0;
+  std::ifstream{"/proc/self/statm"} >> size >> resident;
+  return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
+}
+
+} // namespace caps

@@ -1,0 +1,124 @@
+"""The estimates of `check` against the operating system's accounting, and the refusal."""
+
+import json
+import os
+import resource
+import subprocess
+
+import pytest
+
+SCENARIO = """
+nodes.count = 6
+data = { name = "synthetic", train = 120, test = 10, height = 10, width = 10 }
+model = { name = "mlp", hidden = [2500, 2500] }
+training.batch_size = 2
+communication.timeout = "600s"
+"""
+MODEL_BYTES = 4 * 6_530_010
+STEPS = "training.steps=5"
+ROUNDS = [STEPS, "protocol.local_steps=2"]
+CLIENTS = ["training.rounds=3", "protocol.local_steps=1"]
+ADAMW = "optimizer={name='adamw', lr=1e-4}"
+FULL = "topology.kind=full"
+SNAPSHOTS = "recording.snapshot_every_steps=3"
+CASES = {
+    "dsgd": [STEPS],
+    "pdmm_sgd full": [STEPS, FULL],
+    "diloco adamw": [*ROUNDS, FULL, ADAMW],
+}
+LONG_CASES = {
+    "dsgd top_k": [STEPS, "protocol.compressor=top_k"],
+    "dsgd caps": [STEPS, "protocol.compressor=caps"],
+    "dsgd snapshots": [STEPS, SNAPSHOTS],
+    "pdmm_sgd snapshots": [STEPS, SNAPSHOTS],
+    "admm_sgd": [STEPS],
+    "c_admm": [STEPS],
+    "gossip_sgd": [STEPS],
+    "push_sum": [STEPS],
+    "choco_sgd": [STEPS],
+    "exact_diffusion": [STEPS],
+    "gradient_tracking": [STEPS],
+    "sparta": [STEPS],
+    "ad_psgd": [STEPS],
+    "allreduce_sgd": [STEPS, ADAMW],
+    "local_sgd": ROUNDS,
+    "slowmo": ROUNDS,
+    "diloco ring": [*ROUNDS, "protocol.collective=ring"],
+    "diloco server": [*ROUNDS, "protocol.servers=1"],
+    "streaming_diloco": ROUNDS,
+    "async_diloco": ROUNDS,
+    "easgd": ROUNDS,
+    "sync_sgd": [STEPS],
+    "sync_sgd sharded": [STEPS, "protocol.servers=3", ADAMW],
+    "sync_sgd top_k": [STEPS, "protocol.compressor=top_k"],
+    "async_sgd": [STEPS],
+    "fedavg": CLIENTS,
+    "fedbuff": [*CLIENTS, "protocol.buffer_size=3"],
+    "scaffold": CLIENTS,
+}
+if os.environ.get("CAPS_LONG_TESTS"):
+    CASES |= LONG_CASES
+
+
+@pytest.fixture
+def box(sandbox):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    return sandbox
+
+
+def flags(name, *settings):
+    settings = [f"protocol.name={name.split()[0]}", *settings]
+    return ["--threads=1", *(f"--set={x}" for x in settings)]
+
+
+def peak_bytes(box, *arguments):
+    """Runs the scenario and returns the kernel's record of its peak resident memory."""
+    with box.start("--scenario=s.toml", "--out=out", "--force", "--quiet", *arguments) as run:
+        output = run.stdout.read()
+        _, status, usage = os.wait4(run.pid, 0)
+    assert status == 0, output
+    return 1024 * usage.ru_maxrss
+
+
+def run_with_memory_limit(box, limit, *arguments):
+    return subprocess.run(
+        [os.environ["CAPS_RUNTIME"], *arguments],
+        cwd=box.path,
+        capture_output=True,
+        text=True,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)),
+    )
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_estimates_are_close(box, name):
+    arguments = flags(name, *CASES[name])
+    estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
+    assert 1 / 1.3 < estimate["memory_bytes"] / peak_bytes(box, *arguments) < 1.3
+    # How well snapshots compress depends on the weights.
+    written = sum(x.stat().st_size for x in (box.path / "out").iterdir())
+    assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.5
+
+
+def test_each_further_node_takes_few_copies_of_the_model(box):
+    few, many = (peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={x}")) for x in (6, 12))
+    # The parameters, the gradient, and the parameters that the neighbors last received.
+    assert (many - few) / 6 / MODEL_BYTES < 4
+
+
+@pytest.mark.parametrize("command", [["check"], ["--out=out", "--scenario"]])
+def test_run_that_cannot_fit_is_refused(box, command):
+    # Parameters and gradients alone would fit.
+    arguments = flags("admm_sgd", STEPS, FULL, "nodes.count=20")
+    result = run_with_memory_limit(box, 4 * 10**9, *command, "s.toml", *arguments)
+    assert result.returncode == 2
+    assert "allows 4.0 GB: 20 nodes hold 1200 copies of a 26.1 MB model" in result.stderr
+    assert not (box.path / "out").exists()
+
+
+def test_default_run_snapshots_yield_to_the_memory_limit(box):
+    check = ["check", "s.toml", *flags("dsgd", "training.epochs=100")]
+    assert "run snapshots are off" in run_with_memory_limit(box, 4 * 10**9, *check).stdout
+    requested = run_with_memory_limit(box, 4 * 10**9, *check, f"--set={SNAPSHOTS}")
+    assert requested.returncode == 0
+    assert "run snapshots are off" not in requested.stdout
