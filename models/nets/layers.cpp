@@ -3,12 +3,14 @@
 #include "models/base/errors.hpp"
 
 #include <ATen/ops/batch_norm.h>
+#include <ATen/ops/constant_pad_nd.h>
 #include <ATen/ops/conv2d.h>
 #include <ATen/ops/empty.h>
 #include <ATen/ops/group_norm.h>
 #include <ATen/ops/layer_norm.h>
 #include <ATen/ops/linear.h>
 #include <ATen/ops/mul.h>
+#include <ATen/ops/thnn_conv2d.h>
 
 #include <fmt/format.h>
 
@@ -25,6 +27,16 @@ constexpr double norm_momentum = 0.1;
 
 /// cuDNN's kernels for normalization are not deterministic in every version.
 constexpr bool with_cudnn = false;
+
+/// Computes `at::conv2d` as a matrix product with the image patches (im2col).
+at::Tensor im2col_conv2d(const at::Tensor& x, const at::Tensor& weight,
+                         const at::Tensor& bias, const window& kernel) {
+  auto [size, stride, padding] = kernel;
+  // This is faster than the operator's own padding.
+  auto padded = at::constant_pad_nd(x, {padding, padding, padding, padding});
+  return at::thnn_conv2d(padded, weight, {size, size}, bias, {stride, stride},
+                         {0, 0});
+}
 
 } // namespace
 
@@ -67,9 +79,13 @@ conv2d::conv2d(parameter_layout& layout, const std::string& name,
 
 at::Tensor conv2d::operator()(const forward_pass& pass,
                               const at::Tensor& x) const {
-  return at::conv2d(x, pass.parameters[weight_],
-                    has_bias_ ? pass.parameters[bias_] : at::Tensor{},
-                    {kernel_.stride, kernel_.stride},
+  const auto& weight = pass.parameters[weight_];
+  auto bias = has_bias_ ? pass.parameters[bias_] : at::Tensor{};
+  // oneDNN's backward pass pads a single channel to eight, which makes training
+  // this layer up to 2.4 times slower. Its forward pass alone is faster.
+  if (pass.training && x.size(1) == 1 && !x.is_cuda())
+    return im2col_conv2d(x, weight, bias, kernel_);
+  return at::conv2d(x, weight, bias, {kernel_.stride, kernel_.stride},
                     {kernel_.padding, kernel_.padding});
 }
 
@@ -134,10 +150,11 @@ at::Tensor dropout::operator()(const forward_pass& pass,
   if (unit_ == unit::channel)
     std::fill(shape.begin() + 2, shape.end(), 1);
   // Sample on the generator's device, so that the mask is the same for all
-  // devices.
-  auto mask = at::empty(shape, x.options().device(pass.generator.device()));
-  mask.bernoulli_(keep, pass.generator).div_(keep);
-  return at::mul(x, mask.to(x.device()));
+  // devices. `bernoulli_` takes more than twice as long.
+  auto mask
+    = at::empty(shape, at::device(pass.generator.device()).dtype(at::kFloat));
+  mask.uniform_(0, 1, pass.generator).lt_(keep);
+  return at::mul(x, mask.to(x.options()).div_(keep));
 }
 
 } // namespace caps

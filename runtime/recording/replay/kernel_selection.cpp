@@ -1,6 +1,7 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/nets/numerics_revision.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 
 #include <fmt/format.h>
@@ -18,12 +19,17 @@ std::optional<std::string> select_kernels_for(recording_file& file) {
   if (!recorded)
     return std::nullopt;
   auto wanted = parse_cpu_kernels(*recorded);
-  if (select_cpu_kernels(wanted))
-    return std::nullopt;
-  return fmt::format("{}: recorded with CPU kernels {}, but this machine uses "
-                     "{}; results may differ in the last bits",
-                     file.path().string(), wanted.text(),
-                     current_cpu_kernels().text());
+  if (!select_cpu_kernels(wanted))
+    return fmt::format(
+      "{}: recorded with CPU kernels {}, but this machine uses "
+      "{}; results may differ in the last bits",
+      file.path().string(), wanted.text(), current_cpu_kernels().text());
+  if (file.meta("numerics") != numerics_revision)
+    return fmt::format(
+      "{}: recorded by a program whose built-in models differ in rounding or "
+      "dropout masks; if the replay diverges, use that program",
+      file.path().string());
+  return std::nullopt;
 }
 
 void select_kernels_for_run(const std::filesystem::path& run) {

@@ -1,5 +1,6 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 
+#include "models/nets/numerics_revision.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
@@ -56,6 +57,7 @@ recording_metadata recording_metadata_of(run_plan& plan) {
   meta["state_format"] = run_state_format;
   meta["version"] = version_text();
   meta["arithmetic"] = current_cpu_kernels().json();
+  meta["numerics"] = numerics_revision;
   meta["scenario"] = to_toml(plan.content);
   meta["scenario_name"] = x.name;
   meta["seed"] = std::to_string(x.seed);

@@ -6,6 +6,7 @@
 
 #include <ATen/ops/allclose.h>
 #include <ATen/ops/arange.h>
+#include <ATen/ops/conv2d.h>
 #include <ATen/ops/equal.h>
 #include <ATen/ops/ones.h>
 #include <ATen/ops/where.h>
@@ -76,6 +77,24 @@ TEST_CASE("a convolution without bias has one parameter", "[layers]") {
   REQUIRE(x.layout.entries().size() == 1);
   auto y = conv(x.pass(false), at::ones({1, 1, 3, 3}, at::kDouble));
   CHECK(at::equal(y, at::ones({1, 2, 1, 1}, at::kDouble) * 18));
+}
+
+TEST_CASE("conv2d of one channel matches LibTorch in training", "[layers]") {
+  auto kernel = GENERATE(window{.size = 1}, window{.size = 5, .padding = 2},
+                         window{.size = 3, .stride = 2, .padding = 1});
+  auto bias = GENERATE(true, false);
+  layer_fixture x;
+  conv2d conv{x.layout,
+              "conv",
+              {1, 8, 11},
+              {.filters = 3, .kernel = kernel, .bias = bias}};
+  for (const auto& entry : x.layout.entries())
+    x.parameters.push_back(normal(entry.shape));
+  auto input = normal({2, 1, 11, 8}).transpose(2, 3);
+  auto expected
+    = at::conv2d(input, x.parameters[0], bias ? x.parameters[1] : at::Tensor{},
+                 kernel.stride, kernel.padding);
+  CHECK(at::allclose(conv(x.pass(true), input), expected, 1e-12, 1e-12));
 }
 
 TEST_CASE("training updates running statistics as torch does", "[layers]") {

@@ -109,7 +109,7 @@ TEST_CASE("pooling supports other window shapes", "[max_pool]") {
 }
 
 TEST_CASE("pooling before ReLU preserves loss and gradient", "[max_pool]") {
-  data_shape data{{1, 28, 28}, 10};
+  data_shape data{{3, 28, 28}, 10};
   instance node{make_net("lenet5", data)};
   batch sample{random_input(data, 8), random_target(data, 8)};
   auto found = compute_gradient(
