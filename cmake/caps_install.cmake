@@ -1,13 +1,17 @@
-# Installs the program, its man page, shell completions, the plugin headers and
-# a CMake package for find_package(caps). No libraries are installed: plugins
-# resolve their symbols against the program.
+# Installs the program, the example scenarios, the man page, shell completions,
+# the plugin headers and a CMake package for find_package(caps). No libraries
+# are installed: plugins resolve their symbols against the program.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 set(caps_headers ${CMAKE_INSTALL_INCLUDEDIR}/caps)
 set(caps_package ${CMAKE_INSTALL_LIBDIR}/cmake/caps)
 
-install(TARGETS caps_runtime_program)
+# This component is the part that goes into the wheel.
+install(TARGETS caps_runtime_program COMPONENT runtime)
+install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps
+  COMPONENT runtime PATTERN runs EXCLUDE PATTERN __pycache__ EXCLUDE)
+
 # The program generates these files, so they always match its options.
 foreach(what IN ITEMS man bash zsh)
   install(CODE "execute_process(

@@ -1,7 +1,5 @@
-# cpack -G DEB builds a Debian package of the installed files and the scenarios,
-# with dependencies derived from the linked libraries.
-install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps)
-
+# cpack -G DEB builds a Debian package of the installed files, with dependencies
+# derived from the linked libraries.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME caps-runtime)
 set(CPACK_PACKAGE_CONTACT "CaPS runtime <caps-runtime@example.org>")

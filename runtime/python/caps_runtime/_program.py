@@ -29,13 +29,15 @@ class Outcome(NamedTuple):
 
 
 def find() -> str:
-    """Search $CAPS_RUNTIME, then $PATH, then the build directory of this package's clone."""
+    """Search $CAPS_RUNTIME, the wheel's copy, $PATH, then the build directory of the clone."""
     if chosen := os.environ.get("CAPS_RUNTIME"):
         if program := shutil.which(chosen):
             return program
         raise FileNotFoundError(f"CAPS_RUNTIME={chosen}: not an executable file")
-    if program := shutil.which("caps_runtime") or shutil.which(f"{_clone()}/build/caps_runtime"):
-        return program
+    bundled = Path(__file__).parent / "bin/caps_runtime"
+    for candidate in (bundled, "caps_runtime", _clone() / "build/caps_runtime"):
+        if program := shutil.which(str(candidate)):
+            return program
     raise FileNotFoundError(
         "cannot find the caps_runtime executable; build it with `./bootstrap run --version` "
         "in a clone, then set CAPS_RUNTIME to build/caps_runtime or add it to PATH"

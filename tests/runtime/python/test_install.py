@@ -58,6 +58,8 @@ def test_search_order_of_the_executable(tmp_path, capfd):
     assert run() == f"build {sys.executable}"
     fake_program(tmp_path / "path")
     assert run() == f"path {sys.executable}"
+    fake_program(tmp_path / "site/caps_runtime/bin")
+    assert run() == f"bin {sys.executable}"
     assert run(CAPS_RUNTIME=fake_program(tmp_path / "env"), CAPS_PYTHON="mine") == "env mine"
 
 
