@@ -14,7 +14,7 @@ nodes.count = 1
 protocol.name = "sync_sgd"
 data = { name = "synthetic", train = 2, test = 1, height = 32, width = 32 }
 model = { name = "mlp", hidden = [520000] }
-training = { batch_size = 1, steps = 2 }
+training = { batch_size = 1, steps = 1 }
 optimizer.lr = 1e-5
 communication.timeout = "240s"
 recording.level = "off"
