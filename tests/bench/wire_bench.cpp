@@ -66,7 +66,7 @@ class ping_pong {
 public:
   ping_pong(between what, size_t payload_bytes, bool answers)
     : storage_(payload_bytes), bytes_(static_cast<int64_t>(payload_bytes)) {
-    config_.add_message_types<caf::id_block::caps_messages>();
+    add_messages(config_);
     system_ = std::make_unique<caf::actor_system>(config_);
     auto streams = streams_between(what);
     auto slots = what == between::processes ? 4u : 0u;
