@@ -14,8 +14,6 @@
 #include <system_error>
 #include <utility>
 
-#include <unistd.h>
-
 namespace caps {
 
 namespace {
@@ -76,17 +74,17 @@ void add_process_tree(pid_t root, std::set<pid_t>& result) {
     add_process_tree(child, result);
 }
 
+} // namespace
+
 std::set<pid_t> own_process_tree() {
   std::set<pid_t> result;
   add_process_tree(getpid(), result);
   return result;
 }
 
-} // namespace
-
-uint64_t peak_memory_bytes() {
+uint64_t peak_memory_bytes(pid_t pid) {
   // Unlike this value, `ru_maxrss` includes the parent's memory before `exec`.
-  return static_cast<uint64_t>(read_proc_sizes(getpid(), "status")["VmHWM:"]);
+  return static_cast<uint64_t>(read_proc_sizes(pid, "status")["VmHWM:"]);
 }
 
 memory_meter::memory_meter() {
@@ -98,14 +96,14 @@ memory_meter::memory_meter() {
   }
 }
 
-memory_meter::usage memory_meter::read_rss(pid_t pid) {
+resident_memory resident_memory_of(pid_t pid) {
   auto x = read_proc_sizes(pid, "status");
   return {x["RssAnon:"], x["RssFile:"], x["RssShmem:"]};
 }
 
 memory_meter::process_usage memory_meter::read_usage(pid_t pid) {
   auto x = read_proc_sizes(pid, "smaps_rollup");
-  auto rss = read_rss(pid);
+  auto rss = resident_memory_of(pid);
   if (!x.contains("Pss_Anon:")) // before Linux 5.3
     return {{rss.anonymous, 0, 0}, rss};
   // The process may have allocated memory between the two reads.
@@ -147,9 +145,9 @@ void memory_meter::measure() {
 }
 
 void memory_meter::update_peak(const process_map& all) {
-  usage sum, largest;
+  resident_memory sum, largest;
   for (const auto& [pid, x] : all) {
-    auto now = read_rss(pid);
+    auto now = resident_memory_of(pid);
     sum.anonymous += std::max<int64_t>(0, x.pss.anonymous + now.anonymous
                                             - x.rss.anonymous);
     sum.file += x.pss.file;

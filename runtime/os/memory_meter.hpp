@@ -3,14 +3,28 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 
-#include <sys/types.h>
+#include <unistd.h>
 
 namespace caps {
 
-/// Largest resident memory of this process so far, in bytes.
-uint64_t peak_memory_bytes();
+/// Resident bytes by kind of page.
+struct resident_memory {
+  int64_t anonymous = 0;
+  int64_t file = 0;
+  int64_t shared = 0;
+};
+
+/// Returns zeros if the process has exited.
+resident_memory resident_memory_of(pid_t pid);
+
+/// Largest resident memory of a process so far, in bytes.
+uint64_t peak_memory_bytes(pid_t pid = getpid());
+
+/// Returns this process and its descendants.
+std::set<pid_t> own_process_tree();
 
 /// Tracks the peak of the resident memory of this process and its descendants,
 /// counting shared pages once. Thread-safe.
@@ -32,22 +46,14 @@ public:
   uint64_t peak_bytes() const;
 
 private:
-  /// Resident bytes by kind of page.
-  struct usage {
-    int64_t anonymous = 0;
-    int64_t file = 0;
-    int64_t shared = 0;
-  };
-
   struct process_usage {
-    usage pss;
+    resident_memory pss;
     /// At the time of `pss`.
-    usage rss;
+    resident_memory rss;
   };
 
   using process_map = std::map<pid_t, process_usage>;
 
-  static usage read_rss(pid_t pid);
   static process_usage read_usage(pid_t pid);
 
   void sample_until(const std::stop_token& stop);

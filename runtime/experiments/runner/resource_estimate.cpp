@@ -5,6 +5,7 @@
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/experiments/runner/step_probe.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
@@ -242,6 +243,11 @@ struct memory_items {
   }
 };
 
+double resident_bytes() {
+  auto own = resident_memory_of(getpid());
+  return static_cast<double>(own.anonymous + own.file);
+}
+
 double output_memory(const run_plan& plan) {
   auto result = 0.0;
   if (plan.content.evaluation_mean_model && plan.environment->servers.empty())
@@ -304,8 +310,8 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
   auto memory = memory_of_run(plan, processes).total();
   auto step = probe_step(plan);
   auto recording = recording_bytes(plan);
-  return {.memory_bytes
-          = memory + static_cast<double>(threads) * step.working_bytes,
+  return {.memory_bytes = memory + step.library_bytes
+                          + static_cast<double>(threads) * step.working_bytes,
           .recording_bytes = recording,
           .disk_bytes = recording + other_file_bytes(plan),
           .wall_seconds = wall_seconds(plan, step, threads)};

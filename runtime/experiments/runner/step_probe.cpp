@@ -3,12 +3,10 @@
 #include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/tensor/threads.hpp"
-
-#include <unistd.h>
+#include "runtime/os/memory_meter.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <future>
 #include <numeric>
 
@@ -49,6 +47,17 @@ std::vector<int64_t> first_samples(const shards& all, int64_t batch) {
   return result;
 }
 
+/// Planning has started one worker, if the task needs any.
+void add_python_worker(step_profile& x) {
+  for (auto pid : own_process_tree()) {
+    if (pid == getpid())
+      continue;
+    auto libraries = static_cast<double>(resident_memory_of(pid).file);
+    x.working_bytes += static_cast<double>(peak_memory_bytes(pid)) - libraries;
+    x.library_bytes = std::max(x.library_bytes, libraries);
+  }
+}
+
 step_profile measure_step(const run_plan& plan) {
   const auto& e = *plan.environment;
   step_profile result;
@@ -59,7 +68,7 @@ step_profile measure_step(const run_plan& plan) {
   for (auto& i : indices)
     i %= probe->size();
   // The allocator keeps freed memory, so the growth equals the peak.
-  auto before = resident_bytes();
+  auto before = resident_memory_of(getpid()).anonymous;
   result.gradient_seconds = mean_seconds_of(
     [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
   const auto& tested = plan.data.test ? *plan.data.test : *probe;
@@ -72,7 +81,9 @@ step_profile measure_step(const run_plan& plan) {
                              1);
       })
       / static_cast<double>(chunk.size());
-  result.working_bytes = std::max(0.0, resident_bytes() - before);
+  result.working_bytes = static_cast<double>(
+    std::max<int64_t>(0, resident_memory_of(getpid()).anonymous - before));
+  add_python_worker(result);
   return result;
 }
 
@@ -86,12 +97,6 @@ step_profile probe_step(const run_plan& plan) {
                       return measure_step(plan);
                     })
     .get();
-}
-
-double resident_bytes() {
-  double size = 0, resident = 0;
-  std::ifstream{"/proc/self/statm"} >> size >> resident;
-  return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
 } // namespace caps

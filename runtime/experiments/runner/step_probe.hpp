@@ -8,15 +8,14 @@ namespace caps {
 struct step_profile {
   double gradient_seconds = 0;
   double seconds_per_evaluated_sample = 0;
-  /// Memory for activations and other temporaries, in bytes.
+  /// Memory for activations, other temporaries and a Python worker, in bytes.
   double working_bytes = 0;
+  /// The libraries of the Python workers, which all of them share.
+  double library_bytes = 0;
 };
 
 /// Computes and measures a few gradients and evaluations on one thread.
 /// @throws error if the task fails
 step_profile probe_step(const run_plan& plan);
-
-/// The resident memory of this process in bytes.
-double resident_bytes();
 
 } // namespace caps
