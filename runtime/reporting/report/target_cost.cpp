@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdint>
 #include <map>
+#include <utility>
 
 namespace caps {
 
@@ -14,7 +15,8 @@ namespace {
 /// Sums over the nodes that completed a position.
 struct measured_position {
   metric_statistics test;
-  target_cost cost;
+  double seconds = 0;
+  std::map<node_id, uint64_t> bytes_sent;
 };
 
 } // namespace
@@ -25,27 +27,35 @@ std::optional<target_cost> cost_of_target(std::span<const metrics_row> rows,
   std::map<int64_t, measured_position> positions;
   for (const auto& row : rows) {
     auto& to = positions[row.position];
-    to.cost.seconds = std::max(to.cost.seconds, row.time);
-    to.cost.bytes += static_cast<double>(row.bytes_sent);
+    to.seconds = std::max(to.seconds, row.time);
+    to.bytes_sent[row.node] = row.bytes_sent;
     to.test.add(row.test);
   }
   auto previous = std::nan("");
   target_cost before;
+  target_cost cost;
+  // A node that is offline has no row, but its earlier traffic counts.
+  std::map<node_id, double> counted;
   for (const auto& [position, now] : positions) {
+    cost.seconds = now.seconds;
+    for (auto [node, bytes] : now.bytes_sent) {
+      auto total = static_cast<double>(bytes);
+      cost.bytes += total - std::exchange(counted[node], total);
+    }
     auto value = now.test.mean().get(objective.name);
     if (!value)
       continue;
     if (objective.score(*value) < objective.score(target)) {
       previous = *value;
-      before = now.cost;
+      before = cost;
       continue;
     }
     if (!std::isfinite(previous))
-      return now.cost;
+      return cost;
     auto fraction = (target - previous) / (*value - previous);
     auto between = [&](double a, double b) { return a + fraction * (b - a); };
-    return target_cost{between(before.seconds, now.cost.seconds),
-                       between(before.bytes, now.cost.bytes)};
+    return target_cost{between(before.seconds, cost.seconds),
+                       between(before.bytes, cost.bytes)};
   }
   return std::nullopt;
 }

@@ -41,6 +41,12 @@ TEST_CASE("the cost to target is interpolated between evaluations",
   CHECK(cost_of_target(rows, 0.7)->seconds == Approx(6));
 }
 
+TEST_CASE("the traffic of an offline node still counts", "[target_cost]") {
+  auto without_node_0 = rows;
+  without_node_0.erase(without_node_0.begin() + 4);
+  CHECK(cost_of_target(without_node_0, 0.8).value().bytes == Approx(200 + 900));
+}
+
 TEST_CASE("the first evaluation can already meet the target", "[target_cost]") {
   auto x = cost_of_target(rows, 0.5);
   REQUIRE(x);
