@@ -398,8 +398,9 @@ public:
   }
 
   memory_cost memory(const node_setting&) const override {
-    // A gradient is computed on a version that averaging has since replaced.
-    return {3, 4};
+    // A gradient is computed on a version that averaging has since replaced,
+    // and another version is in the exchange.
+    return {4, 4};
   }
 
   void check(const node_setting& node) const override {

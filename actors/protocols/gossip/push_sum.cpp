@@ -372,7 +372,7 @@ public:
 
   memory_cost memory(const node_setting& node) const override {
     // The numerator, and the part of it that is sent.
-    return {5, 5 + static_cast<double>(node.in_neighbors.size())};
+    return {4, 5 + static_cast<double>(node.in_neighbors.size())};
   }
 
 private:

@@ -252,8 +252,12 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    return parameter_server_memory(options_.serving, node,
-                                   optimizer_vectors_of(outer_));
+    auto result = parameter_server_memory(options_.serving, node,
+                                          optimizer_vectors_of(outer_));
+    if (node.role
+        == node_role::worker) // it keeps the pseudo-gradients it pushed
+      ++result.resident;
+    return result;
   }
 
 private:

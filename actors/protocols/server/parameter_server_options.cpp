@@ -99,13 +99,16 @@ memory_cost parameter_server_memory(const parameter_server_options& options,
   }
   // Workers share the parameters of a synchronous server with each other.
   double pulled = options.asynchronous || options.compress_pulls ? 1 : 0;
+  // An asynchronous server keeps each worker's last message.
+  double pushed = options.asynchronous ? 1 : 0;
   double local = options.workers_update || options.servers > 1 ? 1 : 0;
   // A synchronous server holds each decompressed gradient until the update.
   auto compressed
     = options.compression.none()
         ? 0
         : stream.state + stream.message + (options.asynchronous ? 0 : 1);
-  return {1 + pulled + local + compressed, 4 + stream.state, stream.message};
+  return {1 + pulled + pushed + local + compressed, 4 + stream.state,
+          stream.message};
 }
 
 } // namespace caps

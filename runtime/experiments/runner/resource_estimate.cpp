@@ -13,9 +13,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <numeric>
-#include <tuple>
+#include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -24,14 +24,15 @@ namespace {
 /// Empirical constants from measured runs.
 constexpr double seconds_per_event = 20e-6;
 constexpr double seconds_per_byte_sent = 1e-9;
+constexpr double memory_per_process = 50e6;
 constexpr double memory_per_node = 30e3;
 constexpr double memory_per_idle_client = 12e3;
-constexpr double recorded_bytes_per_event = 130;
+constexpr double recorded_bytes_per_event = 110;
 constexpr double recorded_bytes_per_evaluation = 1e3;
 /// A node's part of a run snapshot besides its vectors.
 constexpr double stored_bytes_per_node = 8e3;
 /// Compressed size of a snapshot relative to its raw size.
-constexpr double snapshot_compression_ratio = 0.8;
+constexpr double snapshot_compression_ratio = 0.65;
 
 /// The estimate may be this much too high before a run is refused.
 constexpr double refusal_margin = 1.1;
@@ -79,29 +80,42 @@ double optimizer_share(const run_plan& plan, const node_config& node) {
          / static_cast<double>(plan.nodes.size());
 }
 
+/// One node for each role and in-degree among `nodes`, or among all if that is
+/// empty, with the number of such nodes. Protocols measure their components,
+/// which is too slow to repeat for every node.
+std::vector<std::pair<const node_config*, double>>
+node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
+  std::vector<std::pair<const node_config*, double>> result;
+  auto kind = [](const node_config* x) {
+    return std::pair{x->role, x->in_neighbors.size()};
+  };
+  for (const auto& node : plan.nodes) {
+    if (!nodes.empty() && std::ranges::find(nodes, node.id) == nodes.end())
+      continue;
+    auto known = std::ranges::find(
+      result, kind(&node), [&](const auto& x) { return kind(x.first); });
+    if (known == result.end())
+      result.emplace_back(&node, 1);
+    else
+      ++known->second;
+  }
+  return result;
+}
+
 /// Sums the memory of `nodes`, or of all if it is empty, optimizers included.
-/// `compression` is the mean over them.
+/// `compression` is the mean over all nodes.
 memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
   const auto& e = *plan.environment;
   auto optimizer = optimizer_vectors_of(*e.optimizer);
-  // Protocols measure their components, which is too slow for every node.
-  std::map<std::pair<node_role, size_t>, memory_cost> by_kind;
   memory_cost result{.compression = 0};
-  auto count = nodes.empty() ? plan.nodes.size() : nodes.size();
-  for (size_t i = 0; i < count; ++i) {
-    const auto& node
-      = plan.nodes[nodes.empty() ? i : static_cast<size_t>(nodes[i])];
-    auto [known, is_new]
-      = by_kind.try_emplace({node.role, node.in_neighbors.size()});
-    if (is_new)
-      known->second = e.protocol->memory(setting_of(plan, node, 0));
-    auto moments = optimizer * optimizer_share(plan, node);
-    if (node.device.value_or(at::kCPU).is_cpu())
-      result.resident += known->second.resident + moments;
-    result.stored += known->second.stored + moments;
-    result.compression
-      += known->second.compression / static_cast<double>(count);
+  for (const auto& [node, count] : node_kinds(plan, nodes)) {
+    auto own = e.protocol->memory(setting_of(plan, *node, 0));
+    auto moments = optimizer * optimizer_share(plan, *node);
+    if (node->device.value_or(at::kCPU).is_cpu())
+      result.resident += count * (own.resident + moments);
+    result.stored += count * (own.stored + moments);
+    result.compression += count * own.compression / e.nodes;
   }
   return result;
 }
@@ -261,20 +275,50 @@ double output_memory(const run_plan& plan) {
               + 3 * vector_bytes(plan);
   }
   if (run_snapshots(plan) > 0)
-    result += 1.5 * run_snapshot_bytes(plan);
+    result += 1.1 * run_snapshot_bytes(plan);
   return result;
+}
+
+/// The size of the distinct tensors that a node sends in one exchange, in
+/// parameter vectors.
+double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
+  const auto& protocol = *plan.environment->protocol;
+  auto setting = setting_of(plan, node, 0);
+  auto sent = protocol.cost(setting);
+  if (sent.messages == 0)
+    return 0;
+  if (node.role == node_role::worker || protocol.forms_ring())
+    return std::min(1.0, sent.vectors);
+  auto own = protocol.memory(setting);
+  // With state for each neighbor, each presumably gets its own tensor.
+  setting.in_neighbors.clear();
+  auto is_per_edge = protocol.memory(setting).resident < own.resident;
+  auto receivers
+    = is_per_edge ? static_cast<double>(node.out_neighbors.size()) : 1;
+  return own.compression * receivers * sent.vectors / sent.messages;
 }
 
 double transport_memory(const run_plan& plan, size_t processes) {
   if (processes == 1)
     return 0;
-  return 2 * traffic_of(plan).bytes_per_round + reported_bytes(plan);
+  // A peer may be one exchange ahead of a neighbor that still holds the last.
+  const auto& e = *plan.environment;
+  auto is_pipelined = e.servers.empty() && e.protocol->local_steps() == 1
+                      && !e.protocol->forms_ring();
+  double vectors = 0;
+  for (const auto& [node, count] : node_kinds(plan))
+    vectors += count * distinct_vectors_sent(plan, *node);
+  return (is_pipelined ? 1.5 : 1) * vectors * vector_bytes(plan)
+         + reported_bytes(plan);
 }
 
 memory_items memory_of_run(const run_plan& plan, size_t processes) {
   auto nodes = static_cast<double>(plan.nodes.size());
   auto models = static_cast<double>(resident_models(plan));
-  return {.program = resident_bytes(),
+  return {.program = resident_bytes()
+                     + (processes > 1
+                          ? memory_per_process * static_cast<double>(processes)
+                          : 0),
           .nodes = memory_of_nodes(plan).resident * vector_bytes(plan)
                    + memory_per_node * models
                    + memory_per_idle_client * (nodes - models),
@@ -311,7 +355,8 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
   auto step = probe_step(plan);
   auto recording = recording_bytes(plan);
   return {.memory_bytes = memory + step.library_bytes
-                          + static_cast<double>(threads) * step.working_bytes,
+                          + static_cast<double>(std::max(threads, processes))
+                              * step.working_bytes,
           .recording_bytes = recording,
           .disk_bytes = recording + other_file_bytes(plan),
           .wall_seconds = wall_seconds(plan, step, threads)};

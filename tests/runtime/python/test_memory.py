@@ -17,7 +17,7 @@ communication.timeout = "600s"
 MODEL_BYTES = 4 * 6_530_010
 STEPS = "training.steps=5"
 ROUNDS = [STEPS, "protocol.local_steps=2"]
-CLIENTS = ["training.rounds=3", "protocol.local_steps=1"]
+CLIENTS = ["training.rounds=3", "protocol.local_steps=2"]
 ADAMW = "optimizer={name='adamw', lr=1e-4}"
 FULL = "topology.kind=full"
 SNAPSHOTS = "recording.snapshot_every_steps=3"
@@ -95,9 +95,9 @@ def test_estimates_are_close(box, name):
     arguments = flags(name, *CASES[name])
     estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
     assert 1 / 1.3 < estimate["memory_bytes"] / peak_bytes(box, *arguments) < 1.3
-    # How well snapshots compress depends on the weights.
     written = sum(x.stat().st_size for x in (box.path / "out").iterdir())
-    assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.5
+    # Snapshots of equal replicas compress better than the estimate assumes.
+    assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.4
 
 
 def test_each_further_node_takes_few_copies_of_the_model(box):
