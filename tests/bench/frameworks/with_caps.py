@@ -1,0 +1,85 @@
+"""A trial with the CaPS runtime, for a built-in model or the same module as a Python task."""
+
+import csv
+import json
+import shutil
+
+from torch.utils.data import TensorDataset
+
+import caps_runtime as caps
+import networks
+import samples
+from workloads import CONTEXT_LENGTH, GPT_SIZE, VOCABULARY, Trial
+
+
+def make_task(folder):
+    trial = Trial(folder)
+    model = networks.load_model(trial.workload, trial.initial_weights)
+    return caps.Task(model, TensorDataset(*samples.load(trial, "train")), loss=networks.loss)
+
+
+def python_task_keys(trial):
+    return {"task.python": f"{__file__}:make_task", "task.options.folder": str(trial.folder)}
+
+
+def built_in_keys(trial):
+    keys = {
+        "model.name": trial.workload.model,
+        "model.init_from": str(trial.initial_weights),
+        "data.path": str(trial.folder / "data"),
+        "evaluation.test_samples": 1,
+    }
+    if trial.workload.model != "gpt":
+        return keys | {"data.name": "npz", "data.classes": 10, "data.mean": [0], "data.std": [1]}
+    text = {"name": "text", "context_length": CONTEXT_LENGTH, "vocabulary_size": VOCABULARY}
+    return keys | prefixed("data", text) | prefixed("model", GPT_SIZE | {"bias": False})
+
+
+def training_keys(trial):
+    """Each evaluation writes a row of metrics.csv, which provides the times."""
+    workload = trial.workload
+    keys = {
+        "seed": trial.seed,
+        "nodes.count": workload.nodes,
+        "partition.kind": "contiguous",
+        "training.batch_size": workload.batch_size,
+        "recording.level": "off",
+        **prefixed("optimizer", {"name": workload.optimizer.lower(), **workload.options}),
+    }
+    if workload.cohort:
+        return keys | {
+            "protocol.name": "fedavg",
+            "protocol.clients_per_round": workload.cohort,
+            "training.rounds": workload.length,
+            "evaluation.every": workload.warmup,
+        }
+    return keys | {
+        "protocol.name": "allreduce_sgd",
+        "clock.kind": "real",
+        "training.steps": workload.length,
+        "evaluation.every_steps": workload.warmup,
+        "evaluation.mean_model": False,
+    }
+
+
+def prefixed(table, keys):
+    return {f"{table}.{key}": value for key, value in keys.items()}
+
+
+def command(trial, program, model_keys):
+    """Writes the scenario and returns the command that runs it."""
+    keys = training_keys(trial) | model_keys
+    scenario = trial.folder / "scenario.toml"
+    scenario.write_text("".join(f"{key} = {json.dumps(x)}\n" for key, x in keys.items()))
+    threads = str(trial.workload.cores)
+    return [program, "--scenario", scenario, "--threads", threads, "--out", trial.folder / "run"]
+
+
+def collect(trial):
+    """Converts the outputs of the server, or of node 0, to the results of the trial."""
+    workload, run = trial.workload, trial.folder / "run"
+    node, clock = (workload.nodes, "wall_time") if workload.cohort else (0, "virtual_time")
+    with (run / "metrics.csv").open() as file:
+        rows = [x for x in csv.DictReader(file) if int(x["node"]) == node]
+    trial.write_times({int(x["step"]) - 1: float(x[clock]) for x in rows})
+    shutil.move(run / f"{node}.safetensors", trial.final_weights)

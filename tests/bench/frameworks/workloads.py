@@ -1,0 +1,86 @@
+"""The workloads, and the folder through which a trial gets its inputs and returns its results."""
+
+import json
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+CONTEXT_LENGTH = 64
+GPT_SIZE = {"layers": 4, "heads": 4, "width": 128}
+VOCABULARY = 128  # ASCII
+
+
+@dataclass(frozen=True)
+class Workload:
+    """Synchronous data-parallel training, or FedAvg if `cohort` is set."""
+
+    model: str
+    #: Steps, or rounds of FedAvg, of which the first `warmup` are not timed.
+    length: int
+    warmup: int
+    #: Options of the optimizer, named as in PyTorch.
+    options: dict
+    optimizer: str = "SGD"
+    nodes: int = 2
+    batch_size: int = 32
+    cores: int = 2
+    #: Clients per round, each of which trains for one epoch.
+    cohort: int = 0
+    #: 0: enough for one epoch.
+    samples_per_node: int = 0
+    test_samples: int = 500
+    #: The faster memory format of the PyTorch module.
+    memory_format: str = "channels_last"
+
+    @property
+    def shard_size(self):
+        return self.samples_per_node or self.length * self.batch_size
+
+    @property
+    def timed_gradients(self):
+        per_client = -(-self.shard_size // self.batch_size)
+        per_update = self.cohort * per_client or self.nodes
+        return (self.length - self.warmup) * per_update
+
+
+def fedavg(model, rounds, warmup, clients, **changes):
+    defaults = {"samples_per_node": 50, "batch_size": 10, "cohort": min(clients, 50)}
+    return Workload(model, rounds, warmup, {"lr": 0.1}, nodes=clients, **(defaults | changes))
+
+
+MOMENTUM = {"lr": 0.01, "momentum": 0.9}
+WORKLOADS = {
+    "lenet5": Workload("lenet5", 500, 100, MOMENTUM),
+    "cnn1": Workload("cnn1", 50, 10, MOMENTUM),
+    "resnet18": Workload("resnet18", 5, 2, MOMENTUM, test_samples=50),
+    "gpt": Workload("gpt", 30, 6, {"lr": 1e-3}, "AdamW", batch_size=12, test_samples=50),
+    "fedavg-lenet5": fedavg("lenet5", 4, 1, clients=50, cores=1),
+    "fedavg-cnn1": fedavg("cnn1", 2, 1, clients=50, cores=1),
+    "fedavg-10": fedavg("lenet5", 20, 5, clients=10),
+    "fedavg-1000": fedavg("lenet5", 4, 1, clients=1000),
+    "fedavg-10000": fedavg("lenet5", 8, 2, clients=10_000, samples_per_node=6),
+}
+
+
+class Trial:
+    """One run of a workload in one framework. `folder` also holds the data."""
+
+    def __init__(self, folder):
+        self.folder = Path(folder)
+        settings = json.loads((self.folder / "trial.json").read_text())
+        self.workload, self.seed = Workload(**settings["workload"]), settings["seed"]
+        self.initial_weights = self.folder / "initial.safetensors"
+        self.final_weights = self.folder / "final.safetensors"
+
+    @classmethod
+    def create(cls, folder, workload, seed):
+        settings = {"workload": asdict(workload), "seed": seed}
+        Path(folder, "trial.json").write_text(json.dumps(settings))
+        return cls(folder)
+
+    def write_times(self, ends):
+        """Takes the time at which each step or round ended, in seconds."""
+        seconds = ends[self.workload.length - 1] - ends[self.workload.warmup - 1]
+        (self.folder / "seconds").write_text(str(seconds))
+
+    def read_seconds(self):
+        return float((self.folder / "seconds").read_text())
