@@ -9,6 +9,8 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -37,7 +39,9 @@ unique_fd lock_download_folder(const fs::path& folder) {
 bool is_accepted(const std::string& checksum, const published_file& file,
                  const download_options& options) {
   return checksum == file.sha256
-         || std::ranges::count(options.checksums, checksum) > 0;
+         || std::ranges::any_of(options.checksums, [&](const std::string& x) {
+              return boost::iequals(x, checksum);
+            });
 }
 
 std::string fetch_verified(const published_file& file,
@@ -45,6 +49,8 @@ std::string fetch_verified(const published_file& file,
   auto url = options.mirror.empty()
                ? published_datasets().at(options.dataset).url
                : options.mirror;
+  if (std::error_code unknown; fs::is_directory(url, unknown))
+    url = "file://" + fs::absolute(url).string();
   url += (url.ends_with('/') ? "" : "/") + file.name;
   print("downloading {}\n", url);
   flush_standard_output();
@@ -72,9 +78,14 @@ void unpack_archive(const fs::path& archive) {
     {"tar", "--extract", "--gzip", "--no-same-owner", "--strip-components=1",
      "--file", fs::absolute(archive).string(), "--directory", staging.string()},
     "tar", {});
-  for (const auto& file : folder_entries(staging))
+  auto files = folder_entries(staging);
+  for (const auto& file : files)
     fs::rename(file, folder / file.filename());
   fs::remove(staging);
+  if (files.empty())
+    throw data_error(fmt::format("{} has no top directory with files, unlike "
+                                 "the official archive; unpack it by hand",
+                                 archive.string()));
 }
 
 } // namespace
@@ -84,7 +95,8 @@ exit_code download_dataset(const download_options& options) {
   auto lock = lock_download_folder(folder);
   for (const auto& file : published_datasets().at(options.dataset).files) {
     auto path = folder / file.name;
-    if (!is_accepted(sha256_text(text_of_file(path)), file, options)) {
+    if (!fs::is_regular_file(path)
+        || !is_accepted(sha256_text(text_of_file(path)), file, options)) {
       auto content = fetch_verified(file, options);
       atomic_file out{path};
       out.write(std::as_bytes(std::span{content}));

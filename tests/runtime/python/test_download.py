@@ -83,6 +83,14 @@ def test_official_files_pass_and_only_corrupt_ones_are_fetched_again(user):
         assert contents(folder) == server.files
 
 
+def test_a_folder_can_be_the_mirror(user, tmp_path):
+    (tmp_path / "mirror").mkdir()
+    for name, content in official_files().items():
+        (tmp_path / "mirror" / name).write_bytes(content)
+    user.command("download", "fashion_mnist", f"--mirror={tmp_path / 'mirror'}")
+    assert contents(user.datasets / "fashion_mnist") == official_files()
+
+
 def test_failed_downloads_leave_no_file(user):
     with serve({LABELS: b"x" * 1000}) as server:
         wrong = user.command("download", "mnist", f"--mirror={server.url}", code=3)
