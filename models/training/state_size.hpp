@@ -7,7 +7,7 @@
 #include <memory>
 
 // Measures the state of optimizers and compressors, including those of plugins,
-// by running them on a small matrix. Results are multiples of the size of the
+// by running them on small tensors. Results are multiples of the size of the
 // parameter vector.
 
 namespace caps {
@@ -17,12 +17,16 @@ using optimizer_maker = std::function<std::unique_ptr<optimizer>(
 
 /// Returns the size of an optimizer's state after its first steps: 0 for plain
 /// SGD, 2 for Adam.
-double optimizer_vectors(const optimizer_maker& make);
+/// @param model required if the optimizer treats parameters by name or kind, as
+///   Muon does
+double optimizer_vectors(const optimizer_maker& make,
+                         const parameter_layout* model = nullptr);
 
 /// Overload for anything with a matching `make`.
 template <class Factory>
-double optimizer_vectors_of(const Factory& x) {
-  return optimizer_vectors(std::bind_front(&Factory::make, &x));
+double optimizer_vectors_of(const Factory& x,
+                            const parameter_layout* model = nullptr) {
+  return optimizer_vectors(std::bind_front(&Factory::make, &x), model);
 }
 
 /// The sizes of a compressed stream of gradients.

@@ -104,7 +104,9 @@ memory_cost federated_algorithm::memory(const node_setting& node) const {
               * (2 * count_vectors(client_state(), false)
                  + own.upload_vectors * stream.state);
   auto received = own.asynchronous ? own.broadcast_vectors : 0;
-  return {kept + active * (2 + received),
+  // With one step, a client has no parameters of its own for long.
+  double training = rounds.local_steps == 1 ? 1 : 2;
+  return {kept + active * (training + received),
           kept + active * (1 + own.broadcast_vectors), stream.message};
 }
 

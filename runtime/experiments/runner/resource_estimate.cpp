@@ -29,7 +29,7 @@ constexpr double memory_per_node = 30e3;
 constexpr double memory_per_idle_client = 12e3;
 constexpr double recorded_bytes_per_event = 110;
 constexpr double recorded_bytes_per_evaluation = 1e3;
-/// A node's part of a run snapshot besides its vectors.
+/// A node's part of a run snapshot besides its vectors. It compresses well.
 constexpr double stored_bytes_per_node = 8e3;
 /// Compressed size of a snapshot relative to its raw size.
 constexpr double snapshot_compression_ratio = 0.65;
@@ -76,6 +76,12 @@ double optimizer_share(const run_plan& plan, const node_config& node) {
     return 0;
   if (node.role == node_role::parameter_server)
     return 1 / static_cast<double>(needs.servers);
+  // A client drops its optimizer state in the event of its last step.
+  if (needs.rounds
+      && steps_of_all(plan)
+           <= static_cast<double>(needs.rounds->uploads_of(plan.content.nodes))
+                * static_cast<double>(plan.environment->length()))
+    return 0;
   return static_cast<double>(resident_models(plan))
          / static_cast<double>(plan.nodes.size());
 }
@@ -107,14 +113,16 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
 memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
   const auto& e = *plan.environment;
-  auto optimizer = optimizer_vectors_of(*e.optimizer);
+  auto optimizer = optimizer_vectors_of(*e.optimizer, &plan.model->layout());
   memory_cost result{.compression = 0};
   for (const auto& [node, count] : node_kinds(plan, nodes)) {
     auto own = e.protocol->memory(setting_of(plan, *node, 0));
     auto moments = optimizer * optimizer_share(plan, *node);
     if (node->device.value_or(at::kCPU).is_cpu())
       result.resident += count * (own.resident + moments);
-    result.stored += count * (own.stored + moments);
+    // Federated runs are saved as a round begins, before any local step.
+    result.stored
+      += count * (own.stored + (e.unit == progress_unit::round ? 0 : moments));
     result.compression += count * own.compression / e.nodes;
   }
   return result;
@@ -221,7 +229,8 @@ double recording_bytes(const run_plan& plan) {
   if (x.recording == "payloads")
     result += sent_bytes(plan);
   auto snapshots = node_snapshot_bytes(plan)
-                   + recorded_run_snapshots(plan) * run_snapshot_bytes(plan);
+                   + recorded_run_snapshots(plan) * memory_of_nodes(plan).stored
+                       * vector_bytes(plan);
   return result
          + std::min(snapshot_compression_ratio * snapshots,
                     static_cast<double>(x.recording_budget));
@@ -247,7 +256,7 @@ struct memory_items {
   /// The program, the data and the plan.
   double program = 0;
   double nodes = 0;
-  /// Messages and models on their way to other processes.
+  /// Messages and models in flight.
   double transport = 0;
   /// Evaluation, recording and run snapshots.
   double outputs = 0;
@@ -259,7 +268,10 @@ struct memory_items {
 
 double resident_bytes() {
   auto own = resident_memory_of(getpid());
-  return static_cast<double>(own.anonymous + own.file);
+  // Beyond the libraries, mapped files are data, which the kernel can evict.
+  constexpr int64_t library_bytes_max = 200'000'000;
+  return static_cast<double>(own.anonymous
+                             + std::min(own.file, library_bytes_max));
 }
 
 double output_memory(const run_plan& plan) {
@@ -298,6 +310,13 @@ double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
   return own.compression * receivers * sent.vectors / sent.messages;
 }
 
+double distinct_bytes_sent(const run_plan& plan) {
+  double vectors = 0;
+  for (const auto& [node, count] : node_kinds(plan))
+    vectors += count * distinct_vectors_sent(plan, *node);
+  return vectors * vector_bytes(plan);
+}
+
 double transport_memory(const run_plan& plan, size_t processes) {
   if (processes == 1)
     return 0;
@@ -305,11 +324,21 @@ double transport_memory(const run_plan& plan, size_t processes) {
   const auto& e = *plan.environment;
   auto is_pipelined = e.servers.empty() && e.protocol->local_steps() == 1
                       && !e.protocol->forms_ring();
-  double vectors = 0;
-  for (const auto& [node, count] : node_kinds(plan))
-    vectors += count * distinct_vectors_sent(plan, *node);
-  return (is_pipelined ? 1.5 : 1) * vectors * vector_bytes(plan)
+  return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
          + reported_bytes(plan);
+}
+
+/// The messages that are in flight because peers do not wait for them.
+double unawaited_message_memory(const run_plan& plan) {
+  const auto& x = plan.content;
+  if (plan.environment->communication.mode != communication_mode::overlap)
+    return 0;
+  auto exchanges
+    = std::min(to_seconds(x.link.latency)
+                 / std::max(1e-3, to_seconds(x.compute.step_time)),
+               static_cast<double>(steps_per_node(plan)))
+      / static_cast<double>(plan.environment->protocol->local_steps());
+  return exchanges * distinct_bytes_sent(plan);
 }
 
 memory_items memory_of_run(const run_plan& plan, size_t processes) {
@@ -322,7 +351,8 @@ memory_items memory_of_run(const run_plan& plan, size_t processes) {
           .nodes = memory_of_nodes(plan).resident * vector_bytes(plan)
                    + memory_per_node * models
                    + memory_per_idle_client * (nodes - models),
-          .transport = transport_memory(plan, processes),
+          .transport
+          = transport_memory(plan, processes) + unawaited_message_memory(plan),
           .outputs = output_memory(plan)};
 }
 
@@ -373,7 +403,7 @@ void require_memory(const run_plan& plan, size_t processes,
     return;
   throw input_error(fmt::format(
     "the run needs about {} of memory, but this machine allows {}: {} nodes "
-    "hold {:.0f} copies of a {} model ({}), messages between processes take "
+    "hold {:.0f} copies of a {} model ({}), messages in flight take "
     "{}, "
     "evaluation and recording {}, and the program and data {}; use fewer "
     "nodes, "

@@ -28,6 +28,7 @@ CASES = {
 }
 LONG_CASES = {
     "dsgd top_k": [STEPS, "protocol.compressor=top_k"],
+    "dsgd overlap": ["training.steps=10", "communication.mode=overlap", "link.latency=50ms"],
     "dsgd caps": [STEPS, "protocol.compressor=caps"],
     "dsgd snapshots": [STEPS, SNAPSHOTS],
     "pdmm_sgd snapshots": [STEPS, SNAPSHOTS],
@@ -54,6 +55,7 @@ LONG_CASES = {
     "async_sgd": [STEPS],
     "fedavg": CLIENTS,
     "fedbuff": [*CLIENTS, "protocol.buffer_size=3"],
+    "fedavg one step": ["training.rounds=3", "protocol.local_steps=1", ADAMW],
     "scaffold": CLIENTS,
 }
 if os.environ.get("CAPS_LONG_TESTS"):
@@ -104,6 +106,18 @@ def test_each_further_node_takes_few_copies_of_the_model(box):
     few, many = (peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={x}")) for x in (6, 12))
     # The parameters, the gradient, and the parameters that the neighbors last received.
     assert (many - few) / 6 / MODEL_BYTES < 4
+
+
+def test_optimizer_is_measured_on_the_parameters_of_the_model(box):
+    def estimate(optimizer):
+        output = box.command(
+            "check", "s.toml", "--json", f"--set=optimizer={optimizer}", "--threads=1"
+        )
+        return json.loads(output)["estimate"]["memory_bytes"] / 6 / MODEL_BYTES
+
+    # Muon keeps one vector for hidden matrices, and AdamW's two for the other parameters.
+    muon = estimate("{name='muon', adamw_parameters=['*fc1*', '*fc3*']}")
+    assert 0.8 < muon - estimate("{name='sgd'}") < 2.2
 
 
 @pytest.mark.parametrize("command", [["check"], ["--out=out", "--scenario"]])
