@@ -44,6 +44,19 @@ bool is_accepted(const std::string& checksum, const published_file& file,
             });
 }
 
+/// Returns whether `path` is the published file, and says why not if it exists.
+bool is_present(const fs::path& path, const published_file& file,
+                const download_options& options) {
+  if (!fs::is_regular_file(path))
+    return false;
+  auto found = sha256_text(text_of_file(path));
+  if (is_accepted(found, file, options))
+    return true;
+  print("{} differs from the published file; to keep it, add --sha256 {}\n",
+        path.string(), found);
+  return false;
+}
+
 std::string fetch_verified(const published_file& file,
                            const download_options& options) {
   auto url = options.mirror.empty()
@@ -95,8 +108,7 @@ exit_code download_dataset(const download_options& options) {
   auto lock = lock_download_folder(folder);
   for (const auto& file : published_datasets().at(options.dataset).files) {
     auto path = folder / file.name;
-    if (!fs::is_regular_file(path)
-        || !is_accepted(sha256_text(text_of_file(path)), file, options)) {
+    if (!is_present(path, file, options)) {
       auto content = fetch_verified(file, options);
       atomic_file out{path};
       out.write(std::as_bytes(std::span{content}));
