@@ -87,9 +87,9 @@ memory_cost peer_algorithm::memory(const node_setting& node) const {
   auto kept = 2 + count_vectors(fields, false) + per_edge * degree + flows;
   auto message = own.message_vectors;
   if (compression_.none()) {
-    // Neighbors keep the previous message. Only its fields from per-neighbor
-    // state differ between them.
-    auto distinct = std::min(message, per_edge);
+    // Neighbors keep the previous message. With per-neighbor state, assume
+    // that one of its vectors differs between them.
+    auto distinct = std::min({1.0, message, per_edge});
     return {kept + distinct * degree + (message - distinct),
             kept + 1 + 2 * message * degree};
   }
