@@ -16,8 +16,7 @@ namespace {
 /// precision would otherwise take twice the memory of a model each.
 template <class F>
 void for_each_slice(const at::Tensor& x, F f) {
-  // On a device, each slice costs a synchronization.
-  int64_t length = x.is_cpu() ? 1 << 17 : 1 << 24;
+  constexpr int64_t length = 1 << 17;
   for (int64_t begin = 0; begin < x.numel(); begin += length)
     f(begin, std::min(begin + length, x.numel()));
 }
