@@ -40,7 +40,7 @@ constexpr scenario_alias alias_table[] = {
   // Component options are conditional, since plugins may use the same names.
   {"lr_schedule.every", "lr_schedule.step_size", "lr_schedule.kind=step"},
   {"data.test_share", "data.test_fraction",
-   "data.name=npz|safetensors|csv|image_folder|text"},
+   "data.name=npz|safetensors|csv|image_folder|text|tiny_shakespeare"},
   {"data.deviation", "data.std", "data.name=npz|safetensors|csv|image_folder"},
   {"topology.one_way", "topology.directed", "topology.kind=exponential|edges"},
   {"topology.rewired", "topology.rewire_probability",

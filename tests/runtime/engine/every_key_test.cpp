@@ -282,6 +282,8 @@ outcome outcome_of(const words& settings) {
     result.run = fingerprint(plan);
   } catch (const input_error& e) {
     result.refusal = e.what();
+  } catch (const data_error& e) { // the files belong to another dataset
+    result.refusal = e.what();
   }
   return result;
 }
