@@ -165,7 +165,8 @@ TEST_CASE("an unresponsive neighbor causes timeouts but no failure",
 
 TEST_CASE("waiting resumes when a neighbor responds again",
           "[unreliable_links]") {
-  // The first four messages time out; the fifth arrives immediately.
+  // The first four messages time out, the fourth although the fifth has
+  // overtaken it.
   test::temporary_folder folder;
   auto trace = folder.path() + "/trace";
   test::write_text(trace, "90\n90\n90\n90\n0\n0\n0\n0\n0\n0\n"
@@ -175,10 +176,10 @@ TEST_CASE("waiting resumes when a neighbor responds again",
                          "trace = \""
                            + trace + "\"\n");
   REQUIRE(got.end.code == exit_code::success);
-  CHECK(got.missed[{2, 1}] == 3);
+  CHECK(got.missed[{2, 1}] == 4);
   CHECK(got.logged("node 1 stops waiting for node 2"));
   CHECK(got.logged("node 1: node 2 is responding again"));
-  CHECK(got.duration() == Approx(0.3 + 3 * 0.1));
+  CHECK(got.duration() == Approx(0.3 + 4 * 0.1));
 }
 
 TEST_CASE("with max_missed 0 a missed exchange fails the run",
