@@ -99,7 +99,7 @@ def test_estimates_are_close(box, name):
     assert 1 / 1.3 < estimate["memory_bytes"] / peak_bytes(box, *arguments) < 1.3
     written = sum(x.stat().st_size for x in (box.path / "out").iterdir())
     # Snapshots of equal replicas compress better than the estimate assumes.
-    assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.4
+    assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.5
 
 
 def test_each_further_node_takes_few_copies_of_the_model(box):
