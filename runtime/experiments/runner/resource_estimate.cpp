@@ -109,7 +109,8 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
 }
 
 /// Sums the memory of `nodes`, or of all if it is empty, optimizers included.
-/// `compression` is the mean over all nodes.
+/// `compression` is the mean over all nodes. The functions below take the
+/// result as `state`, because computing it runs the optimizer and compressor.
 memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
   const auto& e = *plan.environment;
@@ -153,13 +154,13 @@ int64_t snapshot_rounds(const run_plan& plan) {
   return frequency.every > 0 ? (e.length() - 1) / frequency.every : 0;
 }
 
-double run_snapshot_bytes(const run_plan& plan) {
-  return memory_of_nodes(plan).stored * vector_bytes(plan)
+double run_snapshot_bytes(const run_plan& plan, const memory_cost& state) {
+  return state.stored * vector_bytes(plan)
          + stored_bytes_per_node * static_cast<double>(plan.nodes.size());
 }
 
-double sent_bytes(const run_plan& plan) {
-  auto compression = memory_of_nodes(plan).compression;
+double sent_bytes(const run_plan& plan, const memory_cost& state) {
+  auto compression = state.compression;
   // Servers reply with uncompressed parameters.
   if (!plan.environment->servers.empty())
     compression = (compression + 1) / 2;
@@ -167,7 +168,7 @@ double sent_bytes(const run_plan& plan) {
 }
 
 /// The number of run snapshots according to `run_snapshot_policy`.
-double due_run_snapshots(const run_plan& plan) {
+double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
   using policy = run_snapshot_policy;
   if (!records_events(plan))
     return 0;
@@ -175,16 +176,23 @@ double due_run_snapshots(const run_plan& plan) {
   if (rounds == 0 || intervals_of(plan).snapshots.is_required)
     return rounds;
   auto allowance = policy::base_allowance_bytes
-                   + sent_bytes(plan) * rounds / (rounds + 1)
+                   + sent_bytes(plan, state) * rounds / (rounds + 1)
                        / policy::message_bytes_per_state_byte;
   if (allowance < policy::assumed_vectors_per_node * reported_bytes(plan))
     return 0;
-  return std::clamp(std::floor(allowance / run_snapshot_bytes(plan)), 1.0,
-                    rounds);
+  return std::clamp(std::floor(allowance / run_snapshot_bytes(plan, state)),
+                    1.0, rounds);
 }
 
-double run_snapshots(const run_plan& plan) {
-  return skipped_run_snapshots(plan) ? 0 : due_run_snapshots(plan);
+bool skips_run_snapshots(const run_plan& plan, const memory_cost& state) {
+  return !intervals_of(plan).snapshots.is_required
+         && run_snapshot_bytes(plan, state)
+              > static_cast<double>(memory_limit_bytes()) / 8
+         && due_run_snapshots(plan, state) > 0;
+}
+
+double run_snapshots(const run_plan& plan, const memory_cost& state) {
+  return skips_run_snapshots(plan, state) ? 0 : due_run_snapshots(plan, state);
 }
 
 /// The raw size of the parameter snapshots in the recording.
@@ -207,13 +215,13 @@ double node_snapshot_bytes(const run_plan& plan) {
 // -- disk ---------------------------------------------------------------------
 
 /// The number of run snapshots that fit into the recording.
-double recorded_run_snapshots(const run_plan& plan) {
+double recorded_run_snapshots(const run_plan& plan, const memory_cost& state) {
   auto quarter = static_cast<double>(plan.content.recording_budget) / 4;
-  return std::min(run_snapshots(plan),
-                  std::floor(quarter / run_snapshot_bytes(plan)));
+  return std::min(run_snapshots(plan, state),
+                  std::floor(quarter / run_snapshot_bytes(plan, state)));
 }
 
-double recording_bytes(const run_plan& plan) {
+double recording_bytes(const run_plan& plan, const memory_cost& state) {
   const auto& x = plan.content;
   if (x.recording == "off")
     return 0;
@@ -227,26 +235,27 @@ double recording_bytes(const run_plan& plan) {
     return result;
   result += recorded_bytes_per_event * (steps_of_all(plan) + messages);
   if (x.recording == "payloads")
-    result += sent_bytes(plan);
-  auto snapshots = node_snapshot_bytes(plan)
-                   + recorded_run_snapshots(plan) * memory_of_nodes(plan).stored
-                       * vector_bytes(plan);
+    result += sent_bytes(plan, state);
+  auto snapshots
+    = node_snapshot_bytes(plan)
+      + recorded_run_snapshots(plan, state) * state.stored * vector_bytes(plan);
   return result
          + std::min(snapshot_compression_ratio * snapshots,
                     static_cast<double>(x.recording_budget));
 }
 
 /// The size of the weight files, checkpoints and the latest run snapshot.
-double other_file_bytes(const run_plan& plan) {
+double other_file_bytes(const run_plan& plan, const memory_cost& state) {
   const auto& x = plan.content;
   auto every = intervals_of(plan).checkpoint;
   auto checkpoints = every > 0 ? plan.environment->length() / every : 0;
   if (x.checkpoint_keep > 0)
     checkpoints = std::min(checkpoints, x.checkpoint_keep);
   auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
-  auto overflows = run_snapshots(plan) > recorded_run_snapshots(plan);
+  auto overflows
+    = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
   return static_cast<double>(copies) * reported_bytes(plan)
-         + (overflows ? run_snapshot_bytes(plan) : 0);
+         + (overflows ? run_snapshot_bytes(plan, state) : 0);
 }
 
 // -- memory -------------------------------------------------------------------
@@ -274,7 +283,7 @@ double resident_bytes() {
                              + std::min(own.file, library_bytes_max));
 }
 
-double output_memory(const run_plan& plan) {
+double output_memory(const run_plan& plan, const memory_cost& state) {
   auto result = 0.0;
   if (plan.content.evaluation_mean_model && plan.environment->servers.empty())
     result += vector_bytes(plan);
@@ -286,8 +295,8 @@ double output_memory(const run_plan& plan) {
               + std::min(reported_bytes(plan), bases_max)
               + 3 * vector_bytes(plan);
   }
-  if (run_snapshots(plan) > 0)
-    result += 1.1 * run_snapshot_bytes(plan);
+  if (run_snapshots(plan, state) > 0)
+    result += 1.1 * run_snapshot_bytes(plan, state);
   return result;
 }
 
@@ -341,19 +350,20 @@ double unawaited_message_memory(const run_plan& plan) {
   return exchanges * distinct_bytes_sent(plan);
 }
 
-memory_items memory_of_run(const run_plan& plan, size_t processes) {
+memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
+                           size_t processes) {
   auto nodes = static_cast<double>(plan.nodes.size());
   auto models = static_cast<double>(resident_models(plan));
   return {.program = resident_bytes()
                      + (processes > 1
                           ? memory_per_process * static_cast<double>(processes)
                           : 0),
-          .nodes = memory_of_nodes(plan).resident * vector_bytes(plan)
+          .nodes = state.resident * vector_bytes(plan)
                    + memory_per_node * models
                    + memory_per_idle_client * (nodes - models),
           .transport
           = transport_memory(plan, processes) + unawaited_message_memory(plan),
-          .outputs = output_memory(plan)};
+          .outputs = output_memory(plan, state)};
 }
 
 // -- time ---------------------------------------------------------------------
@@ -381,51 +391,47 @@ double wall_seconds(const run_plan& plan, const step_profile& step,
 resource_estimate estimate_resources(const run_plan& plan, size_t threads,
                                      size_t processes) {
   threads = std::max<size_t>(1, threads);
-  auto memory = memory_of_run(plan, processes).total();
+  auto state = memory_of_nodes(plan);
+  auto memory = memory_of_run(plan, state, processes).total();
   auto step = probe_step(plan);
-  auto recording = recording_bytes(plan);
+  auto recording = recording_bytes(plan, state);
   return {.memory_bytes = memory + step.library_bytes
                           + static_cast<double>(std::max(threads, processes))
                               * step.working_bytes,
           .recording_bytes = recording,
-          .disk_bytes = recording + other_file_bytes(plan),
+          .disk_bytes = recording + other_file_bytes(plan, state),
           .wall_seconds = wall_seconds(plan, step, threads)};
 }
 
 void require_memory(const run_plan& plan, size_t processes,
                     std::span<const node_id> nodes) {
-  auto x = nodes.empty() ? memory_of_run(plan, processes)
+  auto state = memory_of_nodes(plan, nodes);
+  auto x = nodes.empty() ? memory_of_run(plan, state, processes)
                          : memory_items{resident_bytes(),
-                                        memory_of_nodes(plan, nodes).resident
-                                          * vector_bytes(plan)};
+                                        state.resident * vector_bytes(plan)};
   auto limit = static_cast<double>(memory_limit_bytes(processes));
   if (x.total() <= refusal_margin * limit)
     return;
   throw input_error(fmt::format(
     "the run needs about {} of memory, but this machine allows {}: {} nodes "
-    "hold {:.0f} copies of a {} model ({}), messages in flight take "
-    "{}, "
+    "hold {:.0f} copies of a {} model ({}), messages in flight take {}, "
     "evaluation and recording {}, and the program and data {}; use fewer "
-    "nodes, "
-    "a smaller model or more hosts",
+    "nodes, a smaller model or more hosts",
     human_bytes(x.total()), human_bytes(limit),
-    nodes.empty() ? plan.nodes.size() : nodes.size(),
-    memory_of_nodes(plan, nodes).resident, human_bytes(vector_bytes(plan)),
-    human_bytes(x.nodes), human_bytes(x.transport), human_bytes(x.outputs),
-    human_bytes(x.program)));
+    nodes.empty() ? plan.nodes.size() : nodes.size(), state.resident,
+    human_bytes(vector_bytes(plan)), human_bytes(x.nodes),
+    human_bytes(x.transport), human_bytes(x.outputs), human_bytes(x.program)));
 }
 
 std::optional<std::string> skipped_run_snapshots(const run_plan& plan) {
-  auto bytes = run_snapshot_bytes(plan);
-  if (intervals_of(plan).snapshots.is_required
-      || bytes <= static_cast<double>(memory_limit_bytes()) / 8
-      || due_run_snapshots(plan) == 0)
+  auto state = memory_of_nodes(plan);
+  if (!skips_run_snapshots(plan, state))
     return std::nullopt;
   return fmt::format(
-    "run snapshots are off, because each would take about {} of "
-    "memory, so 'resume' and 'fork' will recompute the run from its "
-    "start; to take them anyway, set recording.snapshot_every_steps",
-    human_bytes(bytes));
+    "run snapshots are off, because each would take about {} of memory, so "
+    "'resume' and 'fork' will recompute the run from its start; to take them "
+    "anyway, set recording.snapshot_every_steps",
+    human_bytes(run_snapshot_bytes(plan, state)));
 }
 
 } // namespace caps
