@@ -31,5 +31,7 @@ caps_test(PROGRAM tests_cluster FILE network_test.cpp TIMEOUT 300)
 caps_test(PROGRAM tests_cluster FILE recorded_hosts_test.cpp TIMEOUT 300)
 set_tests_properties(cluster.hosts cluster.network cluster.recorded_hosts PROPERTIES
   RESOURCE_LOCK network)
+# It measures the utilization of links, which other tests would disturb.
+set_tests_properties(cluster.network PROPERTIES RUN_SERIAL ON)
 
 add_subdirectory(system)

@@ -436,7 +436,13 @@ TEST_CASE("the head reports connection and identity errors", "[hosts]") {
   got = hosts_with("127.0.0.1:" + std::to_string(hosts.port()));
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("timed out after 1s waiting for host x; run"));
-  CHECK_THAT(hosts.output_of("b"), contains("host 'b' is not listed"));
+  // Host b dials once per second, so it can miss a head that waits for 1 s.
+  write_text(hosts / "hosts.toml",
+             "listen = '127.0.0.1:" + std::to_string(hosts.port())
+               + "'\nhost = [{name = 'x'}]\n");
+  auto waiting = hosts.start();
+  CHECK(wait_for_host_log(hosts, "b", "host 'b' is not listed"));
+  waiting.reset();
   std::filesystem::remove_all(hosts / "cluster");
   got = hosts_with("127.0.0.1:7470");
   CHECK(got.code == 2);

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/cluster/support/hosts.hpp"
+#include "tests/runtime/support/stored_snapshot.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -136,6 +137,7 @@ TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   auto run = hosts.start({"--set", "training.epochs=1000000"});
   auto out = hosts / "out";
   REQUIRE(wait_for_log(out, "epoch 50"));
+  REQUIRE(wait_for_stored_snapshot(out / "part-3.caps"));
   auto others = children_of(run->pid());
   run->send_signal(SIGKILL);
   run->wait();

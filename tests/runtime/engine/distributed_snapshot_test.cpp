@@ -93,7 +93,7 @@ TEST_CASE("distributed snapshots are consistent with later events",
                list{"protocol.name=async_sgd", "compute.delay=1ms"},
                list{"protocol.name=sync_sgd"},
                list{"link={latency='2ms', message_loss=0.1}",
-                    "communication.timeout=5ms", "training.epochs=10"});
+                    "communication.timeout=5ms", "training.epochs=24"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;
   auto run = record(folder / "run.caps", with(on_real_clock, settings), 3);

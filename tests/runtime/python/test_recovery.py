@@ -303,7 +303,7 @@ def test_membership_across_processes_is_resolved(sandbox, setting, elastic, time
 
 
 def test_process_that_pauses_briefly_is_not_evicted_by_default(sandbox):
-    settings = ["training.epochs=20", "compute.delay=20ms"]
+    settings = ["training.epochs=40", "compute.delay=20ms"]
     sandbox.train("tiny", *settings, out="reference")
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=4)

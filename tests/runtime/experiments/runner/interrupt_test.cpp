@@ -14,6 +14,8 @@
 #include <csignal>
 #include <thread>
 
+#include <sys/wait.h>
+
 namespace interrupt_test {
 
 using caps::test::children_of;
@@ -55,6 +57,16 @@ std::unique_ptr<process> start_endless(const cli_sandbox& sandbox,
 
 bool all_exited(const std::vector<pid_t>& processes) {
   return std::ranges::none_of(processes, [](pid_t x) { return is_alive(x); });
+}
+
+/// Waits until all threads of a child process have stopped.
+bool wait_for_suspension(pid_t child) {
+  return wait_until([child] {
+    siginfo_t change{};
+    return waitid(P_PID, static_cast<id_t>(child), &change, WSTOPPED | WNOHANG)
+             == 0
+           && change.si_pid == child;
+  });
 }
 
 int64_t steps_in(const cli_sandbox& sandbox, int node) {
@@ -194,7 +206,7 @@ TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
     return caps::test::read_csv(sandbox / "out" / "metrics.csv").rows.size();
   };
   run->send_signal(SIGTSTP);
-  std::this_thread::sleep_for(500ms);
+  REQUIRE(wait_for_suspension(run->pid()));
   auto then = rows();
   std::this_thread::sleep_for(heartbeat_timeout + 2s);
   CHECK(rows() == then);

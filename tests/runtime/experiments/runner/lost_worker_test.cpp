@@ -27,6 +27,9 @@ process_result lose_a_worker(const cli_sandbox& sandbox,
   std::vector<std::string> more{"--processes", "4",
                                 "--set",       "training.epochs=600",
                                 "--set",       "membership.elastic=false"};
+  // The first worker needs at least 15 s, so the signal arrives while it
+  // trains.
+  more.insert(more.end(), {"--set", "node=[{id=0, delay='5ms'}]"});
   for (const auto& x : settings)
     more.insert(more.end(), {"--set", x});
   auto run = sandbox.start(more);

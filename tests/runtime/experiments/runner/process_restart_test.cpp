@@ -144,13 +144,22 @@ TEST_CASE("restarted nodes load their saved state", "[process_restart]") {
   REQUIRE(run.logged("with its own saved state"));
   auto got = run.interrupt();
   CHECK(got.code == 130);
-  CHECK(run.summary()["attendance"]["missed_updates"] > 0);
+  // The others may take any number of steps, even none, before it is back.
+  auto summary = run.summary();
+  const auto& views = summary["views"];
+  int64_t missed = 0;
+  for (size_t i = 1; i < views.size(); ++i)
+    if (views[i - 1]["living"][0] != 0)
+      missed += views[i]["from_step"].get<int64_t>()
+                - views[i - 1]["from_step"].get<int64_t>();
+  CHECK(has_cause(views, "rejoining"));
+  CHECK(summary["attendance"]["missed_updates"] == missed);
   check_rows(run);
   CHECK(run.states() == 0);
 }
 
 TEST_CASE("a suspended process is replaced", "[process_restart]") {
-  endless_run run{{"protocol.name=dsgd", "membership.failure_timeout=700ms"}};
+  endless_run run{{"protocol.name=dsgd", "membership.failure_timeout=3s"}};
   auto stopped = run.processes().front();
   REQUIRE(kill(stopped, SIGSTOP) == 0);
   REQUIRE(run.logged("node 0 begins in view"));
@@ -190,9 +199,8 @@ TEST_CASE("losing all processes fails the run", "[process_restart]") {
 TEST_CASE("workers and their server rejoin", "[process_restart]") {
   auto protocol = GENERATE("async_sgd", "sync_sgd");
   INFO(protocol);
-  endless_run run{{std::string{"protocol.name="} + protocol,
-                   "training.epochs=2000", "protocol.min_workers=1"},
-                  "4"};
+  endless_run run{
+    {std::string{"protocol.name="} + protocol, "protocol.min_workers=1"}, "4"};
   auto processes = run.processes();
   REQUIRE(kill(processes.back(), SIGKILL) == 0);
   REQUIRE(run.logged("server 3 recovered version"));

@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
-#include <thread>
 
 #include <sys/resource.h>
 
@@ -26,10 +25,12 @@ namespace {
 
 /// Starts an endless three-process run and waits until all nodes have started.
 std::unique_ptr<process> endless(const cli_sandbox& sandbox,
-                                 const std::string& elastic = "true") {
+                                 const std::string& elastic = "true",
+                                 const process_options& options = {}) {
   auto run = sandbox.start(
     {"--processes", "3", "--set", "training.epochs=1000000", "--set",
-     "evaluation.every=1000", "--set", "membership.elastic=" + elastic});
+     "evaluation.every=1000", "--set", "membership.elastic=" + elastic},
+    options);
   REQUIRE(wait_for_log(sandbox / "out", "all nodes start"));
   return run;
 }
@@ -249,19 +250,26 @@ TEST_CASE("a run that loses a process has a valid recording",
 TEST_CASE("a process with a full disk continues without recording",
           "[recording_shards]") {
   cli_sandbox sandbox;
-  auto run = endless(sandbox);
+  process_options options;
+  options.errors = sandbox / "errors";
+  write_text(options.errors, "");
+  auto run = endless(sandbox, "true", options);
   // Emulate a full disk for one process.
   constexpr rlimit small{200'000, 200'000};
   REQUIRE(prlimit(children_of(run->pid()).at(1), RLIMIT_FSIZE, &small, nullptr)
           == 0);
-  std::this_thread::sleep_for(2s);
+  CHECK(wait_until([&] {
+    return read_text(options.errors).find("recording stopped")
+           != std::string::npos;
+  }));
   run->send_signal(SIGINT);
   auto got = run->wait();
-  INFO(got.err);
+  auto errors = read_text(options.errors);
+  INFO(errors);
   CHECK(got.code == 130);
-  CHECK_THAT(got.err,
+  CHECK_THAT(errors,
              contains("process 1: error: recording stopped: cannot write "));
-  CHECK_THAT(got.err,
+  CHECK_THAT(errors,
              contains("process 1 of 3: shard is truncated after event "));
   CHECK(sandbox.caps({"verify", "out/run.caps"}).code == 0);
   for (const auto& x : fs::directory_iterator{sandbox / "out"})

@@ -7,6 +7,7 @@
 #include "runtime/recording/store/recording_writer.hpp"
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
+#include "tests/runtime/support/stored_snapshot.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -394,6 +395,10 @@ TEST_CASE("a killed real-clock run can be resumed", "[resume]") {
                     "training.epochs=150", "--set", "link.latency=1ms"});
   auto run = sandbox.start(arguments);
   REQUIRE(wait_for_log(sandbox / "out", "finished epoch 60"));
+  std::string recording = "run.caps";
+  if (processes != "1")
+    recording = "part-" + processes + ".caps";
+  REQUIRE(wait_for_stored_snapshot(sandbox / "out" / recording));
   auto others = children_of(run->pid());
   run->send_signal(SIGKILL);
   for (auto pid : others)

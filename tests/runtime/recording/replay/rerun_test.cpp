@@ -190,11 +190,13 @@ TEST_CASE("replay reports the first divergent event and tensor", "[rerun]") {
 TEST_CASE("nodes can be inspected after every event", "[rerun]") {
   temporary_folder folder;
   auto clock = GENERATE("virtual", "real");
-  auto run = record(folder / "run.caps",
-                    {fmt::format("clock.kind={}", clock),
-                     "protocol.name=async_sgd", "link.message_loss=0.05",
-                     "link.latency=1ms", "communication.timeout=40ms"},
-                    2);
+  // With the default max_missed, a server that stalls for 200 ms fails the run.
+  auto run
+    = record(folder / "run.caps",
+             {fmt::format("clock.kind={}", clock), "protocol.name=async_sgd",
+              "link.message_loss=0.05", "link.latency=1ms",
+              "communication.timeout=40ms", "communication.max_missed=50"},
+             2);
   REQUIRE(run.end.text == "");
   recording_file file{run.file};
   auto plan = plan_of(file, built_in_components());

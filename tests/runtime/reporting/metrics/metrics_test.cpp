@@ -178,14 +178,18 @@ TEST_CASE("a run serves live metrics", "[metrics]") {
   auto port = port_of(listener);
   ::close(listener);
   auto run = sandbox.start({"--metrics", std::to_string(port), "--set",
-                            "training.epochs=2000", "--clock", "real"});
+                            "training.epochs=1000000", "--clock", "real"});
   REQUIRE(wait_until([&] {
     return read_text(sandbox / "out" / "log.txt").find("epoch 3")
            != std::string::npos;
   }));
   auto text = response_to(port, get("/metrics"));
   CHECK_THAT(text, contains("caps_running 1\n"));
-  CHECK_THAT(text, contains("caps_test_accuracy_ratio{node=\"2\"} 0."));
+  const std::string series = "caps_test_accuracy_ratio{node=\"2\"} ";
+  REQUIRE_THAT(text, contains(series));
+  auto accuracy = std::stod(text.substr(text.find(series) + series.size()));
+  CHECK(accuracy > 0);
+  CHECK(accuracy <= 1);
   CHECK(text.find("caps_steps_total{node=\"0\"} 0\n") == std::string::npos);
   run->send_signal(SIGINT);
   CHECK(run->wait().code == 130);
