@@ -61,7 +61,7 @@ compute_pool::ticket compute_pool::pop_next() {
 }
 
 void compute_pool::run() {
-  pin_math_to_one_thread();
+  init_math_threads();
   std::unique_lock lock{mutex_};
   for (;;) {
     ticket next;

@@ -43,8 +43,7 @@ private:
 };
 
 /// A thread pool for gradient and evaluation jobs. Jobs start in submission
-/// order, except that waiting for a job starts it early. Each thread limits the
-/// math libraries to one thread.
+/// order, except that waiting for a job starts it early.
 class compute_pool {
 public:
   class job;

@@ -70,7 +70,7 @@ void image_samples::decode_all() {
   std::atomic<size_t> next = 0;
   std::vector<std::exception_ptr> failures(files_.size());
   auto work = [&] {
-    pin_math_to_one_thread();
+    init_math_threads();
     for (auto i = next++; i < files_.size(); i = next++) {
       try {
         records_[i] = decode_into_cache(i);

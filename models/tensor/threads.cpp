@@ -5,27 +5,43 @@
 #include <dlfcn.h>
 #include <sched.h>
 
+#include <atomic>
 #include <mutex>
+#include <utility>
 
 namespace caps {
 
-void pin_math_to_one_thread() {
-  {
-    // After a fork, the first call replaces LibTorch's thread pool, which must
-    // not race with other calls.
-    static std::mutex one_at_a_time;
-    std::lock_guard lock{one_at_a_time};
-    at::set_num_threads(1);
-  }
+namespace {
+
+std::atomic<int> thread_count = 1;
+
+} // namespace
+
+int intra_op_threads() {
+  return thread_count;
+}
+
+void set_intra_op_threads(int count) {
+  if (thread_count.exchange(count) != count)
+    init_math_threads();
+}
+
+void init_math_threads() {
+  // After a fork, the first call replaces LibTorch's thread pool, which must
+  // not race with other calls.
+  static std::mutex one_at_a_time;
+  std::lock_guard lock{one_at_a_time};
+  auto count = intra_op_threads();
+  at::set_num_threads(count);
   // OpenBLAS reads its environment at load time, before `main`. Look the
   // function up dynamically, because another BLAS may be installed. Call it
-  // only once: after a fork, it would start one thread per core, each spinning
-  // for 0.1 s.
-  static std::once_flag initialized;
-  std::call_once(initialized, [] {
-    if (auto set = dlsym(RTLD_DEFAULT, "openblas_set_num_threads"))
-      reinterpret_cast<void (*)(int)>(set)(1);
-  });
+  // only for a change: after a fork, it would start one thread per core, each
+  // spinning for 0.1 s.
+  static int blas_threads = 0;
+  if (std::exchange(blas_threads, count) == count)
+    return;
+  if (auto set = dlsym(RTLD_DEFAULT, "openblas_set_num_threads"))
+    reinterpret_cast<void (*)(int)>(set)(count);
 }
 
 void use_batch_scheduling() {

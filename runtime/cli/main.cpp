@@ -22,7 +22,7 @@ int main(int argc, char** argv) {
   caps::ignore_sigxfsz();
   caps::exit_immediately(caps::run_guarded_main([&cli] {
     caps::ensure_threads(0, std::thread::hardware_concurrency());
-    caps::pin_math_to_one_thread();
+    caps::init_math_threads();
     caps::use_batch_scheduling();
     return cli.execute();
   }));

@@ -4,6 +4,7 @@
 #include "models/consensus/fastest_mixing.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
+#include "models/tensor/threads.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/client_data.hpp"
 #include "runtime/engine/communication_setup.hpp"
@@ -24,6 +25,7 @@
 #include <algorithm>
 #include <exception>
 #include <map>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -483,6 +485,19 @@ void check_arithmetic(const scenario& x, const source_map& places) {
   });
 }
 
+void add_thread_warnings(run_plan& plan) {
+  auto wanted = plan.content.intra_op_threads;
+  if (wanted != intra_op_threads())
+    plan.warnings.push_back(
+      fmt::format("intra_op_threads: is {}, but this process uses {}", wanted,
+                  intra_op_threads()));
+  else if (auto cores = std::thread::hardware_concurrency();
+           cores > 0 && wanted > cores)
+    plan.warnings.push_back(
+      fmt::format("intra_op_threads: {} threads on {} cores slow the run down",
+                  wanted, cores));
+}
+
 } // namespace
 
 node_setting setting_of(const run_plan& plan, const node_config& node,
@@ -559,6 +574,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);
   add_data_warnings(result, split.train);
+  add_thread_warnings(result);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);
   return result;

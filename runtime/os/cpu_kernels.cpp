@@ -1,6 +1,7 @@
 #include "runtime/os/cpu_kernels.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/tensor/threads.hpp"
 
 #include <ATen/Version.h>
 
@@ -121,72 +122,20 @@ std::vector<std::string> own_arguments() {
   return result;
 }
 
-} // namespace
-
-std::string cpu_kernels::text() const {
-  auto result = openblas.empty() ? "" : openblas + " (OpenBLAS), ";
-  result += libtorch + " (LibTorch)";
-  if (!onednn.empty())
-    result += ", " + onednn + " (oneDNN)";
-  return result;
-}
-
-std::string cpu_kernels::json() const {
-  return nlohmann::ordered_json{
-    {"openblas", openblas}, {"libtorch", libtorch}, {"onednn", onednn}}
-    .dump();
-}
-
-cpu_kernels parse_cpu_kernels(std::string_view json) {
-  auto x = nlohmann::json::parse(json, nullptr, false);
-  auto word = [&](const char* key) {
-    auto i = x.find(key);
-    if (i == x.end() || !i->is_string())
-      throw data_error(
-        "invalid CPU kernel metadata (arithmetic) in the recording");
-    auto result = i->get<std::string>();
-    // Untrusted input that ends up in the environment and on the terminal.
-    constexpr size_t bytes_max = 40;
-    if (result.size() > bytes_max
-        || !std::ranges::all_of(result, [](unsigned char c) {
-             return std::isalnum(c) != 0 || c == '_' || c == '-' || c == ' ';
-           }))
-      throw data_error(
-        "invalid CPU kernel metadata (arithmetic) in the recording");
-    return result;
-  };
-  if (!x.is_object())
-    throw data_error(
-      "invalid CPU kernel metadata (arithmetic) in the recording");
-  return {word("openblas"), word("libtorch"), word("onednn")};
-}
-
-const cpu_kernels& current_cpu_kernels() {
-  static const cpu_kernels result{openblas_core(), libtorch_kernels(),
-                                  onednn_kernels()};
-  return result;
-}
-
-cpu_kernels portable_cpu_kernels() {
-  const auto& own = current_cpu_kernels();
-  return {own.openblas.empty() ? "" : "Haswell", "avx2",
-          own.onednn.empty() ? "" : "avx2"};
-}
-
-bool can_execute(const cpu_kernels& wanted) {
-  return is_executable(wanted.openblas) && is_executable(wanted.libtorch)
-         && is_executable(wanted.onednn);
-}
-
-bool select_cpu_kernels(const cpu_kernels& wanted) {
-  if (current_cpu_kernels() == wanted)
-    return true;
-  auto last = std::getenv(reexec_variable);
-  if (!can_execute(wanted) || (last != nullptr && last == wanted.text()))
-    return false;
+/// Replaces this process by a new one with the same arguments. Returns only on
+/// failure.
+void reexecute() {
   auto arguments = own_arguments();
   if (arguments.empty())
-    return false;
+    return;
+  std::vector<char*> pointers;
+  for (auto& x : arguments)
+    pointers.push_back(x.data());
+  pointers.push_back(nullptr);
+  execv("/proc/self/exe", pointers.data());
+}
+
+void export_kernels(const cpu_kernels& wanted) {
   setenv(reexec_variable, wanted.text().c_str(), 1);
   if (!wanted.openblas.empty())
     setenv("OPENBLAS_CORETYPE", wanted.openblas.c_str(), 1);
@@ -199,11 +148,94 @@ bool select_cpu_kernels(const cpu_kernels& wanted) {
     for (auto name : {"ONEDNN_MAX_CPU_ISA", "DNNL_MAX_CPU_ISA"})
       setenv(name, isa.c_str(), 1);
   }
-  std::vector<char*> pointers;
-  for (auto& x : arguments)
-    pointers.push_back(x.data());
-  pointers.push_back(nullptr);
-  execv("/proc/self/exe", pointers.data());
+}
+
+/// By default, idle OpenMP threads spin and take the cores from OpenBLAS's
+/// threads, which made a transformer slower on two threads than on one.
+void make_openmp_threads_sleep() {
+  constexpr auto variable = "OMP_WAIT_POLICY";
+  if (std::getenv(variable) == nullptr && setenv(variable, "passive", 1) == 0)
+    reexecute();
+}
+
+} // namespace
+
+std::string cpu_kernels::text() const {
+  auto result = openblas.empty() ? "" : openblas + " (OpenBLAS), ";
+  result += libtorch + " (LibTorch)";
+  if (!onednn.empty())
+    result += ", " + onednn + " (oneDNN)";
+  if (intra_op_threads > 1)
+    result += fmt::format(", {} intra-op threads", intra_op_threads);
+  return result;
+}
+
+std::string cpu_kernels::json() const {
+  nlohmann::ordered_json result{
+    {"openblas", openblas}, {"libtorch", libtorch}, {"onednn", onednn}};
+  if (intra_op_threads > 1)
+    result["intra_op_threads"] = intra_op_threads;
+  return result.dump();
+}
+
+cpu_kernels parse_cpu_kernels(std::string_view json) {
+  constexpr auto invalid
+    = "invalid CPU kernel metadata (arithmetic) in the recording";
+  auto x = nlohmann::json::parse(json, nullptr, false);
+  auto word = [&](const char* key) {
+    auto i = x.find(key);
+    if (i == x.end() || !i->is_string())
+      throw data_error(invalid);
+    auto result = i->get<std::string>();
+    // Untrusted input that ends up in the environment and on the terminal.
+    constexpr size_t bytes_max = 40;
+    if (result.size() > bytes_max
+        || !std::ranges::all_of(result, [](unsigned char c) {
+             return std::isalnum(c) != 0 || c == '_' || c == '-' || c == ' ';
+           }))
+      throw data_error(invalid);
+    return result;
+  };
+  if (!x.is_object())
+    throw data_error(invalid);
+  auto threads = x.value("intra_op_threads", nlohmann::json(1));
+  if (!threads.is_number_integer() || threads < 1
+      || threads > intra_op_threads_max)
+    throw data_error(invalid);
+  return {word("openblas"), word("libtorch"), word("onednn"),
+          threads.get<int>()};
+}
+
+cpu_kernels current_cpu_kernels() {
+  static const cpu_kernels loaded{openblas_core(), libtorch_kernels(),
+                                  onednn_kernels()};
+  auto result = loaded;
+  result.intra_op_threads = intra_op_threads();
+  return result;
+}
+
+cpu_kernels portable_cpu_kernels() {
+  auto own = current_cpu_kernels();
+  return {own.openblas.empty() ? "" : "Haswell", "avx2",
+          own.onednn.empty() ? "" : "avx2", own.intra_op_threads};
+}
+
+bool can_execute(const cpu_kernels& wanted) {
+  return is_executable(wanted.openblas) && is_executable(wanted.libtorch)
+         && is_executable(wanted.onednn);
+}
+
+bool select_cpu_kernels(const cpu_kernels& wanted) {
+  if (wanted.intra_op_threads > 1)
+    make_openmp_threads_sleep();
+  set_intra_op_threads(wanted.intra_op_threads);
+  if (current_cpu_kernels() == wanted)
+    return true;
+  auto last = std::getenv(reexec_variable);
+  if (can_execute(wanted) && (last == nullptr || last != wanted.text())) {
+    export_kernels(wanted);
+    reexecute();
+  }
   return false;
 }
 

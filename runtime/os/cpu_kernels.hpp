@@ -15,10 +15,12 @@ struct cpu_kernels {
   std::string libtorch;
   /// oneDNN instruction set, such as "avx2"; empty without oneDNN.
   std::string onednn;
+  /// See `caps::intra_op_threads`.
+  int intra_op_threads = 1;
 
   friend bool operator==(const cpu_kernels&, const cpu_kernels&) = default;
 
-  /// "Haswell (OpenBLAS), avx2 (LibTorch), avx2 (oneDNN)".
+  /// "Haswell (OpenBLAS), avx2 (LibTorch), avx2 (oneDNN), 2 intra-op threads".
   std::string text() const;
 
   /// Serializes to a JSON object.
@@ -30,7 +32,7 @@ struct cpu_kernels {
 cpu_kernels parse_cpu_kernels(std::string_view json);
 
 /// Returns the kernels that this process uses.
-const cpu_kernels& current_cpu_kernels();
+cpu_kernels current_cpu_kernels();
 
 /// Returns the AVX2 kernels of the loaded libraries, which give identical
 /// results on nearly every x86-64 machine since 2015.
@@ -39,9 +41,9 @@ cpu_kernels portable_cpu_kernels();
 /// Whether the processor can execute these kernels.
 bool can_execute(const cpu_kernels& wanted);
 
-/// Switches this process to the given kernels. Libraries select kernels at load
-/// time, so a switch re-executes the program with the same arguments and does
-/// not return.
+/// Switches this process to the given kernels. Libraries select kernels and
+/// OpenMP its wait policy at load time, so a switch may re-execute the program
+/// with the same arguments and not return.
 /// @pre nothing has been read from standard input or written yet
 /// @returns false if the processor or a library does not support the kernels
 bool select_cpu_kernels(const cpu_kernels& wanted);

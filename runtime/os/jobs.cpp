@@ -17,7 +17,7 @@ void run_jobs(size_t count, size_t concurrency,
   std::mutex mutex;
   std::exception_ptr failure;
   auto work = [&] {
-    pin_math_to_one_thread();
+    init_math_threads();
     while (interrupted == nullptr || !*interrupted) {
       auto i = next++;
       if (i >= count)

@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "models/base/exception_message.hpp"
+#include "models/tensor/threads.hpp"
 
 #include <fmt/format.h>
 
@@ -79,6 +80,7 @@ size_t open_files() {
 } // namespace
 
 void ensure_threads(size_t computing, size_t others) {
+  computing *= static_cast<size_t>(intra_op_threads());
   auto count = computing + others;
   auto bytes = count * heap_space + computing * work_space;
   if (count == 0)

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "models/tensor/threads.hpp"
+
 namespace caps {
 
 scenario::scenario(const components& known)
@@ -53,6 +55,10 @@ void scenario::visit(scenario_visitor& visitor) {
     v.choice("cpu_kernels", cpu_kernels, {"native", "portable"},
              "native: the fastest kernels for this CPU, with machine-dependent "
              "rounding; portable: AVX2 kernels, bit-identical across machines");
+    v.integer("intra_op_threads", intra_op_threads,
+              {.min = 1, .max = intra_op_threads_max},
+              "threads for each tensor operation, as in torch.set_num_threads; "
+              "for large models on fewer nodes than cores; changes rounding");
   });
   visitor.table("plugins", "Plugins that provide additional components.",
                 [this](option_visitor& v) {

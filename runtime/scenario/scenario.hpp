@@ -32,7 +32,8 @@ public:
 
   /// Visits a table. An empty name denotes the top level.
   virtual void table(std::string_view name, std::string_view doc,
-                     const body& options) = 0;
+                     const body& options)
+    = 0;
 
   /// Visits an array of tables. A reader calls `resize` with the number of
   /// entries before calling `entry` for each.
@@ -88,6 +89,7 @@ struct scenario {
   std::string name;
   int64_t seed = 1;
   std::string cpu_kernels = "native";
+  int64_t intra_op_threads = 1;
   /// Paths of all loaded plugins, starting with those from the command line.
   std::vector<std::string> plugins;
   /// Message types of these plugins.

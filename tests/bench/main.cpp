@@ -31,7 +31,7 @@ std::optional<std::string_view> ratios_option(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   using namespace caps::bench;
-  caps::pin_math_to_one_thread();
+  caps::init_math_threads();
   auto wanted = ratios_option(argc, argv);
   if (!wanted) {
     benchmark::Initialize(&argc, argv);

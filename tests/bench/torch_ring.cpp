@@ -60,7 +60,7 @@ public:
   void run(int64_t batches) {
     std::barrier all{threads_, [this]() noexcept { average(); }};
     auto work = [&](size_t thread) {
-      pin_math_to_one_thread();
+      init_math_threads();
       for (int64_t k = 0; k < batches; ++k) {
         for (auto i = thread; i < nodes; i += static_cast<size_t>(threads_))
           step(nodes_[i], k);

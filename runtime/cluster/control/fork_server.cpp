@@ -71,6 +71,7 @@ void await_parent(pid_t parent, pid_t between) {
     for (size_t i = 0; i < before.size(); ++i)
       now[before[i]] = x.files.at(i + 2);
     auto order = read_launch_spec(x.files.at(0));
+    ::close(x.files.at(0));
     remap_descriptors(order, [&](int file) { return now.at(file); });
     ::dup2(x.files.at(1), STDIN_FILENO);
     ::close(x.files.at(1));

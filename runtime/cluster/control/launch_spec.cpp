@@ -73,7 +73,6 @@ launch_spec read_launch_spec(int file) {
     text.append(part, static_cast<size_t>(count));
   if (count < 0)
     fail_with("read");
-  ::close(file);
   launch_spec result;
   if (caf::binary_deserializer{nullptr, text.data(), text.size()}(result))
     throw error(

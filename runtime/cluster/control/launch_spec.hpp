@@ -99,7 +99,7 @@ void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
 /// @throws error if the write fails
 int write_launch_spec(const launch_spec& x);
 
-/// Reads a specification and closes `file`.
+/// Reads a specification from the start of `file`.
 /// @throws error if it is unreadable or malformed
 launch_spec read_launch_spec(int file);
 

@@ -99,6 +99,8 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                                   known, consent_of(options, scenario))
                   : load_scenario(scenario, {}, known);
   loaded.content.compute_on_cpu();
+  // The files of one command share a process, and thus its kernels.
+  loaded.content.cpu_kernels = "native";
   if (saved_preprocessing(weights.string()) != nullptr) {
     loaded.content.init_from = weights.string();
     loaded.content.init_from_digest = {};

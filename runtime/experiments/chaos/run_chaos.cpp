@@ -3,6 +3,7 @@
 #include "runtime/experiments/chaos/chaos.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/deprecation_printer.hpp"
@@ -104,8 +105,9 @@ void print_chaos_summary(const chaos_test_options& options,
 exit_code run_chaos(const chaos_test_options& options,
                     const components& known) {
   const auto& interrupted = watch_interrupts(true);
-  deprecation_printer{options.quiet}.print(
-    load_scenario(options.scenario, options.settings, known));
+  auto loaded = load_scenario(options.scenario, options.settings, known);
+  select_kernels_for(loaded.content);
+  deprecation_printer{options.quiet}.print(loaded);
   chaos_options wanted = options;
   wanted.interrupted = &interrupted;
   stopwatch all;

@@ -33,7 +33,7 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
                             const std::filesystem::path& scenario_file) {
   // LibTorch recreates its thread pool after `fork`, which must not happen in
   // two threads at once.
-  pin_math_to_one_thread();
+  init_math_threads();
   run_settings settings;
   settings.threads = threads;
   settings.processes = order.where.processes();
@@ -45,7 +45,9 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
 /// Creates a fork server, so that workers need not reload the dataset. Returns
 /// null if forking is not possible.
 std::shared_ptr<fork_server> make_fork_server(run_plan& plan) {
-  if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe)
+  // OpenMP's threads do not survive a fork.
+  if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe
+      || intra_op_threads() > 1)
     return nullptr;
   try {
     return std::make_shared<fork_server>(
@@ -135,8 +137,8 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
                               const launch_spec& order,
                               const std::filesystem::path& scenario_file) {
   auto nodes = order.where.nodes_of(order.process);
-  if (order.network
-      && !nodes.empty()) // the head does not know this host's memory
+  // The head does not know this host's memory.
+  if (order.network && !nodes.empty())
     require_memory(plan, 1, nodes);
   for (const auto& x : load_node_data(plan, nodes))
     std::fputs(

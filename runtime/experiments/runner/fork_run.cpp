@@ -2,6 +2,7 @@
 
 #include "runtime/experiments/calibration/calibrated_plan.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
+#include "runtime/experiments/runner/resource_estimate.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -96,6 +97,9 @@ exit_code fork_run(const fork_options& options, const components& known) {
     if (!options.quiet)
       std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
   };
+  require_memory(plan, 1);
+  if (auto text = skipped_run_snapshots(plan))
+    warn(*text);
   if (at == latest && at < options.at)
     warn(fmt::format("--at {}: forking after event {} instead, so that all "
                      "replicas get the new settings in the same step",

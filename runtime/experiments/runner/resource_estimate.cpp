@@ -373,16 +373,19 @@ double wall_seconds(const run_plan& plan, const step_profile& step,
   const auto& x = plan.content;
   auto sent = traffic_of(plan);
   auto steps = steps_of_all(plan);
-  auto computing
-    = steps * static_cast<double>(x.accumulation_steps) * step.gradient_seconds
-      + evaluated_samples(plan) * step.seconds_per_evaluated_sample;
-  auto result = computing / static_cast<double>(threads)
+  auto training
+    = steps * static_cast<double>(x.accumulation_steps) * step.gradient_seconds;
+  auto evaluation = evaluated_samples(plan) * step.seconds_per_evaluated_sample;
+  // The probe has used all intra-op threads, and a node computes one gradient
+  // at a time.
+  auto jobs = std::max(1.0, static_cast<double>(threads)
+                              / static_cast<double>(x.intra_op_threads));
+  auto nodes = static_cast<double>(std::min(resident_models(plan), x.nodes));
+  auto result = std::max((training + evaluation) / jobs, training / nodes)
                 + seconds_per_event * (steps + sent.messages)
                 + seconds_per_byte_sent * sent.bytes;
   if (x.clock == "real")
-    result += steps
-              / static_cast<double>(std::min(resident_models(plan), x.nodes))
-              * to_seconds(x.compute.delay);
+    result += steps / nodes * to_seconds(x.compute.delay);
   return result;
 }
 

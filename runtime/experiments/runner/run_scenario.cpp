@@ -20,6 +20,8 @@
 #include <optional>
 #include <utility>
 
+#include <unistd.h>
+
 namespace caps {
 
 namespace {
@@ -44,6 +46,9 @@ exit_code run_with_launch_spec(const run_options& options,
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, where);
   auto loaded = load_run(options, known);
+  // Loading may re-execute the program, which then reads the file again.
+  if (joins)
+    ::close(options.launch_spec_fd);
   if (!joins && options.processes > 1)
     ensure_files_for_launch(options.processes);
   if (joins)

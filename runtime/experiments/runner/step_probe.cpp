@@ -93,7 +93,7 @@ step_profile probe_step(const run_plan& plan) {
   // Like a compute thread, a new one cannot reuse what loading has freed.
   return std::async(std::launch::async,
                     [&] {
-                      pin_math_to_one_thread();
+                      init_math_threads();
                       return measure_step(plan);
                     })
     .get();

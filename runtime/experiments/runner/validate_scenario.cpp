@@ -194,7 +194,11 @@ void print_shards(const run_plan& plan, const class_counts& classes) {
     }
     const auto& shard = plan.shard_of_node[i];
     const auto& histogram = classes[i];
-    print("# node {}: {} samples{}\n", i, shard.size(),
+    auto limit = plan.content.samples_per_node;
+    print("# node {}: {} samples{}{}\n", i, shard.size(),
+          limit > 0 && limit < std::ssize(shard)
+            ? fmt::format(" ({} used)", limit)
+            : "",
           histogram.empty()
             ? ""
             : fmt::format(", by class: {}", fmt::join(histogram, " ")));

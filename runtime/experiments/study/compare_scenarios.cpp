@@ -88,21 +88,13 @@ comparison_plan plan_comparison(const compare_options& options,
   table.columns.emplace_back();
 
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
-  std::optional<std::string> kernels;
+  shared_kernels kernels;
   std::set<std::string> names, warnings;
   metric_names primary, tested;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.settings, known);
-    // CPU kernels are selected once per process.
-    if (kernels.value_or(loaded.content.cpu_kernels)
-        != loaded.content.cpu_kernels)
-      throw input_error(
-        fmt::format("{}: cpu_kernels is \"{}\", but \"{}\" in the preceding "
-                    "scenarios; choose one value with --set cpu_kernels=...",
-                    file.string(), loaded.content.cpu_kernels, *kernels));
-    kernels = loaded.content.cpu_kernels;
-    select_kernels_for(loaded.content);
+    kernels.select_for(loaded.content, file.string());
     reject_overridden_keys(loaded);
     auto name = unused_name(loaded.content.name, names);
     table.rows.push_back({name, {}});

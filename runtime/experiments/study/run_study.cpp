@@ -308,13 +308,7 @@ private:
     reject_overridden_keys(loaded);
     normalize_scenario(loaded);
     auto& content = loaded.content;
-    // CPU kernels are selected once per process.
-    if (kernels_.value_or(content.cpu_kernels) != content.cpu_kernels)
-      throw input_error(fmt::format("{}: cpu_kernels must be the same for all "
-                                    "runs of a study; set it in {}",
-                                    cell.name, study_.base.string()));
-    kernels_ = content.cpu_kernels;
-    select_kernels_for(content);
+    kernels_.select_for(content, cell.name);
     run.scenario = to_toml(content);
     run.unit = content.unit();
     if (run.table->stopping)
@@ -493,8 +487,7 @@ private:
   std::optional<study_directory_lock> own_;
   size_t jobs_;
   const std::atomic<bool>& interrupted_ = watch_interrupts();
-  /// The `cpu_kernels` setting of the scenarios loaded so far.
-  std::optional<std::string> kernels_;
+  shared_kernels kernels_;
   /// The runs of all cells, in row-major order.
   std::deque<study_run> runs_;
   std::deque<trials> trials_;

@@ -1,6 +1,7 @@
 #include "runtime/os/python/worker_channel.hpp"
 
 #include "models/base/options.hpp"
+#include "models/tensor/threads.hpp"
 #include "runtime/os/python/worker_archive.hpp"
 #include "runtime/os/socket_pair.hpp"
 
@@ -50,12 +51,13 @@ worker_channel::worker_channel(worker_role role, int memory)
     = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
   socket_ = std::move(here);
   auto archive = make_memory_file(python_worker_archive());
+  auto threads = std::to_string(intra_op_threads());
   subprocess_options options{
     .files = {remote.get(), memory, archive.get()},
     // Results must depend neither on the core count nor on the order of sets.
     .environment
-    = {"OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "MKL_NUM_THREADS=1",
-       "PYTHONHASHSEED=0",
+    = {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
+       "MKL_NUM_THREADS=" + threads, "PYTHONHASHSEED=0",
        // Keep freed activations instead of faulting them in at every step.
        "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
     .dies_with_parent = true};

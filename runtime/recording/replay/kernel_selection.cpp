@@ -9,9 +9,24 @@
 namespace caps {
 
 void select_kernels_for(const scenario& x) {
-  // `make_plan` reports the error if this fails.
-  if (x.cpu_kernels == "portable")
-    select_cpu_kernels(portable_cpu_kernels());
+  auto wanted = x.cpu_kernels == "portable" ? portable_cpu_kernels()
+                                            : current_cpu_kernels();
+  wanted.intra_op_threads = static_cast<int>(x.intra_op_threads);
+  select_cpu_kernels(wanted); // `make_plan` reports the error if this fails
+}
+
+void shared_kernels::select_for(const scenario& x, const std::string& origin) {
+  auto require_same = [&](const char* key, const std::string& value) {
+    const auto& first = values_.emplace(key, value).first->second;
+    if (value != first)
+      throw input_error(
+        fmt::format("{0}: {1} is {2}, but {3} in the preceding scenarios; "
+                    "choose one value with --set {1}=...",
+                    origin, key, value, first));
+  };
+  require_same("cpu_kernels", '"' + x.cpu_kernels + '"');
+  require_same("intra_op_threads", std::to_string(x.intra_op_threads));
+  select_kernels_for(x);
 }
 
 std::optional<std::string> select_kernels_for(recording_file& file) {

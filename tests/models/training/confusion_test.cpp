@@ -78,7 +78,7 @@ TEST_CASE("metrics of absent classes are undefined", "[confusion]") {
 }
 
 TEST_CASE("model predictions are counted by class", "[confusion]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = configured(built_in_datasets(), "synthetic",
                          {{"train", int64_t{300}},
                           {"test", int64_t{10}},

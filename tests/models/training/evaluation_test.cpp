@@ -46,7 +46,7 @@ struct subject {
 
 TEST_CASE("evaluation matches directly computed loss and accuracy",
           "[evaluation]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   subject x;
   auto batch = x.data.train->gather(x.indices, at::kFloat);
   auto scores = x.net.forward(batch.input);
@@ -60,7 +60,7 @@ TEST_CASE("evaluation matches directly computed loss and accuracy",
 }
 
 TEST_CASE("the chunk size does not matter", "[evaluation]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   subject x;
   auto whole = x.run(500);
   for (int64_t chunk : {1, 7, 64, 499, 1'000}) {
@@ -71,7 +71,7 @@ TEST_CASE("the chunk size does not matter", "[evaluation]") {
 }
 
 TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   subject x;
   auto chunks = evaluation_chunks(x.indices, 64);
   REQUIRE(chunks.size() == 8);
@@ -80,7 +80,7 @@ TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
   std::vector<std::thread> threads;
   for (size_t first : {0u, 1u})
     threads.emplace_back([&, first] {
-      pin_math_to_one_thread();
+      init_math_threads();
       for (auto i = first; i < chunks.size(); i += 2)
         sums[i] = evaluate_chunk(*x.net.model, x.net.weights, x.net.buffers,
                                  *x.data.train, chunks[i]);

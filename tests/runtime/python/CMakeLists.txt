@@ -48,6 +48,7 @@ set(names
   real_network
   transport
   memory
+  intra_op_threads
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   time_breakdown

@@ -93,7 +93,7 @@ void check_parity(const subject& x, const plane_losses& losses) {
 
 TEST_CASE("plane losses of small models match a plain forward pass",
           "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto name
     = GENERATE(as<std::string>{}, "logistic", "mlp", "lenet5", "cnn1", "cnn2");
   auto side = GENERATE(12, 28, 13);
@@ -106,7 +106,7 @@ TEST_CASE("plane losses of small models match a plain forward pass",
 }
 
 TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto with_buffers = GENERATE(false, true);
   auto data = pictures(3, 32, 40);
   subject x{with_buffers
@@ -120,7 +120,7 @@ TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
 
 TEST_CASE("plane losses support strides and odd image sizes",
           "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(2, 11);
   net_builder builder{"odd", data.train->shape()};
   builder.conv("a", {.filters = 5, .kernel = {.size = 3, .stride = 2}}).relu();
@@ -135,7 +135,7 @@ TEST_CASE("plane losses support strides and odd image sizes",
 
 TEST_CASE("plane losses support overlapping pooling windows",
           "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(1, 12);
   net_builder builder{"overlapping", data.train->shape()};
   builder.conv("a", {.filters = 4, .kernel = {.size = 3}}).relu();
@@ -146,7 +146,7 @@ TEST_CASE("plane losses support overlapping pooling windows",
 }
 
 TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(1, 28, 500);
   subject x{net_for("lenet5", data), data, 230};
   auto itself
@@ -158,7 +158,7 @@ TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
 }
 
 TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(1, 12);
   subject doubles{net_for("lenet5", data), data, 60, at::kDouble};
   check_parity(doubles, doubles.losses());
@@ -175,7 +175,7 @@ TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
 }
 
 TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 120};
   auto losses = x.losses();
@@ -185,7 +185,7 @@ TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
   std::vector<std::thread> threads;
   for (size_t first : {0u, 1u, 2u})
     threads.emplace_back([&, first] {
-      pin_math_to_one_thread();
+      init_math_threads();
       for (auto i = first; i < together.size(); i += 3)
         together[i] = losses.at(0.1 * static_cast<double>(i), -0.3).loss;
     });
@@ -195,7 +195,7 @@ TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
 }
 
 TEST_CASE("plane losses preserve non-finite values", "[plane_losses]") {
-  pin_math_to_one_thread();
+  init_math_threads();
   auto data = pictures(1, 12);
   subject x{net_for("lenet5", data), data, 60};
   for (auto far : {1e30, 1e38}) {

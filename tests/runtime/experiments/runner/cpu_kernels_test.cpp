@@ -51,10 +51,15 @@ TEST_CASE("CPU kernel metadata round-trips through JSON", "[cpu_kernels]") {
         == "SkylakeX (OpenBLAS), avx512 (LibTorch), avx512_core_bf16 (oneDNN)");
   CHECK(parse_cpu_kernels(current_cpu_kernels().json())
         == current_cpu_kernels());
-  CHECK(cpu_kernels{"", "avx2", ""}.text() == "avx2 (LibTorch)");
-  for (auto wrong :
-       {"", "7", "{}", R"({"openblas": 1, "libtorch": "", "onednn": ""})",
-        R"({"openblas": "a\u001b[m", "libtorch": "avx2", "onednn": ""})"})
+  const cpu_kernels threaded{"", "avx2", "", 2};
+  CHECK(threaded.text() == "avx2 (LibTorch), 2 intra-op threads");
+  CHECK(parse_cpu_kernels(threaded.json()) == threaded);
+  for (
+    auto wrong :
+    {"", "7", "{}", R"({"openblas": 1, "libtorch": "", "onednn": ""})",
+     R"({"openblas": "a\u001b[m", "libtorch": "avx2", "onednn": ""})",
+     R"({"openblas":"", "libtorch":"", "onednn":"", "intra_op_threads":0})",
+     R"({"openblas":"", "libtorch":"", "onednn":"", "intra_op_threads":""})"})
     CHECK_THROWS_AS(parse_cpu_kernels(wrong), data_error);
 }
 

@@ -41,6 +41,11 @@ def observed():
     return task
 
 
+def counts_threads():
+    Path("threads").write_text(str(torch.get_num_threads()))
+    return make_task()
+
+
 def only_at_head():
     """Fails to load in worker processes."""
     head = Path("head")

@@ -1,0 +1,68 @@
+"""Several threads for each tensor operation."""
+
+import pytest
+from torch.testing import assert_close
+
+from test_real_network import arguments, second_host, weights
+from test_recovery import summary
+
+# Large enough that LibTorch, oneDNN and OpenBLAS split their operations.
+SCENARIO = """
+intra_op_threads = 2
+nodes.count = 2
+data = { name = "synthetic", train = 256, test = 32 }
+model.name = "cnn1"
+training = { batch_size = 32, steps = 3 }
+optimizer.lr = 0.01
+communication.timeout = "60s"
+"""
+
+
+@pytest.fixture(scope="module")
+def recorded(shared_sandbox):
+    (shared_sandbox.path / "s.toml").write_text(SCENARIO)
+    shared_sandbox.train("s")
+    return shared_sandbox
+
+
+def test_only_rounding_differs_from_one_thread(recorded):
+    recorded.train("s", "intra_op_threads=1", out="single")
+    assert summary(recorded)["arithmetic"]["intra_op_threads"] == 2
+    assert weights(recorded, "single") != weights(recorded, "out")
+    assert_close(recorded.weights("single"), recorded.weights(), atol=1e-4, rtol=0)
+    assert "2 intra-op threads" in recorded.command("diff", "single/run.caps", "out/run.caps")
+
+
+@pytest.mark.parametrize("flag", ["--clock=virtual", "--clock=real", "--processes=2"])
+def test_results_do_not_depend_on_the_compute_threads(recorded, flag):
+    recorded.train("s", out="other", threads=3, flags=[flag, "--force"])
+    assert weights(recorded, "other") == weights(recorded, "out")
+
+
+def test_replay_and_fork_use_the_recorded_count(recorded):
+    assert "all as recorded" in recorded.command("replay", "out/run.caps", "--verify")
+    recorded.command("fork", "out/run.caps", "--at=1", "--out=fork")
+    assert weights(recorded, "fork") == weights(recorded, "out")
+
+
+@pytest.mark.parametrize("kernels", ["native", "portable"])
+def test_the_workers_of_other_hosts_select_the_kernels(sandbox, kernels):
+    (sandbox.path / "s.toml").write_text(f'cpu_kernels = "{kernels}"\n{SCENARIO}')
+    sandbox.environment["OPENBLAS_CORETYPE"] = "Sandybridge"
+    with second_host(sandbox, [0]):
+        sandbox.command(*arguments("--hosts=hosts.toml"))
+    sandbox.train("s", out="simulated")
+    assert weights(sandbox, "out") == weights(sandbox, "simulated")
+    sandbox.command("evaluate", "out/0.safetensors")
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_a_python_task_gets_the_threads(sandbox, count):
+    sandbox.train("single", "task.python=small.py:counts_threads", f"intra_op_threads={count}")
+    assert (sandbox.path / "threads").read_text() == str(count)
+
+
+def test_the_scenarios_of_one_process_must_agree(recorded):
+    (recorded.path / "one.toml").write_text(SCENARIO.replace("threads = 2", "threads = 1"))
+    output = recorded.command("compare", "s.toml", "one.toml", code=2)
+    assert "one.toml: intra_op_threads is 1, but 2 in the preceding scenarios" in output
