@@ -81,7 +81,7 @@ void image_samples::decode_all() {
     }
   };
   std::vector<std::jthread> threads(
-    std::clamp(std::thread::hardware_concurrency(), 1u, decoder_threads_max));
+    std::min<size_t>(available_cores(), decoder_threads_max));
   for (auto& thread : threads)
     thread = std::jthread{work};
   for (auto& thread : threads)

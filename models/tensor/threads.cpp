@@ -5,8 +5,10 @@
 #include <dlfcn.h>
 #include <sched.h>
 
+#include <algorithm>
 #include <atomic>
 #include <mutex>
+#include <thread>
 #include <utility>
 
 namespace caps {
@@ -16,6 +18,13 @@ namespace {
 std::atomic<int> thread_count = 1;
 
 } // namespace
+
+size_t available_cores() {
+  cpu_set_t allowed;
+  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
+    return static_cast<size_t>(CPU_COUNT(&allowed));
+  return std::max(1u, std::thread::hardware_concurrency());
+}
 
 int intra_op_threads() {
   return thread_count;

@@ -1,6 +1,12 @@
 #pragma once
 
+#include <cstddef>
+
 namespace caps {
+
+/// The number of cores that this process may use, which `taskset` and batch
+/// schedulers restrict. At least 1.
+size_t available_cores();
 
 /// The largest supported number of intra-op threads.
 constexpr int intra_op_threads_max = 128;

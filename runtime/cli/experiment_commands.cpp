@@ -4,6 +4,7 @@
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 #include "runtime/experiments/chaos/run_chaos.hpp"
 #include "runtime/experiments/conformance/test_protocol.hpp"
+#include "runtime/experiments/scaffold/copy_examples.hpp"
 #include "runtime/experiments/scaffold/new_protocol.hpp"
 #include "runtime/experiments/study/compare_scenarios.hpp"
 #include "runtime/experiments/study/run_study.hpp"
@@ -153,6 +154,11 @@ void declare_new(CLI::App& app, new_protocol_options& options) {
     ->type_name("PATH");
 }
 
+void declare_examples(CLI::App& app, copy_examples_options& options) {
+  app.add_option("--out", options.out, "Directory to create [scenarios]")
+    ->type_name("PATH");
+}
+
 void declare_chaos(CLI::App& app, chaos_test_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
     ->transform(local_or_installed)
@@ -203,6 +209,8 @@ void add_experiment_commands(command_line& cli) {
           declare_test_protocol, test_protocol);
   cli.add("new", "Create a project with a working protocol to start from.",
           declare_new, new_protocol);
+  cli.add("examples", "Copy the installed example scenarios, to edit them.",
+          declare_examples, copy_examples);
   cli.add("chaos",
           "Run a scenario's protocol repeatedly under "
           "random faults and check invariants.",

@@ -5,7 +5,6 @@
 #include "runtime/os/standard_streams.hpp"
 
 #include <csignal>
-#include <thread>
 
 #include <sys/prctl.h>
 
@@ -21,7 +20,7 @@ int main(int argc, char** argv) {
   caps::install_terminate_handler();
   caps::ignore_sigxfsz();
   caps::exit_immediately(caps::run_guarded_main([&cli] {
-    caps::ensure_threads(0, std::thread::hardware_concurrency());
+    caps::ensure_threads(0, caps::available_cores());
     caps::init_math_threads();
     caps::use_batch_scheduling();
     return cli.execute();

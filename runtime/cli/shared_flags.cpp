@@ -1,12 +1,13 @@
 #include "runtime/cli/shared_flags.hpp"
 
+#include "runtime/os/installed_files.hpp"
+
 namespace caps {
 
 std::string local_or_installed(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code unknown;
-  auto program = fs::read_symlink("/proc/self/exe", unknown);
-  auto example = program.parent_path().parent_path() / "share/caps" / path;
+  auto example = installed_path(path);
   return !fs::exists(path, unknown) && fs::is_regular_file(example, unknown)
            ? example.string()
            : path;

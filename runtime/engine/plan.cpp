@@ -25,7 +25,6 @@
 #include <algorithm>
 #include <exception>
 #include <map>
-#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -491,10 +490,9 @@ void add_thread_warnings(run_plan& plan) {
     plan.warnings.push_back(
       fmt::format("intra_op_threads: is {}, but this process uses {}", wanted,
                   intra_op_threads()));
-  else if (auto cores = std::thread::hardware_concurrency();
-           cores > 0 && wanted > cores)
+  else if (auto cores = available_cores(); std::cmp_greater(wanted, cores))
     plan.warnings.push_back(
-      fmt::format("intra_op_threads: {} threads on {} cores slow the run down",
+      fmt::format("intra_op_threads: {} is more than the number of cores, {}",
                   wanted, cores));
 }
 

@@ -34,6 +34,7 @@ caps_sources(experiments GROUP experiments
   study/trials.cpp)
 
 caps_sources(experiments GROUP scaffold
+  scaffold/copy_examples.cpp
   scaffold/new_protocol.cpp
   scaffold/templates.cpp)
 

@@ -12,6 +12,7 @@ caps_sources(os GROUP os
   limits.cpp
   memory_meter.cpp
   monotonic_clock_id.cpp
+  pipe_cache.cpp
   scratch_directory.cpp
   setup_phase.cpp
   shutdown_watchdog.cpp

@@ -1,9 +1,9 @@
 #pragma once
 
-#include <algorithm>
+#include "models/tensor/threads.hpp"
+
 #include <cstddef>
 #include <filesystem>
-#include <thread>
 #include <vector>
 
 namespace caps {
@@ -24,9 +24,7 @@ struct common_options {
 
   /// Returns `threads`, or the number of cores by default.
   size_t thread_count() const {
-    return threads > 0
-             ? threads
-             : std::max<size_t>(1, std::thread::hardware_concurrency());
+    return threads > 0 ? threads : available_cores();
   }
 };
 

@@ -150,12 +150,24 @@ void export_kernels(const cpu_kernels& wanted) {
   }
 }
 
-/// By default, idle OpenMP threads spin and take the cores from OpenBLAS's
-/// threads, which made a transformer slower on two threads than on one.
-void make_openmp_threads_sleep() {
-  constexpr auto variable = "OMP_WAIT_POLICY";
-  if (std::getenv(variable) == nullptr && setenv(variable, "passive", 1) == 0)
+/// Prepares OpenMP for several threads, which may re-execute the program.
+/// @throws input_error if that is required and fails
+void configure_openmp() {
+  // With fewer threads than it planned for, oneDNN sums uninitialized memory.
+  const char* limit = nullptr;
+  for (auto name : {"OMP_THREAD_LIMIT", "OMP_DYNAMIC", "OMP_MAX_ACTIVE_LEVELS"})
+    if (std::getenv(name) != nullptr && unsetenv(name) == 0)
+      limit = name;
+  // By default, idle threads spin and take the cores from OpenBLAS's threads,
+  // which made a transformer slower on two threads than on one.
+  constexpr auto policy = "OMP_WAIT_POLICY";
+  auto is_new
+    = std::getenv(policy) == nullptr && setenv(policy, "passive", 1) == 0;
+  if (is_new || limit != nullptr)
     reexecute();
+  if (limit != nullptr)
+    throw input_error(
+      fmt::format("intra_op_threads: unset the variable {}", limit));
 }
 
 } // namespace
@@ -227,7 +239,7 @@ bool can_execute(const cpu_kernels& wanted) {
 
 bool select_cpu_kernels(const cpu_kernels& wanted) {
   if (wanted.intra_op_threads > 1)
-    make_openmp_threads_sleep();
+    configure_openmp();
   set_intra_op_threads(wanted.intra_op_threads);
   if (current_cpu_kernels() == wanted)
     return true;

@@ -1,6 +1,8 @@
 #include "runtime/scenario/toml_file.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/installed_files.hpp"
+#include "runtime/os/pipe_cache.hpp"
 
 #include <fmt/format.h>
 
@@ -18,10 +20,15 @@ std::string read_config_file(const std::filesystem::path& file,
   if (std::filesystem::is_directory(file, problem))
     throw input_error(fmt::format("{}{}: is a directory, expected {}",
                                   wanted_by, file.string(), expected));
-  std::ifstream in{file, std::ios::binary};
-  if (!in)
+  auto source = cached_path_of(file);
+  std::ifstream in{source, std::ios::binary};
+  if (!in) {
+    std::string why = std::strerror(errno);
+    if (file.is_relative() && exists(installed_path(file), problem))
+      why += "; 'caps_runtime examples' copies the example scenarios here";
     throw input_error(fmt::format("{}{}: cannot read the {}: {}", wanted_by,
-                                  file.string(), kind, std::strerror(errno)));
+                                  file.string(), kind, why));
+  }
   // Guard against huge or endless files, such as /dev/zero.
   constexpr size_t longest = 64 << 20;
   std::string text;
@@ -33,6 +40,7 @@ std::string read_config_file(const std::filesystem::path& file,
     throw input_error(fmt::format("{}{}: is larger than {} MiB, expected {}",
                                   wanted_by, file.string(), longest >> 20,
                                   expected));
+  cache_if_pipe(source, text);
   return text;
 }
 

@@ -62,6 +62,19 @@ def train_ring3():
     assert "gnuplot-nox" in shell("caps_runtime report ring3", code=2)
 
 
+def edit_examples():
+    Path("mine.toml").write_text('include = "scenarios/dsgd.toml"\ntraining.epochs = 1\n')
+    assert "caps_runtime examples" in shell("caps_runtime check mine.toml", code=2)
+    shell("caps_runtime examples")
+    assert "already exists" in shell("caps_runtime examples", code=2)
+    Path("mine.study.toml").write_text(
+        'base = "mine.toml"\nseeds = [1]\n[[table]]\ntitle = "rates"\n'
+        'grid = {"optimizer.lr" = [0.01, 0.1]}\n'
+    )
+    output = shell("caps_runtime study mine.study.toml --set data.samples_per_node=64")
+    assert "no figures" in output and "## rates" in output
+
+
 def train_python_task():
     import caps_runtime as caps
 
@@ -125,6 +138,7 @@ STAGES = {
     "install": [
         install_beside_torch,
         train_ring3,
+        edit_examples,
         train_python_task,
         train_on_image_files,
         load_plugin,

@@ -2,11 +2,13 @@
 
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/python/python_protocol.hpp"
+#include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>
 
@@ -38,12 +40,24 @@ std::string_view word(verdict x) {
   return "?";
 }
 
+/// Selects the kernels in advance, or each forked run would re-execute the
+/// whole command.
+void select_kernels(std::vector<std::string> settings,
+                    const components& known) {
+  std::erase_if(settings, [](const std::string& x) {
+    return !x.starts_with("cpu_kernels") && !x.starts_with("intra_op_threads");
+  });
+  select_kernels_for(
+    parse_scenario("", "the command line", settings, known).content);
+}
+
 } // namespace
 
 exit_code test_protocol(const protocol_test_options& options,
                         const components& known) {
   reject_settings(options.settings, {"protocol.name", "protocol.python"},
                   "use --protocol");
+  select_kernels(options.settings, known);
   conformance_options wanted;
   wanted.protocol = options.protocol;
   wanted.settings = options.settings;

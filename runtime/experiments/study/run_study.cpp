@@ -179,8 +179,7 @@ public:
       ensure_directory(out_ / table.folder());
       write_file(out_ / table.folder() / "results.csv", results_.csv(table));
     }
-    write_file(out_ / "study.html", study_page(study_, results_, runs_));
-    write_study_charts(study_, results_, out_);
+    write_figures();
     if (interrupted_)
       code_ = exit_code::interrupted;
     if (options_.json) {
@@ -198,6 +197,19 @@ private:
     study_run* run;
     int64_t until;
   };
+
+  void write_figures() const {
+    try {
+      write_file(out_ / "study.html", study_page(study_, results_, runs_));
+      write_study_charts(study_, results_, out_);
+    } catch (const input_error& e) { // gnuplot is missing
+      std::fputs(fmt::format("warning: no figures and no study.html: {}; a "
+                             "rerun adds them without training\n",
+                             e.what())
+                   .c_str(),
+                 stderr);
+    }
+  }
 
   bool wanted(const study_cell& cell) const {
     return options_.only.empty()
@@ -308,7 +320,8 @@ private:
     reject_overridden_keys(loaded);
     normalize_scenario(loaded);
     auto& content = loaded.content;
-    kernels_.select_for(content, cell.name);
+    if (wanted(cell))
+      kernels_.select_for(content, cell.name);
     run.scenario = to_toml(content);
     run.unit = content.unit();
     if (run.table->stopping)

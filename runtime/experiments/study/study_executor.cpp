@@ -2,6 +2,7 @@
 
 #include "models/base/options.hpp"
 #include "models/io/csv_text.hpp"
+#include "models/tensor/threads.hpp"
 #include "runtime/experiments/runner/resume_run.hpp"
 #include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
@@ -67,9 +68,8 @@ run_options study_executor::settings_of(const study_run& run) const {
   result.quiet = true;
   result.threads = options_.threads;
   if (result.threads == 0)
-    result.threads
-      = std::max<size_t>(1, std::thread::hardware_concurrency()
-                              / std::max<size_t>(1, options_.jobs));
+    result.threads = std::max<size_t>(
+      1, available_cores() / std::max<size_t>(1, options_.jobs));
   return result;
 }
 

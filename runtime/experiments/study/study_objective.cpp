@@ -3,7 +3,6 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
-#include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <utility>
@@ -17,7 +16,7 @@ metric_objective scenario_objective(loaded_scenario loaded,
   auto selection = loaded.content.evaluation_metric;
   if (auto name = metric.value_or(selection.name); name != "auto")
     return selection.objective(name);
-  select_kernels_for(loaded.content);
+  loaded.content.cpu_kernels = "native"; // only the metrics' names matter
   setup_phase setup{{&watch_interrupts(), true}};
   return selection.primary(probe_metrics(make_plan(std::move(loaded), &setup)));
 }

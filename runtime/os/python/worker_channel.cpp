@@ -57,7 +57,7 @@ worker_channel::worker_channel(worker_role role, int memory)
     // Results must depend neither on the core count nor on the order of sets.
     .environment
     = {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
-       "MKL_NUM_THREADS=" + threads, "PYTHONHASHSEED=0",
+       "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
        // Keep freed activations instead of faulting them in at every step.
        "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
     .dies_with_parent = true};

@@ -21,7 +21,7 @@ void shared_kernels::select_for(const scenario& x, const std::string& origin) {
     if (value != first)
       throw input_error(
         fmt::format("{0}: {1} is {2}, but {3} in the preceding scenarios; "
-                    "choose one value with --set {1}=...",
+                    "give all the same value, or run them separately",
                     origin, key, value, first));
   };
   require_same("cpu_kernels", '"' + x.cpu_kernels + '"');

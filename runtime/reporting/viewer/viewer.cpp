@@ -1,6 +1,7 @@
 #include "runtime/reporting/viewer/viewer.hpp"
 
 #include "models/base/options.hpp"
+#include "models/tensor/threads.hpp"
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -161,9 +162,14 @@ exit_code serve_viewer(const viewer_options& options, const components& known) {
     x.time_limit = parse_duration(options.time_limit);
   predictions nets{known, viewer_plugin_consent(options)};
   x.helpers.exact_states = [&](recording_file& file) {
-    return std::make_unique<states_on_demand>(
-      file, plan_of(file, known, viewer_plugin_consent(options)),
-      options.thread_count());
+    auto plan = plan_of(file, known, viewer_plugin_consent(options));
+    if (plan.content.intra_op_threads != intra_op_threads())
+      throw input_error(fmt::format(
+        "{}: has another intra_op_threads than the first run; to re-execute "
+        "it, view it alone",
+        file.path().string()));
+    return std::make_unique<states_on_demand>(file, std::move(plan),
+                                              options.thread_count());
   };
   x.helpers.fork = [&](const fs::path& recording, int64_t after,
                        const std::vector<std::string>& settings) {

@@ -1,5 +1,8 @@
 """Several threads for each tensor operation."""
 
+import os
+import subprocess
+
 import pytest
 from torch.testing import assert_close
 
@@ -39,6 +42,24 @@ def test_results_do_not_depend_on_the_compute_threads(recorded, flag):
     assert weights(recorded, "other") == weights(recorded, "out")
 
 
+@pytest.mark.parametrize("limit", ["THREAD_LIMIT=1", "DYNAMIC=true", "MAX_ACTIVE_LEVELS=0"])
+def test_openmp_limits_do_not_change_the_results(recorded, limit, monkeypatch):
+    monkeypatch.setitem(recorded.environment, *f"OMP_{limit}".split("="))
+    monkeypatch.setitem(recorded.environment, "OMP_WAIT_POLICY", "passive")
+    recorded.train("s", out="limited", flags=["--force"])
+    assert weights(recorded, "limited") == weights(recorded, "out")
+
+
+def shell(sandbox, script):
+    subprocess.run(["bash", "-ec", script], cwd=sandbox.path, env=sandbox.environment, check=True)
+
+
+@pytest.mark.parametrize("source", ["/dev/stdin", "<(cat s.toml)"])
+def test_a_piped_scenario_survives_the_reexecution(recorded, source):
+    shell(recorded, f'cat s.toml | "$CAPS_RUNTIME" --scenario {source} --out piped --force')
+    assert weights(recorded, "piped") == weights(recorded, "out")
+
+
 def test_replay_and_fork_use_the_recorded_count(recorded):
     assert "all as recorded" in recorded.command("replay", "out/run.caps", "--verify")
     recorded.command("fork", "out/run.caps", "--at=1", "--out=fork")
@@ -60,6 +81,12 @@ def test_the_workers_of_other_hosts_select_the_kernels(sandbox, kernels):
 def test_a_python_task_gets_the_threads(sandbox, count):
     sandbox.train("single", "task.python=small.py:counts_threads", f"intra_op_threads={count}")
     assert (sandbox.path / "threads").read_text() == str(count)
+
+
+def test_a_python_task_replays_on_fewer_cores(sandbox):
+    sandbox.train("single", "task.python=small.py:wide", "intra_op_threads=2", "training.epochs=2")
+    core = min(os.sched_getaffinity(0))
+    shell(sandbox, f'taskset -c {core} "$CAPS_RUNTIME" replay out --verify --trust')
 
 
 def test_the_scenarios_of_one_process_must_agree(recorded):

@@ -41,9 +41,11 @@ def main(socket_fd: int, memory_fd: int, role: str) -> None:
 def _make_worker(role: str, channel: Channel, memory_fd: int) -> Any:
     try:
         from .protocol_worker import ProtocolWorker
+        from .reproducibility import use_requested_blas_threads
         from .worker import Worker
     except ImportError as error:
         raise TaskError(
             f"{sys.executable}: {error}; set CAPS_PYTHON to an interpreter with PyTorch and NumPy"
         ) from None
+    use_requested_blas_threads()
     return Worker(memory_fd) if role == "task" else ProtocolWorker(channel, memory_fd)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import ctypes
 import dataclasses
 import hashlib
 import os
@@ -23,6 +25,13 @@ def seed_generators(seed: int, device: torch.device | None = None) -> None:
         torch.default_generator.manual_seed(seed)  # much faster than torch.manual_seed
     else:
         torch.manual_seed(seed)
+
+
+def use_requested_blas_threads() -> None:
+    """Lifts OpenBLAS's limit of one thread per core, which would make rounding depend on them."""
+    if (count := int(os.environ.get("OPENBLAS_NUM_THREADS", 1))) > 1:
+        with contextlib.suppress(OSError):  # PyTorch uses another BLAS
+            ctypes.CDLL("libopenblas.so.0", os.RTLD_NOLOAD).openblas_set_num_threads(count)
 
 
 def use_deterministic_kernels(device: torch.device) -> None:

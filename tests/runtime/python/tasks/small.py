@@ -10,6 +10,7 @@ from pathlib import Path
 import numpy as np
 import torch
 from torch import nn
+from torch.utils.data import TensorDataset
 
 import caps_runtime as caps
 
@@ -44,6 +45,12 @@ def observed():
 def counts_threads():
     Path("threads").write_text(str(torch.get_num_threads()))
     return make_task()
+
+
+def wide():
+    """Large enough that BLAS splits its products across threads."""
+    model = nn.Sequential(nn.Linear(700, 500), nn.ReLU(), nn.Linear(500, 10))
+    return caps.Task(model, TensorDataset(torch.randn(99, 700), torch.randint(10, (99,))))
 
 
 def only_at_head():

@@ -1,0 +1,54 @@
+#include "runtime/os/pipe_cache.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <string>
+
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+namespace caps {
+
+namespace {
+
+/// The name of the memory file that caches `file`; none for a regular file.
+std::optional<std::string> cache_name(const std::filesystem::path& file) {
+  struct stat status{};
+  if (::stat(file.c_str(), &status) != 0 || S_ISREG(status.st_mode))
+    return std::nullopt;
+  return fmt::format("pipe({},{})", status.st_dev, status.st_ino);
+}
+
+} // namespace
+
+void cache_if_pipe(const std::filesystem::path& file,
+                   std::string_view content) {
+  auto name = cache_name(file);
+  if (!name)
+    return;
+  unique_fd cache{::memfd_create(name->c_str(), 0)};
+  if (!cache
+      || ::write(cache.get(), content.data(), content.size())
+           != std::ssize(content))
+    throw error(fmt::format("{}: cannot keep a copy: {}", file.string(),
+                            std::strerror(errno)));
+  cache.release(); // stays open, also across `exec`
+}
+
+std::filesystem::path cached_path_of(const std::filesystem::path& file) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  if (auto name = cache_name(file))
+    for (const auto& x : fs::directory_iterator{"/proc/self/fd", ignored})
+      if (fs::read_symlink(x, ignored).string().starts_with("/memfd:" + *name))
+        return x.path();
+  return file;
+}
+
+} // namespace caps

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <filesystem>
+#include <string_view>
+
+// A pipe can be read only once, but a configuration file may be read again,
+// also after the program re-executes itself.
+
+namespace caps {
+
+/// Keeps what was read from `file` if it is a pipe or a terminal.
+/// @throws error if the system has no memory or descriptor left
+void cache_if_pipe(const std::filesystem::path& file, std::string_view content);
+
+/// Returns the path of the cached content of `file`, or else `file`.
+std::filesystem::path cached_path_of(const std::filesystem::path& file);
+
+} // namespace caps
