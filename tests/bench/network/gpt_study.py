@@ -17,9 +17,11 @@ STUDY = Path(__file__).resolve().parents[3] / "scenarios/studies/gpt/gpt.study.t
 SCENARIO = STUDY.with_name("gpt.toml")
 HOME = Links(10, 50, latency=20)
 STEPS = {"all-reduce": 32, "DiLoCo": 160}
-# The kernel shapes the links. A gradient takes about 5 ms of the study's 50 ms.
+# The kernel shapes the links. A gradient of a small batch takes about 5 ms of the study's 50 ms,
+# so that eight nodes fit on two cores.
 REAL = [
     'network={uplink="unlimited", downlink="unlimited", latency="0s"}',
+    "training.batch_size=2",
     'compute={delay="45ms", delay_std="2.5ms"}',
 ]
 # The simulator does not model the traffic of evaluations and snapshots.
