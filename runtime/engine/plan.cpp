@@ -484,16 +484,17 @@ void check_arithmetic(const scenario& x, const source_map& places) {
   });
 }
 
-void add_thread_warnings(run_plan& plan) {
+void add_thread_warnings(run_plan& plan, const source_map& places) {
   auto wanted = plan.content.intra_op_threads;
+  auto warn = [&](const std::string& text) {
+    plan.warnings.push_back(fmt::format("{}: intra_op_threads: is {}, but {}",
+                                        places.where("intra_op_threads"),
+                                        wanted, text));
+  };
   if (wanted != intra_op_threads())
-    plan.warnings.push_back(
-      fmt::format("intra_op_threads: is {}, but this process uses {}", wanted,
-                  intra_op_threads()));
+    warn(fmt::format("this process uses {}", intra_op_threads()));
   else if (auto cores = available_cores(); std::cmp_greater(wanted, cores))
-    plan.warnings.push_back(
-      fmt::format("intra_op_threads: {} is more than the number of cores, {}",
-                  wanted, cores));
+    warn(fmt::format("the number of cores is {}", cores));
 }
 
 } // namespace
@@ -572,7 +573,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);
   add_data_warnings(result, split.train);
-  add_thread_warnings(result);
+  add_thread_warnings(result, places);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);
   return result;
