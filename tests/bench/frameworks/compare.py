@@ -62,6 +62,7 @@ def measure(workload, arguments):
     if arguments.memory_format:
         workload = dataclasses.replace(workload, memory_format=arguments.memory_format)
     unsuitable = ["ddp"] if workload.cohort else ["pfl", "flower"]
+    unsuitable += workload.skipped
     results = {x: [] for x in arguments.frameworks if x not in unsuitable}
     for seed in range(1, arguments.repetitions + 1):
         for framework, runs in results.items():

@@ -40,6 +40,7 @@ def training_keys(trial):
     workload = trial.workload
     keys = {
         "seed": trial.seed,
+        "intra_op_threads": workload.intra_op_threads,
         "nodes.count": workload.nodes,
         "partition.kind": "contiguous",
         "training.batch_size": workload.batch_size,

@@ -30,6 +30,12 @@ class Workload:
     test_samples: int = 500
     #: The faster memory format of the PyTorch module.
     memory_format: str = "channels_last"
+    #: Frameworks that would take too long.
+    skipped: tuple = ()
+
+    @property
+    def intra_op_threads(self):
+        return max(1, self.cores // self.nodes)
 
     @property
     def shard_size(self):
@@ -53,11 +59,18 @@ WORKLOADS = {
     "cnn1": Workload("cnn1", 50, 10, MOMENTUM),
     "resnet18": Workload("resnet18", 5, 2, MOMENTUM, test_samples=50),
     "gpt": Workload("gpt", 30, 6, {"lr": 1e-3}, "AdamW", batch_size=12, test_samples=50),
+    "resnet18-single": Workload("resnet18", 5, 2, MOMENTUM, nodes=1, test_samples=50),
+    "gpt-single": Workload(
+        "gpt", 30, 6, {"lr": 1e-3}, "AdamW", nodes=1, batch_size=24, test_samples=50
+    ),
     "fedavg-lenet5": fedavg("lenet5", 4, 1, clients=50, cores=1),
     "fedavg-cnn1": fedavg("cnn1", 2, 1, clients=50, cores=1),
     "fedavg-10": fedavg("lenet5", 20, 5, clients=10),
     "fedavg-1000": fedavg("lenet5", 4, 1, clients=1000),
-    "fedavg-10000": fedavg("lenet5", 8, 2, clients=10_000, samples_per_node=6),
+    # Flower's simulator polls every client for messages, which takes half a minute per round.
+    "fedavg-10000": fedavg(
+        "lenet5", 35, 5, clients=10_000, samples_per_node=6, skipped=("flower",)
+    ),
 }
 
 
