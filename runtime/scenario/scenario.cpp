@@ -1,10 +1,10 @@
 #include "runtime/scenario/scenario.hpp"
 
+#include "models/tensor/threads.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
-
-#include "models/tensor/threads.hpp"
 
 namespace caps {
 
