@@ -15,9 +15,15 @@ std::atomic<bool> prints_interrupt_notice{false};
 static_assert(std::atomic<bool>::is_always_lock_free,
               "must be safe to use in a signal handler");
 
-extern "C" void on_interrupt(int) {
-  if (interrupt_received.exchange(true))
-    _exit(static_cast<int>(exit_code::interrupted));
+extern "C" void on_interrupt(int signal) {
+  if (interrupt_received.exchange(true)) {
+    // The other signals can arrive several times for one cause: a parent's
+    // death signal comes once per thread, and `timeout` also signals the whole
+    // group.
+    if (signal == SIGINT)
+      _exit(static_cast<int>(exit_code::interrupted));
+    return;
+  }
   // Overwrites the progress bar.
   constexpr char text[] = "\r\x1b[Kinterrupted: saving results; press Ctrl-C "
                           "again to exit immediately\n";

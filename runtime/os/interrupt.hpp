@@ -5,7 +5,7 @@
 namespace caps {
 
 /// Installs handlers for SIGINT, SIGTERM and SIGHUP and returns the flag that
-/// they set. A second signal exits immediately. If the argument is true and
+/// they set. A later SIGINT exits immediately. If the argument is true and
 /// standard error is a terminal, the first signal prints a notice, because
 /// shutdown may take as long as one evaluation.
 const std::atomic<bool>& watch_interrupts(bool print_notice = true);

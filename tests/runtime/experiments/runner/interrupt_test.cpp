@@ -40,16 +40,19 @@ const std::string endless
 const std::vector<std::string> endless_settings{"--set",
                                                 "training.epochs=1000000"};
 
+/// Counts the complete rows of metrics.csv, which may be growing.
+int64_t rows_in(const cli_sandbox& sandbox) {
+  auto text = caps::test::read_text(sandbox / "out" / "metrics.csv");
+  return std::ranges::count(text, '\n') - 1;
+}
+
 /// Starts an endless run and waits for its first evaluation.
 std::unique_ptr<process> start_endless(const cli_sandbox& sandbox,
                                        std::vector<std::string> more) {
   more.insert(more.end(), endless_settings.begin(), endless_settings.end());
   auto result = sandbox.start(more);
-  auto measured = wait_until([&] {
-    return !result->running()
-           || caps::test::read_csv(sandbox / "out" / "metrics.csv").rows.size()
-                >= 3;
-  });
+  auto measured
+    = wait_until([&] { return !result->running() || rows_in(sandbox) >= 3; });
   REQUIRE(measured);
   REQUIRE(result->running());
   return result;
@@ -88,6 +91,13 @@ TEST_CASE("an interrupted run saves its results", "[interrupt]") {
   auto children = children_of(run->pid());
   CHECK(children.size() == (more.size() > 1 && more[1] == "3" ? 3 : 0));
   run->send_signal(signal);
+  // Only a repeated SIGINT cuts the shutdown short.
+  auto repeat_until_exit = [&] {
+    run->send_signal(signal);
+    return !run->running();
+  };
+  if (signal != SIGINT)
+    CHECK(wait_until(repeat_until_exit, shutdown_timeout));
   auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 130);
@@ -169,8 +179,11 @@ TEST_CASE("a suspended process fails the run", "[interrupt]") {
   auto got = run->wait(heartbeat_timeout + shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);
-  auto text = fmt::format(
-    "process 1 (pid {}) sent no heartbeat for 10 s; node 1 lost", children[1]);
+  // The silence is measured, and a late check adds up to one second.
+  auto seconds = got.err.find("heartbeat for 11 s") != got.err.npos ? 11 : 10;
+  auto text
+    = fmt::format("process 1 (pid {}) sent no heartbeat for {} s; node 1 lost",
+                  children[1], seconds);
   CHECK_THAT(got.err, contains("error: " + text + "\n"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
@@ -202,16 +215,13 @@ TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
   auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
-  auto rows = [&] {
-    return caps::test::read_csv(sandbox / "out" / "metrics.csv").rows.size();
-  };
   run->send_signal(SIGTSTP);
   REQUIRE(wait_for_suspension(run->pid()));
-  auto then = rows();
+  auto then = rows_in(sandbox);
   std::this_thread::sleep_for(heartbeat_timeout + 2s);
-  CHECK(rows() == then);
+  CHECK(rows_in(sandbox) == then);
   run->send_signal(SIGCONT);
-  CHECK(wait_until([&] { return rows() > then + 30; }));
+  CHECK(wait_until([&] { return rows_in(sandbox) > then + 30; }));
   run->send_signal(SIGINT);
   auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 130);
