@@ -94,8 +94,8 @@ bool viewed_run::is_command_allowed(std::string_view command) const {
 
 nlohmann::ordered_json viewed_run::command(int64_t from,
                                            std::string_view line) {
-  if (from > debugger_recording_.file().last())
-    refresh_debugger();
+  // The page may already show events that this reader has not seen.
+  refresh_debugger();
   auto& walk = debugger_->commands;
   auto& place = walk.place();
   place.to_position(std::clamp(from, place.start(), place.end()));
