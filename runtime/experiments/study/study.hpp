@@ -113,53 +113,7 @@ struct study {
 using objective_lookup = std::function<metric_objective(
   const study&, const std::optional<std::string>& metric)>;
 
-/// Reads a study file (TOML):
-///
-///     base = "base.toml"          # a scenario, relative to this file
-///     seeds = [1, 2, 3]
-///     metric = "mean_test_acc"    # key of summary.json, times scale; default:
-///                                 # mean_test_<the scenario's primary metric>
-///     best = "largest"            # default: the metric's direction
-///     scale = 100                 # default: 100 for accuracy, else 1
-///     digits = 2
-///     tolerance = 2
-///     [[table]]
-///     title = "Delays"
-///     set = ["optimizer.momentum=0.9"]
-///     [[table.column]]
-///     name = "2 workers"
-///     set = ["nodes.count=2"]
-///     [[table.row]]
-///     name = "all 30 ms"
-///     set = ["compute.delay=30ms"]
-///     published = [88.97]         # per column; "" for none, "NC" if not
-///                                 # converged, [88.97, 88.72] for two runs
-///
-/// Top-level [[row]] and [[column]] entries apply to all tables that define
-/// none of their own.
-///
-/// Secondary metrics get separate tables:
-///
-///     target = 0.8                # mean test value of the metric, unscaled
-///     [[secondary]]
-///     metric = "seconds_to_target" # or bytes_to_target, or a summary key
-///     title = "Seconds to 80 %"
-///     scale = 1
-///     digits = 2
-///
-/// A hyperparameter search generates rows, in addition to any explicit ones,
-/// and needs no columns:
-///
-///     [[table]]
-///     title = "LeNet-5"
-///     folds = 5                   # cross-validation: metric = "mean_val_acc"
-///     grid = {"optimizer.lr" = [0.1, 0.01], "optimizer.momentum" = [0, 0.9]}
-///     trials = 10                 # number of random search rows
-///     random = {"optimizer.lr" = {from = 1e-3, to = 1, log = true}}
-///     stopping = "halving"        # or "median"; default "none"
-///     min_epochs = 1              # before trials are compared; or min_steps
-///     eta = 3                     # halving promotes one in three
-///
+/// Reads a study file; README.md lists its keys.
 /// @param lookup if empty, the primary metric is accuracy
 /// @throws input_error with file, line, column and key if the file is invalid
 ///   or two cells have the same name
