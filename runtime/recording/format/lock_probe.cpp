@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <system_error>
+#include <thread>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -37,12 +39,31 @@ std::optional<pid_t> lock_probe::find() const {
 }
 
 void throw_if_in_use(const std::filesystem::path& recording) {
-  auto holder = lock_probe{recording}.find();
-  if (!holder)
-    return;
+  auto modified = [&] {
+    std::error_code missing;
+    return std::filesystem::last_write_time(recording, missing);
+  };
+  auto before = modified();
+  lock_probe probe{recording};
+  auto deadline = std::chrono::steady_clock::now() + recording_lock_timeout;
+  pid_t holder = 0;
+  while (true) {
+    auto current = probe.find();
+    holder = current.value_or(holder);
+    // A run that has just closed its recording still writes its other results.
+    if (modified() != before)
+      break;
+    if (!current)
+      return;
+    if (std::chrono::steady_clock::now() > deadline)
+      break;
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  }
   throw error(fmt::format(
-    "{}: in use by {}; the run may still be active", recording.string(),
-    *holder > 0 ? fmt::format("process {}", *holder) : "another process"));
+    "{}: in use by {}; wait for the run to end, or close the program that "
+    "reads it",
+    recording.string(),
+    holder > 0 ? fmt::format("process {}", holder) : "another process"));
 }
 
 } // namespace caps

@@ -1,11 +1,15 @@
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <optional>
 
 #include <sys/types.h>
 
 namespace caps {
+
+/// How long to wait for a reader or an exiting process to release a recording.
+inline constexpr std::chrono::milliseconds recording_lock_timeout{3000};
 
 /// Detects whether another process has an unfinished recording open, in which
 /// case its run may still be active.
@@ -29,7 +33,8 @@ private:
   int descriptor_;
 };
 
-/// Checks that no other process has the recording open.
+/// Checks that no other process has the recording open. Waits up to
+/// `recording_lock_timeout` for one that closes it without writing to it.
 /// @pre this process does not have the file open
 /// @throws error if it is in use, naming the process if known
 void throw_if_in_use(const std::filesystem::path& recording);

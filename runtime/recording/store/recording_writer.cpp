@@ -1,6 +1,7 @@
 #include "runtime/recording/store/recording_writer.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"
 
@@ -17,10 +18,6 @@
 namespace caps {
 
 namespace {
-
-/// How long to wait for live viewers or an exiting process to release the
-/// recording.
-constexpr std::chrono::milliseconds database_lock_timeout{3000};
 
 /// Database page size. Inserting events is faster than with SQLite's default
 /// size.
@@ -90,7 +87,7 @@ void recording_writer::open() {
   database_.emplace(file_.string(),
                     SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE
                       | SQLite::OPEN_NOMUTEX,
-                    static_cast<int>(database_lock_timeout.count()));
+                    static_cast<int>(recording_lock_timeout.count()));
   database_->exec(fmt::format("PRAGMA page_size = {}", page_bytes));
   if (!uses_wal_) // cache an entire transaction
     database_->exec("PRAGMA cache_size = -32768");
@@ -312,7 +309,7 @@ void recording_writer::finish(const std::map<std::string, std::string>& meta) {
 /// live viewers close the recording once it is marked as ended. If another
 /// reader keeps it open, an empty WAL file remains.
 void recording_writer::leave_wal_mode() {
-  auto end = std::chrono::steady_clock::now() + database_lock_timeout;
+  auto end = std::chrono::steady_clock::now() + recording_lock_timeout;
   while (database_->tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK) {
     if (std::chrono::steady_clock::now() > end) {
       database_->tryExec("PRAGMA wal_checkpoint(TRUNCATE)");

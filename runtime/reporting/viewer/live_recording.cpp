@@ -16,7 +16,8 @@ namespace fs = std::filesystem;
 
 /// Slightly longer than a finished run waits for readers to close its recording
 /// before finalizing it.
-constexpr auto finalization_timeout = std::chrono::seconds{4};
+constexpr auto finalization_timeout
+  = recording_lock_timeout + std::chrono::seconds{1};
 
 /// Returns 12 for "part-12.caps", and `nullopt` for other names.
 std::optional<int> shard_index_of(const std::string& name) {

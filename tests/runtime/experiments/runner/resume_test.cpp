@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "tests/runtime/support/program.hpp"
@@ -47,6 +48,11 @@ int64_t events_in(const fs::path& recording) {
   } catch (const error&) {
     return 0; // not created yet
   }
+}
+
+int64_t events_before_stop(const fs::path& recording) {
+  recording_file file{recording};
+  return last_before_stop(file);
 }
 
 /// Waits until the run has recorded `events` events or has exited.
@@ -272,6 +278,7 @@ TEST_CASE("an interrupted run resumes, and a finished run is left unchanged",
     return; // a fast machine
   auto before = bytes_in(sandbox / "out");
   REQUIRE(before.contains("0.safetensors"));
+  auto reached = events_before_stop(sandbox / "out/run.caps");
   // An interrupt before the run has caught up leaves the output unchanged.
   {
     process_options options;
@@ -283,9 +290,11 @@ TEST_CASE("an interrupted run resumes, and a finished run is left unchanged",
     }));
     again.send_signal(SIGINT);
     auto got = again.wait();
-    if (got.code == 130) {
+    if (got.code == 130 && bytes_in(sandbox / "out") == before) {
       CHECK_THAT(got.err, contains("out is unchanged"));
-      CHECK(bytes_in(sandbox / "out") == before);
+    } else if (got.code == 130) { // the signal arrived after it had caught up
+      CHECK_THAT(got.err, !contains("out is unchanged"));
+      CHECK(events_before_stop(sandbox / "out/run.caps") >= reached);
     }
   }
   auto got = sandbox.caps({"resume", "out", "--json"});
@@ -433,10 +442,11 @@ TEST_CASE("resume rejects an active run", "[resume]") {
   wait_for_events(*run, sandbox / "out/run.caps", 100);
   auto got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 1);
-  CHECK(got.err
-        == fmt::format("error: out/run.caps: in use by process {}; the run may "
-                       "still be active\n",
-                       run->pid()));
+  CHECK(
+    got.err
+    == fmt::format("error: out/run.caps: in use by process {}; wait for the "
+                   "run to end, or close the program that reads it\n",
+                   run->pid()));
   run->send_signal(SIGKILL);
 }
 
