@@ -2,12 +2,10 @@
 
 #include "actors/observation/run_observer.hpp"
 #include "runtime/engine/stall_notice.hpp"
-
-#include <fmt/format.h>
+#include "runtime/os/standard_streams.hpp"
 
 #include <atomic>
 #include <condition_variable>
-#include <cstdio>
 #include <mutex>
 #include <optional>
 
@@ -54,7 +52,7 @@ public:
   void report_stall() {
     std::lock_guard lock{mutex_};
     if (auto text = notice_->take(stall_notice::clock::now()))
-      std::fputs(fmt::format("note: {}\n", *text).c_str(), stderr);
+      print_diagnostic("note: {}\n", *text);
   }
 
 private:
@@ -72,9 +70,7 @@ private:
       if (!failure_.empty())
         return;
       failure_ = e.what();
-      std::fputs(
-        fmt::format("error: {}; the run continues\n", failure_).c_str(),
-        stderr);
+      print_diagnostic("error: {}; the run continues\n", failure_);
     }
   }
 

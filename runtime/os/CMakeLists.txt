@@ -10,6 +10,7 @@ caps_sources(os GROUP os
   interrupt.cpp
   jobs.cpp
   limits.cpp
+  memory_file.cpp
   memory_meter.cpp
   monotonic_clock_id.cpp
   pipe_cache.cpp

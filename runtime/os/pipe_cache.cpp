@@ -1,16 +1,13 @@
 #include "runtime/os/pipe_cache.hpp"
 
-#include "models/base/errors.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/memory_file.hpp"
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstring>
 #include <optional>
 #include <string>
 
-#include <sys/mman.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 
 namespace caps {
@@ -32,13 +29,8 @@ void cache_if_pipe(const std::filesystem::path& file,
   auto name = cache_name(file);
   if (!name)
     return;
-  unique_fd cache{::memfd_create(name->c_str(), 0)};
-  if (!cache
-      || ::write(cache.get(), content.data(), content.size())
-           != std::ssize(content))
-    throw error(fmt::format("{}: cannot keep a copy: {}", file.string(),
-                            std::strerror(errno)));
-  cache.release(); // stays open, also across `exec`
+  // The copy stays open, also across `exec`.
+  ::fcntl(make_memory_file(*name, content).release(), F_SETFD, 0);
 }
 
 std::filesystem::path cached_path_of(const std::filesystem::path& file) {

@@ -2,8 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "models/base/exception_message.hpp"
-
-#include <fmt/format.h>
+#include "runtime/os/standard_streams.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -16,7 +15,7 @@ namespace caps {
 template <class F>
 exit_code run_guarded_main(F f) {
   auto print_error = [](const std::exception& e) {
-    std::fputs(fmt::format("error: {}\n", message_of(e)).c_str(), stderr);
+    print_diagnostic("error: {}\n", message_of(e));
   };
   try {
     return f();

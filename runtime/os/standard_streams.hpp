@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdio>
 #include <string_view>
 #include <utility>
 
@@ -28,5 +29,12 @@ void print(fmt::format_string<Args...> format, Args&&... args) {
 /// Flushes standard output.
 /// @throws error if this or an earlier write failed
 void flush_standard_output();
+
+/// Writes to standard error in one piece, so that the lines of threads and
+/// processes do not mix. Unlike `fmt::print`, it ignores write errors.
+template <class... Args>
+void print_diagnostic(fmt::format_string<Args...> format, Args&&... args) {
+  std::fputs(fmt::format(format, std::forward<Args>(args)...).c_str(), stderr);
+}
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #include "runtime/os/subprocess.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/memory_file.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
@@ -15,7 +16,6 @@
 #include <fcntl.h>
 #include <iterator>
 #include <spawn.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,7 +28,7 @@ namespace {
 class stream_buffer {
 public:
   explicit stream_buffer(std::string_view content = {})
-    : file_(make_memory_file(content)) {}
+    : file_(make_memory_file("subprocess stream", content)) {}
 
   int fd() const noexcept { return file_.get(); }
 
@@ -119,19 +119,9 @@ void kill_group_on_hangup(int read_end, pid_t group) {
 
 } // namespace
 
-unique_fd make_memory_file(std::string_view content) {
-  unique_fd result{::memfd_create("subprocess", MFD_CLOEXEC)};
-  if (!result
-      || ::pwrite(result.get(), content.data(), content.size(), 0)
-           != std::ssize(content))
-    throw error(fmt::format("cannot create a file for a subprocess: {}",
-                            std::strerror(errno)));
-  return result;
-}
-
 subprocess::subprocess(const std::vector<std::string>& arguments,
                        const subprocess_options& options) {
-  auto input = make_memory_file(options.input);
+  auto input = make_memory_file("subprocess input", options.input);
   std::vector inherited{input.get(), STDERR_FILENO, STDERR_FILENO};
   std::ranges::copy(options.files, std::back_inserter(inherited));
   unique_fd watched;

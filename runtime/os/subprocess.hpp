@@ -1,18 +1,15 @@
 #pragma once
 
+#include "runtime/os/unique_fd.hpp"
+
 #include <chrono>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "runtime/os/unique_fd.hpp"
 #include <sys/types.h>
 
 namespace caps {
-
-/// Creates an anonymous in-memory file to pass to a subprocess.
-/// @throws error if that fails
-unique_fd make_memory_file(std::string_view content = {});
 
 struct subprocess_options {
   /// Contents of standard input.

@@ -140,20 +140,13 @@ child_process spawn_worker_process(const std::filesystem::path& scenario_file,
                                    failure_detector detector) {
   auto file = write_launch_spec(order);
   auto files = files_of(order);
-  files.push_back(file);
-  try {
-    child_process result{
-      {"caps_runtime", "--scenario", scenario_file.string(), "--processes",
-       std::to_string(order.where.processes()), "--threads",
-       std::to_string(threads), "--join", std::to_string(file)},
-      files,
-      std::move(detector)};
-    ::close(file);
-    return result;
-  } catch (...) {
-    ::close(file);
-    throw;
-  }
+  files.push_back(file.get());
+  return child_process{{"caps_runtime", "--scenario", scenario_file.string(),
+                        "--processes", std::to_string(order.where.processes()),
+                        "--threads", std::to_string(threads), "--join",
+                        std::to_string(file.get())},
+                       files,
+                       std::move(detector)};
 }
 
 } // namespace caps

@@ -143,7 +143,7 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
                                  size_t threads, const launch_spec& order,
                                  failure_detector detector) {
   auto [here, there] = make_socket_pair(SOCK_STREAM, "connect to a process");
-  unique_fd text{write_launch_spec(order)};
+  auto text = write_launch_spec(order);
   auto files = files_of(order);
   auto fork_request = nlohmann::json{
     {"threads", threads},

@@ -15,8 +15,7 @@
 #include "runtime/os/limits.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/shutdown_watchdog.hpp"
-
-#include <fmt/format.h>
+#include "runtime/os/standard_streams.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -85,7 +84,7 @@ head_data_plane_settings(const run_plan& plan, const process_group& all,
     hub->lose({static_cast<uint32_t>(process), text});
   };
   result.note = [&observer](const std::string& text) {
-    std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+    print_diagnostic("note: {}\n", text);
     observer.notify(node_event{{}, 0, text, event_severity::info});
   };
   return result;
@@ -229,9 +228,7 @@ hub_config snapshot_exchange(const placement& where,
       try {
         assembler->add(process, deserialize_share(x));
       } catch (const error& e) {
-        std::fputs(
-          fmt::format("warning: process {}: {}\n", process, e.what()).c_str(),
-          stderr);
+        print_diagnostic("warning: process {}: {}\n", process, e.what());
       }
     };
   return result;

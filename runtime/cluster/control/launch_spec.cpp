@@ -1,6 +1,7 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/memory_file.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
@@ -11,17 +12,11 @@
 #include <cstring>
 #include <string>
 
-#include <sys/mman.h>
 #include <unistd.h>
 
 namespace caps {
 
 namespace {
-
-[[noreturn]] void fail_with(const char* what) {
-  throw error(fmt::format("cannot {} the launch specification: {}", what,
-                          std::strerror(errno)));
-}
 
 /// Calls `f` on each file descriptor field.
 template <class Order, class F>
@@ -48,19 +43,11 @@ void remap_descriptors(launch_spec& x, const std::function<int(int)>& number) {
   for_each_file(x, [&](int& file) { file = file < 0 ? file : number(file); });
 }
 
-int write_launch_spec(const launch_spec& x) {
+unique_fd write_launch_spec(const launch_spec& x) {
   std::vector<char> text;
   if (caf::binary_serializer{nullptr, text}(x))
     throw error("cannot serialize the launch specification");
-  auto file = ::memfd_create("caps order", MFD_CLOEXEC);
-  if (file < 0)
-    fail_with("write");
-  auto count = ::pwrite(file, text.data(), text.size(), 0);
-  if (count != static_cast<ssize_t>(text.size())) {
-    ::close(file);
-    fail_with("write");
-  }
-  return file;
+  return make_memory_file("launch specification", {text.data(), text.size()});
 }
 
 launch_spec read_launch_spec(int file) {
@@ -72,7 +59,8 @@ launch_spec read_launch_spec(int file) {
     > 0)
     text.append(part, static_cast<size_t>(count));
   if (count < 0)
-    fail_with("read");
+    throw error(fmt::format("cannot read the launch specification: {}",
+                            std::strerror(errno)));
   launch_spec result;
   if (caf::binary_deserializer{nullptr, text.data(), text.size()}(result))
     throw error(

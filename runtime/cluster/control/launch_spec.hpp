@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/placement.hpp"
+#include "runtime/os/unique_fd.hpp"
 
 #include <caf/error.hpp>
 #include <caf/meta/load_callback.hpp>
@@ -94,10 +95,9 @@ std::vector<int> files_of(const launch_spec& x);
 /// Maps each descriptor other than -1 through `number`.
 void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
 
-/// Writes the specification to a memfd and returns its descriptor at offset 0,
-/// which the caller must close.
+/// Writes the specification to a memory file.
 /// @throws error if the write fails
-int write_launch_spec(const launch_spec& x);
+unique_fd write_launch_spec(const launch_spec& x);
 
 /// Reads a specification from the start of `file`.
 /// @throws error if it is unreadable or malformed

@@ -1,12 +1,12 @@
 #include "runtime/cluster/control/peer_connections.hpp"
 
 #include "runtime/cluster/transport/dial.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <boost/asio/post.hpp>
 
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -30,9 +30,7 @@ std::string listener_id(const launch_spec& order, uint32_t incarnation) {
 
 void log_peer_message(uint32_t process, std::string_view severity,
                       const std::string& text) {
-  std::fputs(
-    fmt::format("process {}: {}: {}\n", process, severity, text).c_str(),
-    stderr);
+  print_diagnostic("process {}: {}: {}\n", process, severity, text);
 }
 
 } // namespace

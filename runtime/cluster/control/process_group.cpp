@@ -6,6 +6,7 @@
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/engine/resumed_run.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 
 #include <boost/asio/post.hpp>
@@ -15,7 +16,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -208,7 +208,7 @@ void process_group::request_leave(size_t process) {
 }
 
 void process_group::warn(std::string text) {
-  std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
+  print_diagnostic("warning: {}\n", text);
   boost::asio::post(io_, [this, line = std::move(text)] {
     // A port scanner must not crowd out the warnings of the run itself.
     if (constexpr size_t reported_max = 10;
@@ -286,8 +286,7 @@ process_group::events process_group::poll(std::chrono::milliseconds timeout,
           || clock::now() < x.restart_time)
         continue;
       auto verb = x.was_launched ? "restarting" : "starting";
-      std::fputs(fmt::format("note: {} {}\n", verb, name_of(i)).c_str(),
-                 stderr);
+      print_diagnostic("note: {} {}\n", verb, name_of(i));
       launch(i);
     }
   wait(timeout);
@@ -334,8 +333,7 @@ std::vector<launch_spec> process_group::unlaunched() const {
 void process_group::check_shards(size_t process) const {
   const auto& x = members_[process];
   auto print = [&](const std::string& text) {
-    std::fputs(fmt::format("warning: {}: {}\n", name_of(process), text).c_str(),
-               stderr);
+    print_diagnostic("warning: {}: {}\n", name_of(process), text);
   };
   auto shard = shards_.file(process);
   if (!exists(shard))

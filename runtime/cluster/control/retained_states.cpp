@@ -3,13 +3,13 @@
 #include "actors/node/node.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <caf/send.hpp>
 
 #include <fmt/format.h>
 
 #include <chrono>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -52,7 +52,7 @@ void load_retained_states(const std::vector<node_handle>& nodes,
       try {
         y.inherit(bytes);
       } catch (const error& e) { // the process was killed while writing
-        std::fputs(fmt::format("warning: {}\n", e.what()).c_str(), stderr);
+        print_diagnostic("warning: {}\n", e.what());
       }
     };
     caf::anon_send(x.handle, node_visit{inherit});

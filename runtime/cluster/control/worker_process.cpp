@@ -14,13 +14,13 @@
 #include "runtime/engine/resumed_run.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/shutdown_watchdog.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <cstdio>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -160,8 +160,7 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
                  "lost the connection to the head of the run"});
   };
   result.note = [i = order.process](const std::string& text) {
-    std::fputs(fmt::format("process {}: warning: {}\n", i, text).c_str(),
-               stderr);
+    print_diagnostic("process {}: warning: {}\n", i, text);
   };
   return result;
 }

@@ -1,11 +1,9 @@
 #include "runtime/cluster/election/leader_watch.hpp"
 
 #include "runtime/cluster/election/run_commit.hpp"
-
-#include <fmt/format.h>
+#include "runtime/os/standard_streams.hpp"
 
 #include <chrono>
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -42,7 +40,7 @@ void leader_watch::follow(const std::stop_token& stop) {
       warned = false;
     } catch (const std::exception& e) {
       if (!std::exchange(warned, true))
-        std::fputs(fmt::format("warning: {}\n", e.what()).c_str(), stderr);
+        print_diagnostic("warning: {}\n", e.what());
     }
     std::this_thread::sleep_for(leader_poll_interval);
   }

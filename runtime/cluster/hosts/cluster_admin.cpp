@@ -10,8 +10,6 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 
-#include <fmt/format.h>
-
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -50,10 +48,8 @@ void serve_job(const job& where, const join_options& options,
     join_job(where, options, settings);
     return;
   }
-  std::fputs(fmt::format("host {} is the head of this job: start a run here\n",
-                         where.own)
-               .c_str(),
-             stderr);
+  print_diagnostic("host {} is the head of this job: start a run here\n",
+                   where.own);
   // Stay alive: Kubernetes restarts a pod that exits.
   while (options.kubernetes && !*settings.interrupted)
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
@@ -116,22 +112,16 @@ void invite_host(const std::string& host, const fs::path& identity) {
   auto token = create_host_token(identity_or_default(identity), host);
   print("{}\n", token.text());
   flush_standard_output();
-  std::fputs(fmt::format("Copy the token to a file on {0}, start a run on the "
-                         "head, and run this on {0} within ten minutes:\n\n"
-                         "    caps_runtime join HEAD:{1} --token-file FILE\n",
-                         host, head_port)
-               .c_str(),
-             stderr);
+  print_diagnostic("Copy the token to a file on {0}, start a run on the "
+                   "head, and run this on {0} within ten minutes:\n\n"
+                   "    caps_runtime join HEAD:{1} --token-file FILE\n",
+                   host, head_port);
 }
 
 void revoke_cluster_host(const std::string& host, const fs::path& identity) {
   if (!revoke_host(identity_or_default(identity), host))
-    std::fputs(
-      fmt::format(
-        "warning: no enrollment of host {} is on record; check the name\n",
-        host)
-        .c_str(),
-      stderr);
+    print_diagnostic(
+      "warning: no enrollment of host {} is on record; check the name\n", host);
   print("revoked all certificates and tokens of host {}\n", host);
   flush_standard_output();
 }

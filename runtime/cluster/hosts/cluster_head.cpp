@@ -7,13 +7,13 @@
 #include "runtime/cluster/hosts/rendezvous.hpp"
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 #include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -121,10 +121,8 @@ public:
 
   /// Waits for the hosts and places the nodes on them.
   placement gather() {
-    std::fputs(fmt::format("head listening on {}\n",
-                           endpoint{hosts_.listen.host, head_port_}.text())
-                 .c_str(),
-               stderr);
+    print_diagnostic("head listening on {}\n",
+                     endpoint{hosts_.listen.host, head_port_}.text());
     if (hosts_.launch == hosts_file::launch_kind::ssh)
       ssh_.start();
     if (hosts_.term.announce)

@@ -1,12 +1,12 @@
 #include "runtime/cluster/hosts/rendezvous.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -118,9 +118,7 @@ void rendezvous::connect_agent(const connection_request& x, host_spec host,
     return;
   auto process = static_cast<size_t>(place - table_->slots.data());
   if (std::exchange(place->host, name) != name)
-    std::fputs(
-      fmt::format("note: host {} joins as process {}\n", name, process).c_str(),
-      stderr);
+    print_diagnostic("note: host {} joins as process {}\n", name, process);
   processes_.assign(process, name);
   if (auto threads = hosts_.all()[process].threads; threads > 0)
     host.threads = threads;

@@ -1,5 +1,7 @@
 #include "runtime/engine/python/python_worker.hpp"
 
+#include "runtime/os/memory_file.hpp"
+
 #include <ATen/ops/from_blob.h>
 
 #include <fmt/format.h>
@@ -12,7 +14,7 @@
 namespace caps {
 
 python_worker::python_worker(const python_worker_config& config)
-  : timeout_(config.timeout), memory_(make_memory_file()),
+  : timeout_(config.timeout), memory_(make_memory_file("Python task")),
     channel_(worker_role::task, memory_.get()) {
   // Loading has no time limit, because it may download models and data.
   channel_.call("load", {config.settings}, {});

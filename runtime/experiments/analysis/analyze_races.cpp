@@ -16,7 +16,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstdio>
 #include <numeric>
 #include <optional>
 #include <string>
@@ -103,7 +102,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   setup_phase setup{{settings.interrupted, !options.json}};
   recording_file file{options.recording};
   if (auto differs = select_kernels_for(file))
-    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+    print_diagnostic("warning: {}\n", *differs);
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user

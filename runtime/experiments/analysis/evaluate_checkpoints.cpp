@@ -20,7 +20,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <map>
 #include <numeric>
 #include <optional>
@@ -143,7 +142,7 @@ void print_data_warnings(const run_plan& plan,
   if (auto change = data_change(plan, saved_digest); !change.empty())
     warnings.push_back(change);
   for (const auto& x : warnings)
-    std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+    print_diagnostic("warning: {}\n", x);
 }
 
 evaluated_checkpoint measure(const fs::path& file,
@@ -292,9 +291,7 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     found.scenario = scenario;
     if (!found.divergence.empty()) {
       code = exit_code::diverged;
-      std::fputs(
-        fmt::format("error: {}: {}\n", file.string(), found.divergence).c_str(),
-        stderr);
+      print_diagnostic("error: {}: {}\n", file.string(), found.divergence);
     }
     if (options.json) {
       list.push_back(json_of(found));

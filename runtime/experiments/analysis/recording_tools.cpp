@@ -120,7 +120,7 @@ exit_code replay_recording(const replay_options& options,
   session debugger{file, states};
   debugger.set_exact_provider([&] {
     if (differs)
-      std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+      print_diagnostic("warning: {}\n", *differs);
     return std::make_unique<states_on_demand>(
       file, plan_of(file, known, consent_of(options, options.recording)),
       options.thread_count());

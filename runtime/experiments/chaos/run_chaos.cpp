@@ -50,10 +50,8 @@ public:
     if (!visible_ || time_.seconds() < due_)
       return;
     due_ = time_.seconds() + 0.2;
-    std::fputs(fmt::format("\r\x1b[K{} of {} runs, {} failed", x.runs, runs,
-                           x.failures.size())
-                 .c_str(),
-               stderr);
+    print_diagnostic("\r\x1b[K{} of {} runs, {} failed", x.runs, runs,
+                     x.failures.size());
   }
 
 private:

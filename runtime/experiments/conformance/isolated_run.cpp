@@ -1,5 +1,7 @@
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
+#include "runtime/os/standard_streams.hpp"
+
 #include <fmt/format.h>
 
 #include <cerrno>
@@ -39,7 +41,7 @@ void redirect(const std::filesystem::path& file, int to) {
   try {
     code = f();
   } catch (const std::exception& e) {
-    std::fputs(fmt::format("error: {}\n", e.what()).c_str(), stderr);
+    print_diagnostic("error: {}\n", e.what());
     if (auto own = dynamic_cast<const error*>(&e))
       code = own->code();
   }

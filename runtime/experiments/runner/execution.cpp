@@ -14,8 +14,6 @@
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 #include "runtime/reporting/metrics/metrics_server.hpp"
 
-#include <fmt/format.h>
-
 #include <cstdio>
 #include <fstream>
 #include <utility>
@@ -116,12 +114,9 @@ run_end execution::run(const std::filesystem::path& out, run_observer& observer,
 
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
   return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
-    std::fputs(
-      fmt::format(
-        "process {}: error: no heartbeat from the launching process for {} s\n",
-        i, heartbeat::limit.count())
-        .c_str(),
-      stderr);
+    print_diagnostic(
+      "process {}: error: no heartbeat from the launching process for {} s\n",
+      i, heartbeat::limit.count());
     ::_exit(static_cast<int>(exit_code::lost));
   });
 }
@@ -141,18 +136,14 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
   if (order.network && !nodes.empty())
     require_memory(plan, 1, nodes);
   for (const auto& x : load_node_data(plan, nodes))
-    std::fputs(
-      fmt::format("process {}: warning: {}\n", order.process, x).c_str(),
-      stderr);
+    print_diagnostic("process {}: warning: {}\n", order.process, x);
   auto recording = make_shard_recorder(plan, order);
   auto end = run_worker_process(plan, settings, order);
   plan.environment->states.reset(); // the saved states are no longer needed
   if (recording)
     recording->notify(end);
   if (!end.text.empty()) {
-    std::fputs(
-      fmt::format("process {}: error: {}\n", order.process, end.text).c_str(),
-      stderr);
+    print_diagnostic("process {}: error: {}\n", order.process, end.text);
     write_exit_reason(order, scenario_file, end.text);
   }
   return end.code;

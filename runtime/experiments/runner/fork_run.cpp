@@ -16,7 +16,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <string>
 
@@ -56,7 +55,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   recording_file file{options.recording};
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
-    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+    print_diagnostic("warning: {}\n", *differs);
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user
@@ -95,7 +94,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto warn = [&](const std::string& text) {
     plan.warnings.push_back(text);
     if (!options.quiet)
-      std::fputs(fmt::format("warning: {}\n", text).c_str(), stderr);
+      print_diagnostic("warning: {}\n", text);
   };
   require_memory(plan, 1);
   if (auto text = skipped_run_snapshots(plan))

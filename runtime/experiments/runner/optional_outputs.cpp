@@ -1,6 +1,7 @@
 #include "runtime/experiments/runner/optional_outputs.hpp"
 
 #include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/report_builder.hpp"
@@ -8,10 +9,7 @@
 #include "runtime/reporting/report/tensorboard_export.hpp"
 #include "runtime/scenario/writer.hpp"
 
-#include <fmt/format.h>
 #include <spdlog/logger.h>
-
-#include <cstdio>
 
 namespace caps {
 
@@ -32,9 +30,7 @@ void write_report(const run_plan& plan, const run_settings& settings,
       log.warn("report: {}", x);
   } catch (const std::exception& e) {
     log.error("cannot write the report: {}", e.what());
-    std::fputs(
-      fmt::format("error: cannot write the report: {}\n", e.what()).c_str(),
-      stderr);
+    print_diagnostic("error: cannot write the report: {}\n", e.what());
   }
 }
 

@@ -266,10 +266,7 @@ recorder* record(run_plan& plan, const run_settings& settings,
   keep.file = options.out / "run.caps";
   keep.on_failure = [log](const std::string& why) {
     log->error("recording stopped: {}", why);
-    std::fputs(
-      fmt::format("error: recording stopped: {}; the run continues\n", why)
-        .c_str(),
-      stderr);
+    print_diagnostic("error: recording stopped: {}; the run continues\n", why);
   };
   if (settings.from != nullptr) {
     keep.original = options.original;
@@ -328,11 +325,8 @@ std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
   keep.start_time = order.resume_time;
   keep.budget /= static_cast<int64_t>(processes);
   keep.on_failure = [i = order.process](const std::string& why) {
-    std::fputs(
-      fmt::format(
-        "process {}: error: recording stopped: {}; the run continues\n", i, why)
-        .c_str(),
-      stderr);
+    print_diagnostic(
+      "process {}: error: recording stopped: {}; the run continues\n", i, why);
   };
   auto result
     = std::make_unique<recorder>(std::move(keep), recording_metadata_of(plan));
@@ -444,7 +438,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
                       && options.extra_observer != nullptr
                       && options.extra_observer->cancel_requested;
   if (!end.text.empty() && !was_canceled)
-    std::fputs(fmt::format("error: {}\n", end.text).c_str(), stderr);
+    print_diagnostic("error: {}\n", end.text);
   if (options.json) {
     print("{}", outcome.json());
     flush_standard_output();

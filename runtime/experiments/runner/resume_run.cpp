@@ -24,7 +24,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 #include <vector>
 
@@ -59,7 +58,7 @@ void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
   auto report = merge_recordings(shards_in(folder), to);
   if (!quiet)
     for (const auto& x : report.remarks)
-      std::fputs(fmt::format("note: {}\n", x).c_str(), stderr);
+      print_diagnostic("note: {}\n", x);
 }
 
 /// Returns the run directory for `given` (the directory or its recording).
@@ -191,14 +190,11 @@ exit_code resume_run(const resume_options& options, const components& known) {
   }
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
-    std::fputs(fmt::format("warning: {}\n", *differs).c_str(), stderr);
+    print_diagnostic("warning: {}\n", *differs);
   if (!intact.corruption.empty() && !options.quiet)
-    std::fputs(
-      fmt::format(
-        "warning: {}; treating the recording as truncated after event {}\n",
-        intact.corruption, std::min(intact.rows.events, file.last()))
-        .c_str(),
-      stderr);
+    print_diagnostic(
+      "warning: {}; treating the recording as truncated after event {}\n",
+      intact.corruption, std::min(intact.rows.events, file.last()));
   file.end_at(intact.rows);
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(

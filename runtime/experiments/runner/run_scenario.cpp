@@ -14,9 +14,6 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/viewer/viewer.hpp"
 
-#include <fmt/format.h>
-
-#include <cstdio>
 #include <optional>
 #include <utility>
 
@@ -66,7 +63,7 @@ exit_code run_with_launch_spec(const run_options& options,
   execution training{plan, settings, options.processes, std::move(hosts)};
   if (!options.quiet)
     for (const auto& x : plan.warnings)
-      std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+      print_diagnostic("warning: {}\n", x);
   setup.begin("opening the output directory");
   auto out = options.out.empty() ? default_output_directory(plan.content.name)
                                  : options.out;

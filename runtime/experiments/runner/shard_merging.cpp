@@ -1,13 +1,13 @@
 #include "runtime/experiments/runner/shard_merging.hpp"
 
 #include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 
 #include <fmt/format.h>
 
-#include <cstdio>
 #include <exception>
 
 namespace caps {
@@ -50,7 +50,7 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
       log.info("recording: {}", x);
     for (const auto& x : report.remarks) {
       log.warn("recording: {}", x);
-      std::fputs(fmt::format("warning: recording: {}\n", x).c_str(), stderr);
+      print_diagnostic("warning: recording: {}\n", x);
     }
     if (files.size() == processes + 1) {
       for (const auto& x : shard_file_names(parts, processes))
@@ -60,7 +60,7 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
                               "they can be merged with the missing ones",
                               parts.folder.string());
       log.warn("recording: {}", text);
-      std::fputs(fmt::format("note: {}\n", text).c_str(), stderr);
+      print_diagnostic("note: {}\n", text);
     }
   } catch (const std::exception& e) {
     result.failure = e.what();
@@ -68,7 +68,7 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
       "cannot merge the recording shards, which are kept in {}: {}",
       parts.folder.string(), e.what());
     log.error("{}", text);
-    std::fputs(fmt::format("error: {}\n", text).c_str(), stderr);
+    print_diagnostic("error: {}\n", text);
   }
   return result;
 }

@@ -112,7 +112,7 @@ comparison_plan plan_comparison(const compare_options& options,
   for (const auto& x : result.columns)
     result.definition.secondary_metrics.push_back({x.summary_key, x.title});
   for (const auto& x : warnings)
-    std::fputs(fmt::format("warning: {}\n", x).c_str(), stderr);
+    print_diagnostic("warning: {}\n", x);
   return result;
 }
 

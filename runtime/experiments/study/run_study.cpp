@@ -203,11 +203,9 @@ private:
       write_file(out_ / "study.html", study_page(study_, results_, runs_));
       write_study_charts(study_, results_, out_);
     } catch (const input_error& e) { // gnuplot is missing
-      std::fputs(fmt::format("warning: no figures and no study.html: {}; a "
-                             "rerun adds them without training\n",
-                             e.what())
-                   .c_str(),
-                 stderr);
+      print_diagnostic("warning: no figures and no study.html: {}; a "
+                       "rerun adds them without training\n",
+                       e.what());
     }
   }
 

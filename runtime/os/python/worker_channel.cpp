@@ -2,6 +2,7 @@
 
 #include "models/base/options.hpp"
 #include "models/tensor/threads.hpp"
+#include "runtime/os/memory_file.hpp"
 #include "runtime/os/python/worker_archive.hpp"
 #include "runtime/os/socket_pair.hpp"
 
@@ -50,7 +51,7 @@ worker_channel::worker_channel(worker_role role, int memory)
   auto [here, remote]
     = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
   socket_ = std::move(here);
-  auto archive = make_memory_file(python_worker_archive());
+  auto archive = make_memory_file("Python worker", python_worker_archive());
   auto threads = std::to_string(intra_op_threads());
   subprocess_options options{
     .files = {remote.get(), memory, archive.get()},

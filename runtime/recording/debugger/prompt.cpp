@@ -1,6 +1,7 @@
 #include "runtime/recording/debugger/prompt.hpp"
 
 #include "models/base/errors.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/line_editor.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 
@@ -137,7 +138,7 @@ void run_prompt(session& s, replay_output_format format) {
         break;
     } catch (const error& e) {
       if (format == replay_output_format::text)
-        std::fputs(fmt::format("error: {}\n", e.what()).c_str(), stderr);
+        print_diagnostic("error: {}\n", e.what());
     }
   }
   s.file().guard().watch(nullptr);

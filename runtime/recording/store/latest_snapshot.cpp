@@ -3,6 +3,7 @@
 #include "models/base/checksums.hpp"
 #include "models/base/errors.hpp"
 #include "models/io/atomic_file.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
@@ -11,7 +12,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <cstdio>
 #include <fstream>
 #include <numeric>
 #include <span>
@@ -168,10 +168,8 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
     return std::nullopt;
   auto result = read_referenced_states(in, size, *row, file.nodes().size());
   if (!result)
-    std::fputs(
-      fmt::format("warning: {}: corrupt; using an earlier run snapshot\n", path)
-        .c_str(),
-      stderr);
+    print_diagnostic("warning: {}: corrupt; using an earlier run snapshot\n",
+                     path);
   return result;
 }
 

@@ -6,6 +6,7 @@
 #include "models/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
@@ -21,7 +22,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <utility>
 
 namespace caps {
@@ -73,9 +73,7 @@ void try_to_save(const std::filesystem::path& file, const run_snapshot& x) {
     require_free_bytes(file, x.size_bytes());
     save_latest_snapshot(file, x);
   } catch (const error& e) {
-    std::fputs(
-      fmt::format("warning: skipped a run snapshot: {}\n", e.what()).c_str(),
-      stderr);
+    print_diagnostic("warning: skipped a run snapshot: {}\n", e.what());
   }
 }
 

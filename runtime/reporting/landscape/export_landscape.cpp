@@ -251,7 +251,7 @@ exit_code export_landscape(const landscape_options& options,
   auto plan = plan_landscape(subject, settings);
   setup.end();
   for (const auto& remark : subject.remarks)
-    std::fputs(fmt::format("warning: {}\n", remark).c_str(), stderr);
+    print_diagnostic("warning: {}\n", remark);
   auto folder = landscape_folder(options);
   stopwatch time;
   landscape_outcome outcome;

@@ -2,6 +2,7 @@
 
 #include "models/base/errors.hpp"
 #include "models/io/atomic_file.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <ctime>
 #include <fstream>
@@ -220,10 +220,8 @@ void output_directory::keep() noexcept {
     fs::rename(folder_ / backup_name, dropped);
     fs::remove_all(dropped);
   } catch (const std::exception& e) {
-    std::fputs(
-      fmt::format("error: cannot remove the earlier results: {}\n", e.what())
-        .c_str(),
-      stderr);
+    print_diagnostic("error: cannot remove the earlier results: {}\n",
+                     e.what());
   }
 }
 
@@ -240,11 +238,9 @@ bool output_directory::commit_carrying(
       }
     sync_disk_of(folder_);
   } catch (const std::exception& e) {
-    std::fputs(fmt::format("error: cannot commit the new results; the earlier "
-                           "ones remain in {}: {}\n",
-                           (folder_ / backup_name).string(), e.what())
-                 .c_str(),
-               stderr);
+    print_diagnostic("error: cannot commit the new results; the earlier "
+                     "ones remain in {}: {}\n",
+                     (folder_ / backup_name).string(), e.what());
     return false;
   }
   keep();
@@ -269,10 +265,8 @@ void output_directory::trim() noexcept {
     if (claimed_.size() != size)
       write_manifest();
   } catch (const std::exception& e) {
-    std::fputs(fmt::format("error: cannot update {}: {}\n",
-                           (folder_ / manifest_name).string(), e.what())
-                 .c_str(),
-               stderr);
+    print_diagnostic("error: cannot update {}: {}\n",
+                     (folder_ / manifest_name).string(), e.what());
   }
 }
 
@@ -285,12 +279,9 @@ void output_directory::restore() noexcept {
   try {
     restore_backup(folder_);
   } catch (const std::exception& e) {
-    std::fputs(
-      fmt::format(
-        "error: cannot restore the earlier results; they remain in {}: {}\n",
-        (folder_ / backup_name).string(), e.what())
-        .c_str(),
-      stderr);
+    print_diagnostic(
+      "error: cannot restore the earlier results; they remain in {}: {}\n",
+      (folder_ / backup_name).string(), e.what());
   }
 }
 

@@ -1,12 +1,12 @@
 #include "runtime/reporting/outputs/run_log.hpp"
 
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/sinks/basic_file_sink.h>
 
 #include <cmath>
-#include <cstdio>
 #include <mutex>
 
 namespace caps {
@@ -20,13 +20,12 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
     result->set_level(spdlog::level::from_str(level));
     result->flush_on(spdlog::level::info);
     // Report only the first failure; spdlog would repeat it every second.
-    result->set_error_handler([warned = std::make_shared<std::once_flag>()](
-                                const std::string& what) {
-      std::call_once(*warned, [&] {
-        std::fputs(fmt::format("error: {}; the run continues\n", what).c_str(),
-                   stderr);
+    result->set_error_handler(
+      [warned = std::make_shared<std::once_flag>()](const std::string& what) {
+        std::call_once(*warned, [&] {
+          print_diagnostic("error: {}; the run continues\n", what);
+        });
       });
-    });
     return result;
   } catch (const spdlog::spdlog_ex& e) {
     throw error(e.what());

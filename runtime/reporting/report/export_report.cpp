@@ -18,8 +18,6 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
-
 namespace caps {
 
 namespace {
@@ -154,14 +152,10 @@ void print_export_summary(const std::vector<run_report>& all,
   }
   for (const auto& x : all) {
     for (const auto& remark : x.remarks)
-      std::fputs(
-        fmt::format("warning: {}: {}\n", x.run.source.string(), remark).c_str(),
-        stderr);
+      print_diagnostic("warning: {}: {}\n", x.run.source.string(), remark);
     if (!x.run.problem.empty())
-      std::fputs(
-        fmt::format("warning: {}: {}\n", x.run.source.string(), x.run.problem)
-          .c_str(),
-        stderr);
+      print_diagnostic("warning: {}: {}\n", x.run.source.string(),
+                       x.run.problem);
   }
   print("{}: {} run{}, {}\n", page.string(), all.size(),
         all.size() == 1 ? "" : "s", human_bytes(static_cast<double>(bytes)));

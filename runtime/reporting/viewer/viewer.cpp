@@ -125,9 +125,7 @@ private:
       if (!notified
           && std::chrono::steady_clock::now() - begin > notice_delay) {
         notified = true;
-        std::fputs(
-          fmt::format("waiting for a run in {}\n", run.string()).c_str(),
-          stderr);
+        print_diagnostic("waiting for a run in {}\n", run.string());
       }
       std::this_thread::sleep_for(poll_interval);
     }

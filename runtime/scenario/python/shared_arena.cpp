@@ -1,7 +1,7 @@
 #include "runtime/scenario/python/shared_arena.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/os/subprocess.hpp"
+#include "runtime/os/memory_file.hpp"
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@
 
 namespace caps {
 
-shared_arena::shared_arena() : file_(make_memory_file()) {}
+shared_arena::shared_arena() : file_(make_memory_file("Python protocol")) {}
 
 shared_arena::~shared_arena() {
   if (address_ != nullptr)
