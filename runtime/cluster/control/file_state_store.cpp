@@ -1,11 +1,13 @@
 #include "runtime/cluster/control/file_state_store.hpp"
 
+#include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "models/io/atomic_file.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
-#include <cstdio>
-#include <fstream>
+#include <span>
 #include <system_error>
 
 namespace caps {
@@ -19,8 +21,11 @@ std::string state_file_prefix(const fs::path& folder, const std::string& run) {
 
 file_state_store::~file_state_store() {
   std::error_code ignored;
-  for (auto id : nodes_)
+  for (auto id : nodes_) {
     fs::remove(file_of(id), ignored);
+    // Left by a process that was killed while writing.
+    fs::remove(file_of(id) += atomic_file::temporary_suffix, ignored);
+  }
 }
 
 fs::path file_state_store::file_of(node_id id) const {
@@ -28,29 +33,23 @@ fs::path file_state_store::file_of(node_id id) const {
 }
 
 void file_state_store::keep(node_id id, std::string state) {
-  std::error_code problem;
   auto file = file_of(id);
-  auto temporary = file;
-  temporary += ".new";
-  std::ofstream out{temporary, std::ios::binary};
-  out.write(state.data(), static_cast<std::streamsize>(state.size()));
-  out.close();
-  if (out)
-    fs::rename(temporary, file, problem);
-  auto failed = !out || problem;
-  if (failed) {
+  auto failed = false;
+  try {
+    atomic_file out{file};
+    out.write(std::as_bytes(std::span{state}));
+    out.commit(fsync_mode::later);
+  } catch (const error&) {
+    failed = true;
     std::error_code ignored;
-    fs::remove(temporary, ignored);
     fs::remove(file, ignored); // the existing file is from an earlier epoch
   }
   std::lock_guard lock{mutex_};
   nodes_.insert(id);
   if (failed && !std::exchange(warned_, true))
-    std::fputs(fmt::format("warning: {}: cannot write file; restarted nodes "
-                           "will copy a neighbor's state instead\n",
-                           file.string())
-                 .c_str(),
-               stderr);
+    print_diagnostic("warning: {}: cannot write file; restarted nodes "
+                     "will copy a neighbor's state instead\n",
+                     file.string());
 }
 
 std::optional<std::string> file_state_store::find(node_id id) const {

@@ -4,6 +4,7 @@
 #include "tests/support/files.hpp"
 
 #include <filesystem>
+#include <fstream>
 #include <optional>
 
 using caps::file_state_store;
@@ -19,6 +20,8 @@ TEST_CASE("a saved state survives a killed process", "[file_state_store]") {
   std::optional<file_state_store> second{prefix};
   CHECK(second->find(3) == "new");
   CHECK(!second->find(4));
+  // The kill interrupted the first write for node 4.
+  std::ofstream{prefix + "4.safetensors.tmp"} << "ne";
   second.reset();
   CHECK(std::filesystem::is_empty(folder.path()));
 }
