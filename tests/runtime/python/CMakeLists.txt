@@ -44,6 +44,8 @@ set(names
   robust
   federated
   allreduce
+  primal_dual
+  resume_locks
   network
   real_network
   transport
@@ -57,6 +59,8 @@ foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)
 endforeach()
+caps_test_timeout(python.recovery 1800)
+caps_test_timeout(python.robust 1200)
 caps_pytest(large_payloads ${bin}/python ${here}/test_large_payloads.py
   LABELS long REQUIRES python.pip_install)
 set_tests_properties(python.large_payloads PROPERTIES RUN_SERIAL ON)
