@@ -1,7 +1,11 @@
 """Several threads for each tensor operation."""
 
+import contextlib
+import json
 import os
 import subprocess
+from urllib.error import HTTPError
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from torch.testing import assert_close
@@ -93,3 +97,21 @@ def test_the_scenarios_of_one_process_must_agree(recorded):
     (recorded.path / "one.toml").write_text(SCENARIO.replace("threads = 2", "threads = 1"))
     output = recorded.command("compare", "s.toml", "one.toml", code=2)
     assert "one.toml: intra_op_threads is 1, but 2 in the preceding scenarios" in output
+
+
+def test_the_viewer_reexecutes_only_with_the_count_of_its_first_run(recorded):
+    recorded.train("s", "intra_op_threads=1", out="second")
+    with recorded.start("view", "out", "second") as viewer, contextlib.ExitStack() as cleanup:
+        cleanup.callback(viewer.kill)
+        origin, token = viewer.stdout.readline().strip().split("/?token=")
+
+        def enable_exact_mode(recording):
+            body = json.dumps({"recording": recording, "line": "exact on"}).encode()
+            request = Request(f"{origin}/api/1/command", body, {"Authorization": f"Bearer {token}"})
+            with build_opener(ProxyHandler({})).open(request, timeout=120) as response:
+                return json.load(response)["text"]
+
+        assert "exact mode on" in enable_exact_mode(0)
+        with pytest.raises(HTTPError) as refusal:
+            enable_exact_mode(1)
+        assert b"view it alone" in refusal.value.read()
