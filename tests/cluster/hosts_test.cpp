@@ -192,12 +192,20 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
   CHECK(exists(hosts / "c" / "host.key"));
   // The token is single-use.
   hosts.join("d", {}, {"--token-file", "token"});
-  hosts.write_hosts("join_timeout = \"3s\"");
-  got = hosts.train({"--set", "nodes.count=4"});
+  hosts.write_hosts();
+  auto waiting = hosts.start({"--set", "nodes.count=4"});
+  CHECK(wait_until([&] { return !hosts.is_running("d"); }));
+  CHECK_THAT(hosts.output_of("d"), contains("unknown token"));
+  waiting.reset();
+  // The error names all missing hosts.
+  REQUIRE(wait_until([&] { return !hosts.is_running("c"); }));
+  write_text(hosts / "hosts.toml",
+             "listen = '127.0.0.1:" + std::to_string(hosts.port())
+               + "'\njoin_timeout = '1s'\n"
+                 "host = [{name = 'c'}, {name = 'd'}]\n");
+  got = hosts.train();
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("waiting for hosts c, d; run"));
-  CHECK_THAT(hosts.output_of("d"), contains("unknown token"));
-  CHECK_FALSE(hosts.is_running("d"));
 }
 
 TEST_CASE("hosts are re-enrolled, renewed and revoked during a run",

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <csignal>
 
 namespace late_hosts_test {
@@ -29,7 +30,10 @@ process_result ask_head(const host_cluster& hosts, const std::string& command,
 
 /// Lets the nodes train for longer than the interval between run snapshots.
 void train_on(const host_cluster& hosts) {
-  auto rows = [&] { return read_csv(hosts / "out/metrics.csv").rows.size(); };
+  // The last row may be incomplete.
+  auto rows = [&] {
+    return std::ranges::count(read_text(hosts / "out/metrics.csv"), '\n');
+  };
   REQUIRE(wait_until([&] { return exists(hosts / "out/metrics.csv"); }));
   REQUIRE(wait_until([&, then = rows()] { return rows() > then + 30; }));
 }

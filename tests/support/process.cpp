@@ -6,6 +6,7 @@
 #include <fstream>
 #include <sstream>
 #include <stdexcept>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -36,7 +37,10 @@ std::vector<char*> pointers(const std::vector<std::string>& xs) {
 /// State ('R', 'Z', ...) and parent of a process; 0 when there is none.
 std::pair<char, pid_t> state_of(pid_t pid) {
   std::ifstream in{"/proc/" + std::to_string(pid) + "/stat"};
-  std::string text{std::istreambuf_iterator<char>{in}, {}};
+  // The read fails if the process was reaped meanwhile. A stream buffer
+  // iterator would then throw.
+  std::string text;
+  std::getline(in, text, '\0');
   auto after_name = text.rfind(')');
   if (after_name == std::string::npos)
     return {0, 0};
@@ -143,7 +147,9 @@ std::vector<pid_t> children_of(pid_t pid, bool all) {
         parent == pid && state != 'Z' && (all || called != "caps_forks"))
       result.push_back(candidate);
   }
-  std::ranges::sort(result);
+  // Process IDs wrap around, so those below the parent's are the youngest.
+  std::ranges::sort(result, {},
+                    [pid](pid_t x) { return std::pair{x < pid, x}; });
   return result;
 }
 

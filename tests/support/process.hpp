@@ -78,7 +78,7 @@ private:
 process_result run(const std::vector<std::string>& arguments,
                    const process_options& options = {});
 
-/// Returns the live children of `pid` in ascending order. Omits the fork server
+/// Returns the live children of `pid`, oldest first. Omits the fork server
 /// unless `all` is set.
 std::vector<pid_t> children_of(pid_t pid, bool all = false);
 

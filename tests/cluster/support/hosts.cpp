@@ -3,7 +3,10 @@
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 
-#include <unistd.h>
+#include <stdexcept>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
 
 namespace caps::test {
 
@@ -15,10 +18,19 @@ host_cluster::host_cluster(std::string head, place head_prefix,
 }
 
 uint16_t host_cluster::free_port() {
-  auto socket = listen_on({"127.0.0.1", 0});
-  auto result = port_of(socket);
-  ::close(socket);
-  return result;
+  // The socket stays bound until this program exits, so that the kernel gives
+  // the port to no other process, such as an agent. It does not listen, so a
+  // head can still bind the port with SO_REUSEADDR.
+  auto socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  int yes = 1;
+  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  if (::bind(socket, reinterpret_cast<sockaddr*>(&address), sizeof address)
+      != 0)
+    throw std::runtime_error("cannot reserve a port");
+  return port_of(socket);
 }
 
 std::vector<std::string>

@@ -1,13 +1,24 @@
 """Runs the program named by CAPS_RUNTIME on the tasks in tasks/."""
 
+import contextlib
 import csv
 import os
 import shutil
+import socket
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+
+@contextlib.contextmanager
+def reserved_address():
+    """Yields a loopback address that a head can listen on, but that no bind to port 0 gets."""
+    with socket.socket() as holder:
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{holder.getsockname()[1]}"
 
 
 class Sandbox:

@@ -121,9 +121,10 @@ def test_forks_and_resumed_runs_continue_the_trace(sandbox):
 
 @pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
 def test_real_clock(sandbox, flags):
-    trace = "0.1,remove,1\n0.3,add,3\n0.6,add,1\n"
-    settings = "availability.unit=1s", "compute.delay=25ms", "training.steps=100"
-    train(sandbox, trace, *settings, flags=flags)
+    # An absence that has ended when the runtime gets to it is skipped, so these are long.
+    trace = "0.1,remove,1\n3,add,3\n3.3,add,1\n"
+    settings = "availability.unit=1s", "compute.delay=25ms", "training.steps=240"
+    train(sandbox, trace, *settings, "membership.failure_timeout=30s", flags=flags)
     assert live(sandbox)[-1] == "0 1 2 3"
     causes = "; ".join(views(sandbox).cause)
     assert causes == "node 1 crashed; node 3 is new; node 1 is back"

@@ -5,7 +5,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 
 import numpy as np
 import pytest
@@ -13,7 +12,7 @@ import torch
 from PIL import Image
 from safetensors.numpy import save_file
 
-from conftest import Sandbox
+from conftest import Sandbox, reserved_address
 from test_recovery import running, wait_for, wait_for_snapshots, workers_of
 
 SIZES = [40, 12, 25]
@@ -72,7 +71,7 @@ def everything(sandbox):
 class Silos:
     """A head with the test set and the server, and two hosts with their nodes' files."""
 
-    def __init__(self, everything):
+    def __init__(self, everything, address):
         def site(name, *files):
             result = Sandbox(everything.path / name)
             for file in files:
@@ -81,8 +80,7 @@ class Silos:
 
         self.head = site("head", "test.csv", "files.toml", "task.toml")
         self.hosts = {"b": site("b", "train-0.csv", "train-2.csv"), "c": site("c", "train-1.csv")}
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.address = f"127.0.0.1:{probe.getsockname()[1]}"
+        self.address = address
         (self.head.path / "hosts.toml").write_text(
             f'listen = "{self.address}"\nnodes = [{SERVER}]\n'
             'host = [{ name = "b", nodes = [0, 2] }, { name = "c", nodes = [1] }]\n'
@@ -117,7 +115,8 @@ class Silos:
 
 @pytest.fixture
 def silos(everything):
-    return Silos(everything)
+    with reserved_address() as address:
+        yield Silos(everything, address)
 
 
 def assert_same_bits(a, b):
@@ -207,6 +206,7 @@ def test_resume_on_hosts_refuses_changed_data_and_keeps_the_bits(everything, sil
 
 def test_restarted_process_reloads_its_own_data(silos):
     settings = [*SLOW, "training.steps=100000", "membership.elastic=true", "protocol.min_workers=1"]
+    settings += ["membership.failure_timeout=30s"]
     views = silos.head.path / "out" / "views.csv"
     with silos.joined() as agents, silos.running(*settings) as run:
         wait_for_snapshots(silos.head, run, 3)

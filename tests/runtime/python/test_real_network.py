@@ -3,11 +3,11 @@
 import contextlib
 import os
 import signal
-import socket
 import sqlite3
 
 import pytest
 
+from conftest import reserved_address
 from test_recovery import (
     FIRST_SNAPSHOT,
     assert_verifies,
@@ -74,15 +74,15 @@ def arguments(flag, *settings):
 @contextlib.contextmanager
 def second_host(box, nodes):
     """Writes hosts.toml with `nodes` on a host on the loopback interface, and yields its agent."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
-    hosts = f'listen = "{address}"\nhost = [{{ name = "b", nodes = {nodes} }}]\n'
-    (box.path / "hosts.toml").write_text(hosts)
     box.command("cluster", "init", "cluster", "--name=head")
     (box.path / "token").touch(0o600)
     (box.path / "token").write_text(box.command("cluster", "add", "b", "--identity=cluster"))
-    join = ["join", address, "--identity=b", "--token-file=token", "--threads=1"]
-    with box.start(*join) as agent, contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack:
+        address = stack.enter_context(reserved_address())
+        hosts = f'listen = "{address}"\nhost = [{{ name = "b", nodes = {nodes} }}]\n'
+        (box.path / "hosts.toml").write_text(hosts)
+        join = ["join", address, "--identity=b", "--token-file=token", "--threads=1"]
+        agent = stack.enter_context(box.start(*join))
         stack.callback(agent.terminate)
         yield agent
 
@@ -132,7 +132,8 @@ def test_hosts_share_the_link_of_a_site(box):
 
 @pytest.mark.parametrize(("fault", "copies"), [("duplicate", 2), ("message_loss", 0)])
 def test_link_faults_apply_in_processes(box, fault, copies):
-    settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=30"]
+    # Node 1 waits for no message, so the run must outlast a stall of another process.
+    settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=150"]
     settings += [f"edge=[{{from=0, to=1, {fault}=1.0}}]"]
     box.command(*arguments(THREE, *settings))
 

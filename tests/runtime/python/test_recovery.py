@@ -8,6 +8,7 @@ import signal
 import sqlite3
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
@@ -65,6 +66,12 @@ def summary(sandbox, out="out"):
     return json.loads((sandbox.path / out / "summary.json").read_text())
 
 
+def log_of(sandbox):
+    with contextlib.suppress(FileNotFoundError):
+        return (sandbox.path / "out" / "log.txt").read_text()
+    return ""
+
+
 def results(sandbox, out):
     """Returns the weight files, and the metrics without wall times."""
     weights = {x.name: x.read_bytes() for x in (sandbox.path / out).glob("[0-9]*.safetensors")}
@@ -96,8 +103,10 @@ def wait_for_snapshots(sandbox, run, processes, count=2):
 
 
 def workers_of(run):
+    """Returns the PIDs in the order of their creation, even if they have wrapped around."""
     found = subprocess.run(["pgrep", "-P", str(run.pid), "caps_runtime"], capture_output=True)
-    return [int(x) for x in found.stdout.split()]
+    pid_max = int(Path("/proc/sys/kernel/pid_max").read_text())
+    return sorted(map(int, found.stdout.split()), key=lambda x: (x - run.pid) % pid_max)
 
 
 @contextlib.contextmanager
@@ -107,7 +116,10 @@ def running(sandbox, *arguments):
         try:
             yield run
         finally:
-            workers = [os.pidfd_open(x) for x in workers_of(run)]
+            workers = []
+            for pid in workers_of(run):
+                with contextlib.suppress(ProcessLookupError):
+                    workers.append(os.pidfd_open(pid))
             run.kill()
             run.communicate()
             for worker in workers:
@@ -148,6 +160,8 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3)
     with running(sandbox, "resume", "out", "--processes=2") as run:
+        # Until then, part-2.caps belongs to a worker of the killed run.
+        wait_for(lambda: "from the incomplete recording" in log_of(sandbox), run)
         wait_for_snapshots(sandbox, run, 2)
         # Without elastic membership, the loss of a process fails the run.
         os.kill(workers_of(run)[-1], signal.SIGKILL)
@@ -226,7 +240,7 @@ def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, na
 
 def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     settings = ["training.epochs=80", "compute.delay=20ms", "recording.snapshot_every_steps=3"]
-    log = sandbox.path / "out" / "log.txt"
+    absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
         *others, _ = workers_of(run)
@@ -235,12 +249,11 @@ def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
             for pid in set(workers_of(run)) - set(others):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
-            return "node 2 lost" in log.read_text() and stored_snapshots(sandbox, 3) > enough
+            # The second snapshot ensures that events follow the first.
+            return len(query(sandbox.path / "out" / "part-3.caps", absent)) >= 2
 
-        enough = stored_snapshots(sandbox, 3) + 6
         wait_for(kill_until_snapshot, run)
     sandbox.command("merge", *sorted(sandbox.path.glob("out/part-*.caps")), "--out=out/run.caps")
-    absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
     fork(sandbox, query(sandbox.path / "out" / "run.caps", absent)[0] + 1)
     assert summary(sandbox, "fork")["views"][-1]["cause"] == "node 2 rejoining"
     assert {x["step"] for x in summary(sandbox, "fork")["nodes"]} == {400}

@@ -3,10 +3,11 @@
 import csv
 import json
 import shutil
-import socket
 
 import pytest
 from torch.testing import assert_close
+
+from conftest import reserved_address
 
 
 @pytest.fixture(scope="module")
@@ -100,9 +101,13 @@ def test_changed_code_is_refused(sandbox):
         assert message in sandbox.command("fork", "out/run.caps", "--at=5", "--trust", code=code)
 
 
-def test_two_hosts_compute_the_same_weights(recorded):
-    with socket.create_server(("127.0.0.1", 0)) as unused:
-        address = f"127.0.0.1:{unused.getsockname()[1]}"
+@pytest.fixture
+def address():
+    with reserved_address() as result:
+        yield result
+
+
+def test_two_hosts_compute_the_same_weights(recorded, address):
     (recorded.path / "hosts.toml").write_text(f'listen = "{address}"\nhost = [{{name = "b"}}]')
     recorded.command("cluster", "init", "cluster", "--name=head")
     token = recorded.command("cluster", "add", "b", "--identity=cluster")

@@ -23,8 +23,8 @@ recording.level = "off"
 """
 MODEL_BYTES = 4 * 111_010
 HOSTS = "--hosts=hosts.toml"
-# The memory of these runs is level for two seconds.
-SLOW = ["compute.delay=100ms", "evaluation.every_steps=2"]
+# The memory of these runs is level for four seconds.
+SLOW = ["compute.delay=200ms", "evaluation.every_steps=2"]
 LARGE_DATA = "data.train=200000"
 
 
@@ -77,7 +77,7 @@ def test_peak_counts_forked_workers_but_their_data_once(box):
 
 
 def test_peak_counts_python_workers(box):
-    settings = ["--set=compute.delay=100ms", "--set=training.epochs=8", "--clock=real"]
+    settings = ["--set=compute.delay=200ms", "--set=training.epochs=8", "--clock=real"]
     check_peak(box, ["--scenario=ring.toml", "--out=out", "--threads=2", *settings])
 
 
@@ -93,7 +93,7 @@ def test_local_receivers_share_one_copy(box):
         return sum({x.st_ino: 512 * x.st_blocks for x in pools}.values())
 
     box.train("s", FULL, "nodes.count=6", out="simulated")
-    settings = [FULL, "nodes.count=6", "compute.delay=100ms", "evaluation.every_steps=10"]
+    settings = [FULL, "nodes.count=6", "compute.delay=300ms", "evaluation.every_steps=10"]
     with running(box, *arguments("--processes=6", *settings)) as run:
         measured = samples(box, run, shared_bytes)
     # Three steps and two evaluations at most; a copy per receiver makes six at least.

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/runtime/support/program.hpp"
+#include "tests/runtime/support/stored_snapshot.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -85,6 +86,7 @@ TEST_CASE("a resumed run keeps its checkpoints", "[evaluate]") {
   REQUIRE(wait_until(
     [&] { return fs::exists(sandbox / "out" / "checkpoints" / "epoch-00400"); },
     std::chrono::seconds{60}));
+  REQUIRE(wait_for_stored_snapshot(sandbox / "out" / "run.caps"));
   run->send_signal(SIGKILL);
   run->wait();
   auto resumed = sandbox.caps({"resume", "out"});

@@ -94,8 +94,10 @@ TEST_CASE("servers continue without a suspended worker", "[lost_worker]") {
   auto summary = summary_of(sandbox);
   REQUIRE(summary["lost_nodes"].size() == 1);
   CHECK(summary["lost_nodes"][0]["node"] == 0);
+  // The silence is measured, and a late check adds up to one second.
   CHECK_THAT(summary["lost_nodes"][0]["why"].get<std::string>(),
-             contains("sent no heartbeat for 10 s"));
+             contains("sent no heartbeat for 10 s")
+               || contains("sent no heartbeat for 11 s"));
 }
 
 } // namespace lost_worker_test

@@ -47,6 +47,14 @@ public:
     return run_->wait();
   }
 
+  /// Suspends the head meanwhile, so that it cannot restart a worker early.
+  void kill_all_workers() {
+    run_->send_signal(SIGSTOP);
+    for (auto pid : processes())
+      REQUIRE(kill(pid, SIGKILL) == 0);
+    run_->send_signal(SIGCONT);
+  }
+
   process_result wait() { return run_->wait(); }
 
   nlohmann::json summary() const {
@@ -55,6 +63,12 @@ public:
 
   csv_table table(const std::string& name) const {
     return read_csv(sandbox_ / "out" / name);
+  }
+
+  /// Waits for a file in the output directory.
+  bool wrote(const std::string& name) const {
+    return wait_until(
+      [&] { return std::filesystem::exists(sandbox_ / "out" / name); });
   }
 
   /// Returns the number of saved node state files.
@@ -140,6 +154,8 @@ TEST_CASE("the nodes of a killed process rejoin", "[process_restart]") {
 TEST_CASE("restarted nodes load their saved state", "[process_restart]") {
   endless_run run{{"protocol.name=dsgd", "membership.state_from=file"}};
   REQUIRE(run.logged("node 0 finished epoch"));
+  // A node reports an epoch before it saves its state.
+  REQUIRE(run.wrote("state-of-node-0.safetensors"));
   REQUIRE(kill(run.processes().front(), SIGKILL) == 0);
   REQUIRE(run.logged("with its own saved state"));
   auto got = run.interrupt();
@@ -187,8 +203,7 @@ TEST_CASE("fault injection works across processes", "[process_restart]") {
 
 TEST_CASE("losing all processes fails the run", "[process_restart]") {
   endless_run run{{"protocol.name=dsgd"}};
-  for (auto pid : run.processes())
-    REQUIRE(kill(pid, SIGKILL) == 0);
+  run.kill_all_workers();
   auto got = run.wait();
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);

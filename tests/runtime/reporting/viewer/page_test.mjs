@@ -34,6 +34,14 @@ const browser = await launch();
 const failures = [];
 let passed = 0;
 
+/** Waits for the reply to the next `goto`. Until then, the page ignores keys
+ * and buttons that navigate. */
+const waitForSeek = (page) =>
+  page.waitForEvent("requestfinished", {
+    predicate: (x) => (x.postData() ?? "").includes('"goto '),
+    timeout: 60_000,
+  });
+
 async function open(
   urlState = "#event=0",
   { from = server, toured = true, ...options } = {},
@@ -63,7 +71,10 @@ async function open(
       /^(http:\/\/127\.0\.0\.1:|data:|blob:)/.test(x.url()) ||
       failures.push(`external request: ${x.url()}`),
   );
-  await page.goto(from.address + urlState);
+  await Promise.all([
+    urlState.includes("event=") && waitForSeek(page),
+    page.goto(from.address + urlState),
+  ]);
   await page.waitForSelector(".timeline canvas");
   return page;
 }
@@ -182,6 +193,13 @@ await test("selects a range on the chart", async () => {
   const page = await open();
   await page.selectOption('[aria-label="Metric"]', "loss");
   await waitForUrlState(page, "metric", "loss");
+  // The curves of the other two recordings replace the plot, which ends a drag.
+  await page.waitForFunction(
+    () =>
+      performance
+        .getEntriesByType("resource")
+        .filter((x) => x.name.endsWith("/curves")).length >= 3,
+  );
   await page.waitForSelector(".u-over");
   const { x, y, width, height } = await box(page, ".u-over");
   await page.mouse.move(x + width * 0.5, y + height / 2);
@@ -357,9 +375,10 @@ await test("compares and bookmarks positions", async () => {
   await page.waitForSelector('.marks :text("early")');
   await page.keyboard.press("Escape");
   await page.keyboard.press("End");
+  await waitForUrlState(page, "event", replay(ring, "goto end").event.sequence);
   await page.selectOption('[aria-label="Compared with"]', "pinned");
   const differs = () =>
-    Number(document.querySelector("td.number").textContent) > 0.001;
+    Number(document.querySelector("td.number")?.textContent) > 0.001;
   await page.waitForFunction(differs);
   await page.click('.marks :text("early")');
   await waitForUrlState(page, "event", 9);
@@ -386,7 +405,7 @@ await test("forks a run and shows the divergence", async () => {
   await page.click("[role=dialog] .play");
   await page.waitForSelector('.error:has-text("cannot change")');
   await page.fill("textarea", "node=[{id=0, slowdown=4}]");
-  await page.click("[role=dialog] .play");
+  await Promise.all([waitForSeek(page), page.click("[role=dialog] .play")]);
   await waitForUrlState(page, "recording", 3);
   await page.waitForSelector(':text("diverges from ring3")');
   await page.screenshot({ path: `${folder}/screenshots/fork.png` });
