@@ -6,6 +6,7 @@
 #include "actors/protocols/base/compressed_payload.hpp"
 #include "messages/actors.hpp"
 #include "messages/compressed.hpp"
+#include "messages/generic_message.hpp"
 #include "messages/tensor_payload.hpp"
 #include "messages/types.hpp"
 #include "messages/with_buffers.hpp"
