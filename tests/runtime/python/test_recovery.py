@@ -180,11 +180,10 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
 def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, processes):
     settings = [*protocol(name), "training.epochs=80", "compute.delay=20ms"]
     settings += ["membership.elastic=true", "membership.failure_timeout=30s"]
-    log = sandbox.path / "out" / "log.txt"
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
         os.kill(workers_of(run)[0], signal.SIGKILL)
-        wait_for(lambda: log.read_text().count("begins in view") == 2, run)
+        wait_for(lambda: log_of(sandbox).count("begins in view") == 2, run)
         wait_for_snapshots(sandbox, run, 3, count=3)
     assert "from the run snapshot" in sandbox.command("resume", "out", f"--processes={processes}")
     assert summary(sandbox)["status"] == "degraded"
@@ -442,7 +441,7 @@ def test_node_that_keeps_computing_nan_is_evicted(sandbox, name):
 def test_node_with_a_non_finite_gradient_is_restored_from_a_peer(sandbox):
     train_poisoned(sandbox, "nodes=[1], samples=1, gradient_only=true", "training.epochs=2")
     assert summary(sandbox)["status"] == "degraded"
-    assert "with the state of node" in (sandbox.path / "out" / "log.txt").read_text()
+    assert "with the state of node" in log_of(sandbox)
     assert all(x.isfinite().all() for x in sandbox.weights().values())
 
 

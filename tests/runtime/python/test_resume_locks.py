@@ -3,8 +3,8 @@
 import contextlib
 import os
 import sqlite3
-from pathlib import Path
 
+import psutil
 import pytest
 
 from test_recovery import in_processes, running, wait_for, wait_for_snapshots
@@ -25,8 +25,8 @@ def reading(shard, mode):
 
 
 def has_open(process, file):
-    with contextlib.suppress(OSError):  # descriptors come and go
-        return any(x.readlink() == file for x in Path(f"/proc/{process.pid}/fd").iterdir())
+    with contextlib.suppress(psutil.NoSuchProcess):
+        return any(x.path == str(file) for x in psutil.Process(process.pid).open_files())
     return False
 
 
