@@ -29,8 +29,8 @@ namespace caps {
 registry<protocol_factory> built_in_protocols() {
   registry<protocol_factory> result{"protocol"};
   result.add({"dsgd",
-              "decentralized SGD: local update, then average with all "
-              "neighbors (Lian et al. 2017)",
+              "decentralized SGD: average with all neighbors, and take "
+              "a local step (Lian et al. 2017)",
               dsgd});
   result.add({"gossip_sgd",
               "gossip SGD: local update, then pairwise averaging with each "

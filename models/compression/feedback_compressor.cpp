@@ -29,9 +29,15 @@ public:
   void start(const at::Tensor& weights) override {
     copy_ = at::clone(weights);
     difference_ = at::empty_like(weights);
+    if (!options_.error_feedback)
+      previous_ = at::clone(weights);
   }
 
   const at::Tensor& copy() const override { return copy_; }
+
+  double retained_fraction() const override {
+    return inner_->retained_fraction(copy_.numel());
+  }
 
 private:
   compressed_vector compress_gradient(const gradient_to_send& x,
@@ -55,18 +61,19 @@ private:
 
   compressed_vector compress_parameters(const at::Tensor& weights,
                                         random_stream& stream) override {
-    caps::difference(weights, copy_, difference_);
+    caps::difference(weights, options_.error_feedback ? copy_ : previous_,
+                     difference_);
     auto result = inner_->compress(difference_, stream);
-    if (options_.error_feedback)
-      add_decompressed(result, 1, copy_);
-    else
-      copy_.copy_(weights);
+    add_decompressed(result, 1, copy_);
+    if (!options_.error_feedback)
+      previous_.copy_(weights);
     return result;
   }
 
   void visit_own_state(state_visitor& visitor) override {
     visit_nested(visitor, "feedback", feedback_);
     visit_value(visitor, "copy", copy_);
+    visit_value(visitor, "previous", previous_);
     visit_value(visitor, "difference", difference_);
     visit_value(visitor, "sum", sum_);
   }
@@ -75,6 +82,8 @@ private:
   error_feedback feedback_;
   feedback_options options_;
   at::Tensor copy_;
+  /// Without error feedback: the parameters of the previous message.
+  at::Tensor previous_;
   at::Tensor difference_;
   /// EF21 accumulator: the sum of all sent deltas.
   at::Tensor sum_;

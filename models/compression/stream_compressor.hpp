@@ -69,6 +69,11 @@ public:
   /// The sender's copy of the receiver's replica; read-only.
   virtual const at::Tensor& copy() const = 0;
 
+  /// Estimates the fraction of the squared difference to the replica that one
+  /// message removes, in (0, 1].
+  /// @pre `start` was called
+  virtual double retained_fraction() const { return 1; }
+
   /// Reports the latest batch's training loss and accuracy, for adaptive
   /// compressors.
   virtual void observe(double /*loss*/, double /*accuracy*/) {}
@@ -83,10 +88,12 @@ protected:
 
 private:
   virtual compressed_vector compress_gradient(const gradient_to_send& x,
-                                              random_stream& stream) = 0;
+                                              random_stream& stream)
+    = 0;
 
   virtual compressed_vector compress_parameters(const at::Tensor& weights,
-                                                random_stream& stream) = 0;
+                                                random_stream& stream)
+    = 0;
 
   virtual void visit_own_state(state_visitor& visitor) = 0;
 

@@ -44,6 +44,14 @@ public:
   /// Whether the replica of in-neighbor number `index` may be used.
   bool is_valid(size_t index) const { return sources_[index].valid; }
 
+  /// Whether no later message of that neighbor has been recorded.
+  bool is_newest(size_t index, int64_t step) const {
+    return step + 1 == sources_[index].expected;
+  }
+
+  /// Position of an in-neighbor among the out-neighbors, if it is one.
+  std::optional<size_t> reverse_edge(size_t index) const;
+
   void visit_state(state_visitor& visitor);
 
 private:
@@ -63,8 +71,6 @@ private:
 
   static source without_replica() { return {.missing = {-reorder_window}}; }
 
-  /// Position of an in-neighbor among the out-neighbors, if it is one.
-  std::optional<size_t> reverse_edge(size_t index) const;
   void recover(size_t index);
 
   node_context& node_;

@@ -11,9 +11,12 @@ public:
   dsgd_algorithm() : peer_algorithm("dsgd") {}
 
   void options(option_visitor& visitor) override {
-    visitor.choice("mix", mix_, {"last", "fresh"},
-                   "neighbor parameters to average: the last received, as "
-                   "published, or fresh ones from the same step");
+    visitor.choice("mix", mix_, {"before_step", "fresh", "last"},
+                   "before_step: average, then take the local step (Lian et "
+                   "al.); fresh: take the step, then wait for and average the "
+                   "results; last: take the step, then average with the last "
+                   "parameters received, which divides the step size by the "
+                   "degree plus one (Niwa et al.)");
   }
 
   peer_traits traits() const override {
@@ -21,11 +24,13 @@ public:
                                      : exchange_order::update_then_exchange,
             .modes = all_communication_modes(),
             .same_message_to_all = true,
-            .only_averages = true};
+            .only_averages = true,
+            .fresh_messages_only = mix_ != "last"};
   }
 
   void local_step(peer_node& node) const override {
-    node.optimizer_step(node.gradient());
+    if (mix_ != "before_step")
+      node.optimizer_step(node.gradient());
   }
 
   named_values message(const peer_node& node,
@@ -33,10 +38,14 @@ public:
     return {{"weights", node.weights()}};
   }
 
-  void update(peer_node& node) const override { node.average_weights(); }
+  void update(peer_node& node) const override {
+    node.average_weights();
+    if (mix_ == "before_step")
+      node.optimizer_step(node.gradient());
+  }
 
 private:
-  std::string mix_ = "last";
+  std::string mix_ = "before_step";
 };
 
 } // namespace

@@ -4,14 +4,18 @@
 
 namespace caps {
 
-/// Decentralized SGD (D-SGD: Lian et al. 2017). As in the implementation by
-/// Niwa et al., each node takes a local step and averages the result with the
-/// parameters last received from its neighbors. With `mix = "fresh"`, it waits
-/// for their updates from the same step instead.
+/// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1). With the gradient
+/// g_i at x_i and plain SGD, the option `mix` selects among
 ///
-/// With a `compressor`, nodes hold replicas of their neighbors' parameters and
-/// exchange only updates to them (see `stream_compressor`). Averaging uses
-/// these replicas directly, so prefer CHOCO-SGD for strong compression.
+///     before_step:  x_i = sum_j W_ij x_j - lr g_i          Lian et al.
+///     fresh:        x_i = sum_j W_ij (x_j - lr g_j)        adapt, then combine
+///     last:         x_i = sum_j W_ij x_j - W_ii lr g_i     Niwa et al.
+///
+/// Except with `fresh`, the x_j travel while the gradient is computed. If a
+/// neighbor has sent nothing since the last update, `last` uses its previous
+/// message again; the others give its weight to the node itself.
+///
+/// With a `compressor`, mixing follows CHOCO-SGD; see `compressed_channel`.
 ///
 /// Cost per node and exchange: one parameter vector, optionally compressed.
 std::unique_ptr<protocol_factory> dsgd();

@@ -1,7 +1,10 @@
 #include "actors/protocols/interface/compressed_channel.hpp"
 
 #include "actors/protocols/base/compressed_payload.hpp"
+#include "models/kernels/fused_pass.hpp"
 #include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/empty_like.h>
 
 #include <fmt/format.h>
 
@@ -9,13 +12,23 @@
 
 namespace caps {
 
+namespace {
+
+/// If each coordinate of a replica is refreshed with probability p per step,
+/// gossip is mean-square stable for every mixing matrix up to p / (2 - p).
+double stable_step_size(double retained_fraction) {
+  return retained_fraction / (2 - retained_fraction);
+}
+
+} // namespace
+
 compressed_channel::compressed_channel(node_context& node,
                                        const stream_compressor_factory& factory,
-                                       bool shared)
-  : node_(node), factory_(factory), shared_(shared), sync_(node) {}
+                                       const options& settings)
+  : node_(node), factory_(factory), options_(settings), sync_(node) {}
 
 size_t compressed_channel::encoder_count() const {
-  return shared_ ? 1 : node_.out_neighbors().size();
+  return options_.shared ? 1 : node_.out_neighbors().size();
 }
 
 compressed_channel::encoder
@@ -39,6 +52,8 @@ compressed_channel::start_encoder(const named_values& values) {
   auto result = make_encoder(node_.stream());
   for (auto& [name, compressor] : result.fields)
     compressor->start(values[name].contiguous());
+  if (options_.preserves_mean)
+    result.exact = values;
   return result;
 }
 
@@ -55,14 +70,14 @@ void compressed_channel::begin(const named_values& initial, int64_t first_step,
     encoders_.push_back(start_encoder(initial));
   while (replicas_.size() < node_.in_neighbors().size())
     replicas_.push_back(make_replicas(initial));
-  sync_.begin(first_step, joins_late || !shared_);
+  sync_.begin(first_step, joins_late || !options_.shared);
 }
 
 void compressed_channel::edges_changed(const edge_changes& x,
                                        const named_values& current) {
   edge_changes::remap(replicas_, x.in,
                       [&](size_t) { return make_replicas(current); });
-  if (!shared_)
+  if (!options_.shared)
     edge_changes::remap(encoders_, x.out,
                         [&](size_t) { return start_encoder(current); });
   sync_.edges_changed(x);
@@ -70,14 +85,16 @@ void compressed_channel::edges_changed(const edge_changes& x,
 
 generic_message compressed_channel::encode(size_t index,
                                            const named_values& x) {
-  auto& stream = encoders_[shared_ ? 0 : index];
+  auto& stream = encoders_[options_.shared ? 0 : index];
   auto content = sync_.next_message(index);
   if (std::exchange(stream.step, node_.step()) != node_.step()) {
     stream.deltas.clear();
+    if (options_.preserves_mean)
+      stream.exact = x;
     for (auto& [name, compressor] : stream.fields) {
       auto values = x[name].contiguous();
       // No other receiver depends on this replica, so it can be exact.
-      if (!shared_ && content == replica_sync::content::full_copy)
+      if (!options_.shared && content == replica_sync::content::full_copy)
         compressor->start(values);
       else
         stream.deltas.push_back({name, to_payload(compressor->encode_parameters(
@@ -116,9 +133,37 @@ compressed_channel::decode(size_t index, const generic_message& x) {
       throw error(fmt::format("unexpected compressed field '{}'", name));
     copy->second.apply(x.stamp.step, to_compressed(delta, weights.numel(),
                                                    weights.scalar_type()));
-    // The next delta changes the replica in place.
-    result.set({name, copy->second.whole().clone()});
   }
+  if (!sync_.is_newest(index, x.stamp.step))
+    return std::nullopt;
+  if (content == replica_sync::content::delta
+      && x.compressed.size() != names_.size())
+    throw error(fmt::format("expected {} compressed fields, found {}",
+                            names_.size(), x.compressed.size()));
+  for (const auto& name : names_)
+    result.set({name, restore(index, name)});
+  return result;
+}
+
+at::Tensor compressed_channel::restore(size_t index,
+                                       const std::string& name) const {
+  const auto& theirs = replicas_[index].at(name).whole();
+  // On a one-way edge with messages of its own, this node has no replica.
+  auto back = options_.shared ? 0 : sync_.reverse_edge(index);
+  if (!options_.preserves_mean || !back)
+    return theirs.clone();
+  const auto& stream = encoders_[*back];
+  const auto& compressor = *stream.fields.at(name);
+  auto step_size = options_.step_size > 0
+                     ? options_.step_size
+                     : stable_step_size(compressor.retained_fraction());
+  auto exact = stream.exact[name].contiguous();
+  auto result = at::empty_like(exact);
+  // In this order, lossless compression with gamma = 1 restores the same bits.
+  fused_pass(into(result), from(theirs, exact, compressor.copy()),
+             [gamma = coefficient{step_size}](auto r_j, auto x_i, auto r_i) {
+               return gamma * r_j + (x_i - gamma * r_i);
+             });
   return result;
 }
 
@@ -160,6 +205,7 @@ void compressed_channel::visit_state(state_visitor& visitor) {
     for (auto& [name, compressor] : encoders_[i].fields)
       visit_nested(visitor, name, *compressor);
     visit_value(visitor, "step", encoders_[i].step);
+    visit_nested(visitor, "exact", encoders_[i].exact);
     node_.visit_serialized(visitor, "deltas", encoders_[i].deltas);
     visitor.leave();
   }

@@ -39,8 +39,13 @@ void peer_algorithm::describe(option_visitor& visitor) {
   options(visitor);
   if (traits().only_averages)
     aggregation_.describe(visitor);
-  if (traits().compressible)
-    compression_.describe(visitor);
+  if (!traits().compressible)
+    return;
+  compression_.describe(visitor);
+  if (traits().uses_mixing && !compression_.none())
+    visitor.real("consensus_step_size", consensus_step_size_, between(0, 1),
+                 "step size gamma of compressed gossip; 0: derived from the "
+                 "compressor");
 }
 
 std::unique_ptr<protocol> peer_algorithm::make(node_context& node) const {
@@ -97,6 +102,8 @@ memory_cost peer_algorithm::memory(const node_setting& node) const {
   auto stream = size_of_stream(compression_);
   auto encoders = own.same_message_to_all ? 1 : degree;
   kept += message * (encoders * (1 + stream.message) + 2 * degree);
+  if (own.uses_mixing && own.order == exchange_order::exchange_within_update)
+    kept += message; // the exact values of the last message
   return {kept, kept + 1 + message * stream.message * degree, stream.message};
 }
 
@@ -124,13 +131,14 @@ void peer_algorithm::check(const node_setting& node) const {
 /// Among older vectors, a node's own update would be trimmed as an outlier.
 void peer_algorithm::check_staleness(const node_setting& node) const {
   const auto& schedule = *node.communication->schedule;
-  auto are_fresh = traits().order == exchange_order::exchange_within_update
+  auto are_fresh = (traits().order == exchange_order::exchange_within_update
+                    || traits().fresh_messages_only)
                    && (schedule.round() == 1 || schedule.averages_in_groups());
   if (aggregation_.is_order_statistic() && !are_fresh)
     throw input_error(fmt::format(
-      "{} with {} needs vectors of the same step; exchange in every step, in "
-      "the order exchange_within_update (for dsgd, set protocol.mix = "
-      "\"fresh\")",
+      "{} with {} needs vectors of the same step; exchange in every step and "
+      "mix only fresh messages (for dsgd, set protocol.mix = \"fresh\" or "
+      "\"before_step\")",
       name_, aggregation_.name()));
 }
 

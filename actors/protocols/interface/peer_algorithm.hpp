@@ -32,6 +32,10 @@ struct peer_traits {
   /// variants. Model buffers are then averaged in the same way, and
   /// `protocol.aggregation` can replace the mean with a robust rule.
   bool only_averages = false;
+  /// Whether a neighbor is active only in the update that follows its message.
+  /// Otherwise its latest message is used again, and averaging with it undoes a
+  /// part of the steps taken since.
+  bool fresh_messages_only = false;
   /// Whether the algorithm stays correct if a message is lost. If not, edges
   /// that lost messages are reset in the next view.
   bool tolerates_drops = true;
@@ -41,7 +45,8 @@ struct peer_traits {
   bool needs_tree = false;
   /// Whether every edge must exchange in every step.
   bool needs_every_step = false;
-  /// Whether the mixing weights have an effect.
+  /// Whether the mixing weights have an effect. Compressed messages are then
+  /// corrected so that mixing preserves the mean; see `compressed_channel`.
   bool uses_mixing = true;
   /// Whether [optimizer] and [lr_schedule] have an effect.
   bool uses_optimizer = true;
@@ -90,8 +95,7 @@ public:
   /// Returns the message for a neighbor. Its fields and their shapes must be
   /// the same in every call, including one before the first step.
   virtual named_values message(const peer_node& node,
-                               const peer_neighbor& to) const
-    = 0;
+                               const peer_neighbor& to) const = 0;
 
   /// Called for each message, before the update that uses it.
   virtual void receive(peer_node&, peer_neighbor& from,
@@ -118,6 +122,8 @@ public:
   void check(const node_setting& node) const final;
 
   const compressor_choice& compression() const noexcept { return compression_; }
+  /// Gamma of compressed gossip; 0 derives it from the compressor.
+  double consensus_step_size() const noexcept { return consensus_step_size_; }
   const aggregation_rule& aggregation() const noexcept { return aggregation_; }
 
 private:
@@ -126,6 +132,7 @@ private:
 
   std::string name_;
   compressor_choice compression_;
+  double consensus_step_size_ = 0;
   aggregation_rule aggregation_;
 };
 

@@ -28,7 +28,10 @@ peer_runner::peer_runner(node_context& node, const peer_algorithm& algorithm)
     });
   if (!algorithm.compression().none())
     channel_.emplace(node, algorithm.compression().factory(),
-                     traits_.same_message_to_all);
+                     compressed_channel::options{
+                       .shared = traits_.same_message_to_all,
+                       .preserves_mean = traits_.uses_mixing,
+                       .step_size = algorithm.consensus_step_size()});
 }
 
 caf::behavior peer_runner::behavior() {
@@ -91,7 +94,8 @@ bool peer_runner::edges_changed(const edge_changes& x) {
 }
 
 bool peer_runner::is_usable(size_t index) const {
-  return (!channel_ || channel_->is_valid(index))
+  return (!traits_.fresh_messages_only || neighbors_[index].fresh)
+         && (!channel_ || channel_->is_valid(index))
          && (!flows_ || flows_->is_usable(index));
 }
 

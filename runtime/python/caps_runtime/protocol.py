@@ -136,6 +136,9 @@ class PeerProtocol(_Protocol):
     #: Whether neighbors' values enter only through `PeerNode.average` and its variants. Model
     #: buffers are then averaged in the same way.
     only_averages: bool = False
+    #: Whether a neighbor is among `PeerNode.neighbors` only in the update that follows its
+    #: message. Otherwise its latest message is used again.
+    fresh_messages_only: bool = False
     #: Whether the algorithm stays correct if a message is lost. If not, edges that lost messages
     #: are reset in the next view.
     tolerates_drops: bool = True
@@ -144,7 +147,8 @@ class PeerProtocol(_Protocol):
     needs_tree: bool = False
     #: Whether every edge must exchange in every step.
     needs_every_step: bool = False
-    #: Whether the mixing weights have an effect.
+    #: Whether the mixing weights have an effect. Compressed messages are then corrected so that
+    #: mixing preserves the mean.
     uses_mixing: bool = True
     #: Whether ``[optimizer]`` and ``[lr_schedule]`` have an effect.
     uses_optimizer: bool = True

@@ -25,6 +25,7 @@ peer_traits parse_peer_traits(const protocol_class& code) {
           .same_message_to_all = code.trait("same_message_to_all"),
           .compressible = code.trait("compressible"),
           .only_averages = code.trait("only_averages"),
+          .fresh_messages_only = code.trait("fresh_messages_only"),
           .tolerates_drops = code.trait("tolerates_drops"),
           .needs_undirected_graph = code.trait("needs_undirected_graph"),
           .needs_tree = code.trait("needs_tree"),

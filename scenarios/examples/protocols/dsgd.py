@@ -1,28 +1,32 @@
-"""Decentralized SGD (Lian et al. 2017): a local update, then an average with the neighbors."""
+"""Decentralized SGD (Lian et al. 2017): an average with the neighbors, and a local step."""
 
 import caps_runtime as caps
 
 
 class DSGD(caps.PeerProtocol):
     mix = caps.option(
-        "last",
-        "neighbor parameters to average: the last received, or fresh ones from the same step",
-        choices=["last", "fresh"],
+        "before_step",
+        "average before the local step, or average its fresh results",
+        choices=["before_step", "fresh"],
     )
 
     modes = ("sync", "async", "overlap")
     same_message_to_all = True
     only_averages = True
+    fresh_messages_only = True
 
     @property
     def order(self):
         return "exchange_within_update" if self.mix == "fresh" else "update_then_exchange"
 
     def local_step(self, node):
-        node.optimizer_step(node.gradient)
+        if self.mix == "fresh":
+            node.optimizer_step(node.gradient)
 
     def message(self, node, neighbor):
         return {"weights": node.weights}
 
     def update(self, node):
         node.average_weights()
+        if self.mix == "before_step":
+            node.optimizer_step(node.gradient)

@@ -229,8 +229,8 @@ TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
   auto mean = at::zeros_like(x.weights[0]);
   for (const auto& [node, weights] : apart.weights)
     mean.add_(weights, 1.0 / 7);
-  // With mix = "last", nodes first receive from all neighbors; check only that
-  // they agree.
+  // With the default mix, nodes first receive from all neighbors; check only
+  // that they agree.
   if (protocol == std::string{"name=\"dsgd\""})
     mean = x.weights[0];
   for (const auto& [node, weights] : x.weights)

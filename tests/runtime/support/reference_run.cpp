@@ -109,6 +109,8 @@ std::string outer_of(const hyper_parameters& h) {
 
 std::string options_of(const reference& x, const std::string& protocol) {
   const auto& h = x.hyper;
+  if (protocol == "dsgd")
+    return "mix = \"last\"\n";
   if (protocol == "sparta")
     return fmt::format("ratio = {}\n", h.share);
   // The references may end within a round.
