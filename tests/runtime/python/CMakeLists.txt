@@ -44,6 +44,7 @@ set(names
   robust
   federated
   allreduce
+  dsgd
   primal_dual
   resume_locks
   network

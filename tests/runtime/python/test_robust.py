@@ -6,18 +6,12 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from safetensors.numpy import load_file, save_file
+from safetensors.numpy import load_file
+
+from tasks.quadratic import write_quadratic
 
 BYZFL = json.loads((Path(__file__).parent / "byzfl_rules.json").read_text())
 RULES = ["median", "trimmed_mean", "centered_clipping"]
-QUADRATIC = """
-data = { name = "npz", path = "0.npz", node_path = "{node}.npz", mean = [0], std = [1] }
-model.name = "least_squares"
-model.intercept = false
-model.dtype = "float64"
-model.init_from = "zero.safetensors"
-training.batch_size = 0
-"""
 BLOBS = """
 nodes.count = 7
 data = { name = "npz", path = "test.npz", node_path = "clean/{node}.npz" }
@@ -39,15 +33,6 @@ def summary(sandbox, out="out"):
 def weights(sandbox, node, out="out"):
     tensors = load_file(sandbox.path / out / f"{node}.safetensors")
     return np.concatenate([x.ravel() for _, x in sorted(tensors.items())])
-
-
-def write_quadratic(sandbox, centers):
-    """Gives node i the loss |w - centers[i]|^2 / 2, with w = 0 at the start."""
-    eye = np.eye(len(centers[0]))
-    for node, x in enumerate(centers):
-        np.savez(sandbox.path / f"{node}.npz", x_train=eye, y_train=x, x_test=eye, y_test=x)
-    save_file({"fc.weight": np.zeros((1, len(eye)))}, sandbox.path / "zero.safetensors")
-    (sandbox.path / "quadratic.toml").write_text(f"nodes.count = {len(centers)}{QUADRATIC}")
 
 
 @pytest.fixture(scope="module")

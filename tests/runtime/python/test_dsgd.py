@@ -1,0 +1,99 @@
+"""The update rules of D-SGD, against NumPy loops that follow the papers."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+from safetensors.numpy import load_file
+
+from tasks.quadratic import write_quadratic
+
+NODES, STEPS, LR = 6, 40, 0.05
+CENTERS = np.random.default_rng(0).normal(size=(NODES, 100))
+IDENTITY = np.eye(NODES)
+RING = (IDENTITY + np.roll(IDENTITY, 1, 0) + np.roll(IDENTITY, -1, 0)) / 3
+# What all-reduce reaches. All nodes have the same Hessian, so gossip must give the same mean.
+MEAN = (1 - (1 - LR) ** STEPS) * CENTERS.mean(0)
+
+# Averages by hand, and has a compressor per neighbor.
+BY_HAND = """
+import caps_runtime as caps
+
+class Gossip(caps.PeerProtocol):
+    def local_step(self, node):
+        node.optimizer_step(node.gradient)
+
+    def message(self, node, neighbor):
+        return {"x": node.weights}
+
+    def update(self, node):
+        received = sum(j.weight * j.message["x"] for j in node.neighbors)
+        node.weights = node.self_weight * node.weights + received
+"""
+
+
+@pytest.fixture
+def train(sandbox):
+    """Returns a function that runs the quadratic problem and gives the weights, [NODES, 100]."""
+    write_quadratic(sandbox, CENTERS)
+
+    def run(*settings):
+        sandbox.train("quadratic", f"training.steps={STEPS}", f"optimizer.lr={LR}", *settings)
+        files = (sandbox.path / "out" / f"{i}.safetensors" for i in range(NODES))
+        return np.stack([load_file(x)["fc.weight"][0] for x in files])
+
+    return run
+
+
+def test_the_default_is_algorithm_1_of_lian_et_al(train):
+    x, momentum = np.zeros_like(CENTERS), 0
+    for _ in range(STEPS):
+        momentum = 0.5 * momentum + (x - CENTERS)
+        x = RING @ x - LR * momentum
+    assert_allclose(train("optimizer.momentum=0.5", "link.latency=25ms"), x, atol=1e-13)
+
+
+@pytest.mark.parametrize(
+    ("mix", "rule"),
+    [
+        ("fresh", lambda x, step: RING @ (x - step)),
+        ("last", lambda x, step: RING @ x - step / 3),
+    ],
+)
+def test_the_variants(train, mix, rule):
+    x = np.zeros_like(CENTERS)
+    for _ in range(STEPS):
+        x = rule(x, LR * (x - CENTERS))
+    assert_allclose(train(f"protocol.mix={mix}"), x, atol=1e-13)
+
+
+def test_compressed_gossip_is_choco_sgd(train):
+    x, replicas = np.zeros_like(CENTERS), np.zeros_like(CENTERS)
+    for _ in range(STEPS):
+        x = x + 0.2 * (RING - IDENTITY) @ replicas - LR * (x - CENTERS)
+        delta = x - replicas
+        replicas += np.where(abs(delta) >= np.sort(abs(delta))[:, [-5]], delta, 0)
+    protocol = "protocol={compressor='top_k', ratio=0.05, consensus_step_size=0.2}"
+    assert_allclose(train(protocol), x, atol=1e-13)
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        "protocol.compressor=random_k",
+        "protocol.compressor=random_k protocol.mix=fresh",
+        "protocol.compressor=top_k protocol.error_feedback=false",
+        "protocol.compressor=sign topology.kind=star",
+        "protocol.compressor=caps protocol.round_factor=1",
+        "protocol.python=by_hand.py:Gossip protocol.compressor=random_k",
+        "communication={kind='round',steps=4}",
+        "communication={kind='round',steps=4} protocol.mix=fresh",
+        "communication.kind=rotation",
+        "communication.kind=random_matching",
+    ],
+)
+def test_the_mean_takes_the_full_step(sandbox, train, settings):
+    (sandbox.path / "by_hand.py").write_text(BY_HAND)
+    x = train(*settings.split())
+    assert_allclose(x.mean(0), MEAN, atol=1e-12)
+    alone = (1 - (1 - LR) ** STEPS) * CENTERS
+    assert np.linalg.norm(x - MEAN) < np.linalg.norm(alone - MEAN)
