@@ -88,6 +88,7 @@ caps_sources(models GROUP data
   io/mapped_file.cpp
   io/npy.cpp
   io/npz.cpp
+  io/safe_paths.cpp
   io/safetensors.cpp
   io/safetensors_arrays.cpp
   io/safetensors_header.cpp

@@ -7,8 +7,11 @@
 
 namespace caps {
 
-/// Returns the contents of a file, or an empty string if it cannot be read.
+/// Returns the contents of a file, or an empty string if it cannot be read or
+/// is not a regular file: a FIFO or device could block or never end.
 inline std::string text_of_file(const std::filesystem::path& file) {
+  if (std::error_code unknown; !std::filesystem::is_regular_file(file, unknown))
+    return {};
   std::ifstream in{file, std::ios::binary};
   std::string result;
   std::array<char, 1 << 14> block{};

@@ -1,6 +1,7 @@
 #include "models/io/atomic_file.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/io/safe_paths.hpp"
 
 #include <fmt/format.h>
 
@@ -41,8 +42,7 @@ void sync_file_system(const std::filesystem::path& folder) {
 atomic_file::atomic_file(std::filesystem::path path)
   : path_(std::move(path)), temporary_(path_) {
   temporary_ += temporary_suffix;
-  descriptor_ = ::open(temporary_.c_str(),
-                       O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+  descriptor_ = create_file(temporary_);
   if (descriptor_ < 0)
     throw refused("create", temporary_);
 }
@@ -79,6 +79,13 @@ void atomic_file::close() noexcept {
   if (descriptor_ >= 0)
     ::close(descriptor_);
   descriptor_ = -1;
+}
+
+void write_file(const std::filesystem::path& file, std::string_view content,
+                fsync_mode when) {
+  atomic_file out{file};
+  out.write(std::as_bytes(std::span{content}));
+  out.commit(when);
 }
 
 } // namespace caps

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <span>
+#include <string_view>
 
 namespace caps {
 
@@ -18,7 +19,8 @@ void sync_file_system(const std::filesystem::path& folder);
 /// Writes a file atomically: data goes to a temporary file in the same
 /// directory, which is synced and renamed. A crash or full disk leaves the
 /// previous contents intact. With `fsync_mode::later`, a power failure before
-/// `sync_file_system` can lose both versions.
+/// `sync_file_system` can lose both versions. A link at the destination is
+/// replaced, not followed.
 ///
 /// All operations throw `error` if a system call fails.
 class atomic_file {
@@ -26,7 +28,7 @@ public:
   /// Suffix of the temporary file, which a crash may leave behind.
   static constexpr const char* temporary_suffix = ".tmp";
 
-  /// Creates the temporary file; an older one is overwritten.
+  /// Creates the temporary file; an older one is replaced.
   explicit atomic_file(std::filesystem::path path);
 
   /// Removes the temporary file unless it was committed.
@@ -48,5 +50,10 @@ private:
   int descriptor_ = -1;
   bool committed_ = false;
 };
+
+/// Writes a whole file with `atomic_file`.
+/// @throws error on failure
+void write_file(const std::filesystem::path& file, std::string_view content,
+                fsync_mode when = fsync_mode::now);
 
 } // namespace caps

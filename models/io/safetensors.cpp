@@ -62,7 +62,7 @@ class file_source final : public safetensors_source {
 public:
   explicit file_source(const std::filesystem::path& path)
     : name_(path.string()),
-      descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
+      descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
     if (descriptor_ < 0)
       throw data_error(
         fmt::format("cannot open {}: {}", name_, std::strerror(errno)));
@@ -96,7 +96,7 @@ public:
 
 private:
   void read_size() {
-    struct stat status{};
+    struct stat status {};
     if (::fstat(descriptor_, &status) != 0)
       throw data_error(
         fmt::format("cannot read {}: {}", name_, std::strerror(errno)));

@@ -129,6 +129,8 @@ void import_weights(const parameter_layout& layout, const tensor_file& contents,
 }
 
 bool is_torch_archive(const std::string& file) {
+  if (std::error_code unknown; !std::filesystem::is_regular_file(file, unknown))
+    return false;
   std::string magic(4, '\0');
   std::ifstream{file, std::ios::binary}.read(magic.data(), std::ssize(magic));
   return magic == "PK\3\4";

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <span>
 #include <system_error>
 
 namespace caps {
@@ -36,9 +35,7 @@ void file_state_store::keep(node_id id, std::string state) {
   auto file = file_of(id);
   auto failed = false;
   try {
-    atomic_file out{file};
-    out.write(std::as_bytes(std::span{state}));
-    out.commit(fsync_mode::later);
+    write_file(file, state, fsync_mode::later);
   } catch (const error&) {
     failed = true;
     std::error_code ignored;

@@ -3,6 +3,7 @@
 #include "actors/node/node.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "models/io/atomic_file.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <caf/send.hpp>
@@ -11,7 +12,6 @@
 
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <future>
 #include <memory>
 
@@ -38,10 +38,13 @@ void save_retained_states(const std::vector<node_handle>& nodes,
   auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{1};
   for (size_t i = 0; i < nodes.size(); ++i)
     if (states[i].wait_until(deadline) == std::future_status::ready)
-      if (auto bytes = states[i].get(); !bytes.empty())
-        std::ofstream{retained_state_file(prefix, nodes[i].id),
-                      std::ios::binary}
-          << bytes;
+      try {
+        if (auto bytes = states[i].get(); !bytes.empty())
+          write_file(retained_state_file(prefix, nodes[i].id), bytes,
+                     fsync_mode::later);
+      } catch (const error& e) {
+        print_diagnostic("warning: {}\n", e.what());
+      }
 }
 
 void load_retained_states(const std::vector<node_handle>& nodes,
@@ -51,7 +54,7 @@ void load_retained_states(const std::vector<node_handle>& nodes,
     auto inherit = [bytes = text_of_file(file)](node& y) {
       try {
         y.inherit(bytes);
-      } catch (const error& e) { // the process was killed while writing
+      } catch (const error& e) {
         print_diagnostic("warning: {}\n", e.what());
       }
     };

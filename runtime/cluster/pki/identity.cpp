@@ -59,12 +59,6 @@ void write_secret(const fs::path& path, std::string_view text) {
       fmt::format("{}: {}", path.string(), std::strerror(problem)));
 }
 
-void write_public(const fs::path& path, std::string_view text) {
-  atomic_file out{path};
-  out.write(std::as_bytes(std::span{text}));
-  out.commit();
-}
-
 /// Creates a directory with mode 0700; an existing one must be empty.
 void make_identity_folder(const fs::path& folder) {
   std::error_code problem;
@@ -79,7 +73,7 @@ void make_identity_folder(const fs::path& folder) {
 
 /// Rejects a key file that is missing or accessible to other users.
 void check_secret(const fs::path& file) {
-  struct stat facts{};
+  struct stat facts {};
   if (::stat(file.c_str(), &facts) != 0)
     throw input_error(
       fmt::format("{}: {}; check --identity, create a head identity with "
@@ -196,8 +190,8 @@ void make_cluster(const fs::path& folder, const std::string& head_name) {
   fs::create_directory(folder / "tokens");
   fs::permissions(folder / "tokens", fs::perms::owner_all);
   write_secret(folder / "host.key", to_pem(key.get()));
-  write_public(folder / "authority.pem", to_pem(authority.get()));
-  write_public(folder / "host.pem", to_pem(certificate.get()));
+  write_file(folder / "authority.pem", to_pem(authority.get()));
+  write_file(folder / "host.pem", to_pem(certificate.get()));
 }
 
 identity load_identity(const fs::path& folder) {
@@ -239,7 +233,7 @@ void store_identity(const fs::path& folder, const std::string& authority_pem,
                     const std::string& certificate_pem, EVP_PKEY* key) {
   auto authority = certificate_from(authority_pem, "the CA certificate");
   prepare_identity_folder(folder, fingerprint_of(authority.get()));
-  write_public(folder / "authority.pem", authority_pem);
+  write_file(folder / "authority.pem", authority_pem);
   fs::remove(folder / "host.key");
   write_secret(folder / "host.key", to_pem(key));
   store_certificate(folder, certificate_pem);
@@ -248,7 +242,7 @@ void store_identity(const fs::path& folder, const std::string& authority_pem,
 void store_certificate(const fs::path& folder,
                        const std::string& certificate_pem) {
   auto certificate = certificate_from(certificate_pem, "the new certificate");
-  write_public(folder / "host.pem", to_pem(certificate.get()));
+  write_file(folder / "host.pem", to_pem(certificate.get()));
 }
 
 void create_host_identity(const fs::path& cluster, const std::string& host_name,

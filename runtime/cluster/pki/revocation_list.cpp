@@ -76,11 +76,8 @@ std::string revocation_list::text() const {
 }
 
 void revocation_list::store(const std::string& content) const {
-  if (content == text())
-    return;
-  atomic_file out{file_};
-  out.write(std::as_bytes(std::span{content}));
-  out.commit();
+  if (content != text())
+    write_file(file_, content);
 }
 
 } // namespace caps

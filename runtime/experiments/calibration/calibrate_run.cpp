@@ -1,14 +1,14 @@
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 
+#include "models/io/atomic_file.hpp"
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
-
-#include <fstream>
 
 namespace caps {
 
@@ -104,14 +104,11 @@ void write_scenario(scenario& x, const fs::path& file,
                     const fs::path& recording) {
   std::error_code reported_below;
   fs::create_directories(file.parent_path(), reported_below);
-  std::ofstream out{file};
-  out << "# Virtual-clock scenario with [compute] and [network] fitted to\n#   "
-      << recording.string() << "\n#\n#   caps_runtime --scenario "
-      << file.string() << "\n"
-      << to_toml(x);
-  out.close();
-  if (!out)
-    throw error(fmt::format("{}: cannot write file", file.string()));
+  write_file(file, fmt::format(
+                     "# Virtual-clock scenario with [compute] and [network] "
+                     "fitted to\n#   {}\n#\n#   caps_runtime --scenario {}\n{}",
+                     printable(recording.string()), printable(file.string()),
+                     to_toml(x)));
 }
 
 void check_options(const calibrate_options& options) {

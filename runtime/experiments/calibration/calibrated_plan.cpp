@@ -1,13 +1,13 @@
 #include "runtime/experiments/calibration/calibrated_plan.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/io/atomic_file.hpp"
 #include "runtime/experiments/calibration/run_timings.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -26,15 +26,12 @@ using times = std::vector<int64_t>;
 std::string write_trace(const fs::path& folder, const std::string& name,
                         const times& all, const std::string& what) {
   auto file = folder / name;
-  std::ofstream out{file};
-  out << fmt::format("# {}, in seconds\n", what);
+  auto text = fmt::format("# {}, in seconds\n", what);
   auto every = (all.size() + times_max - 1) / times_max;
   for (size_t i = 0; i < all.size(); i += every)
-    out << fmt::format("{:.9f}\n",
-                       static_cast<double>(std::max<int64_t>(0, all[i])) / 1e9);
-  out.close();
-  if (!out)
-    throw error(fmt::format("{}: cannot write file", file.string()));
+    text += fmt::format(
+      "{:.9f}\n", static_cast<double>(std::max<int64_t>(0, all[i])) / 1e9);
+  write_file(file, text, fsync_mode::later);
   return file.string();
 }
 

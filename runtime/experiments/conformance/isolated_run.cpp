@@ -1,5 +1,6 @@
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
+#include "models/io/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
@@ -22,8 +23,7 @@ namespace {
 
 constexpr auto poll_interval = std::chrono::milliseconds{5};
 
-void redirect(const std::filesystem::path& file, int to) {
-  auto opened = open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0666);
+void redirect(int opened, int to) {
   if (opened < 0)
     return;
   dup2(opened, to);
@@ -35,8 +35,8 @@ void redirect(const std::filesystem::path& file, int to) {
   // A separate process group lets a timeout kill all descendants.
   setpgid(0, 0);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  redirect("/dev/null", STDOUT_FILENO);
-  redirect(messages, STDERR_FILENO);
+  redirect(open("/dev/null", O_WRONLY), STDOUT_FILENO);
+  redirect(create_file(messages), STDERR_FILENO);
   auto code = exit_code::failure;
   try {
     code = f();

@@ -81,20 +81,33 @@ std::string fetch_verified(const published_file& file,
   return content;
 }
 
-/// Moves the files of an archive's top directory next to the archive.
+/// Puts the files below an archive's top directory next to the archive.
 void unpack_archive(const fs::path& archive) {
   auto folder = archive.parent_path();
   auto staging = folder / "unpacking.tmp";
   fs::remove_all(staging);
   fs::create_directory(staging);
+  // Without the transformation, stripping turns "top//path" into "/path".
   run_subprocess(
-    {"tar", "--extract", "--gzip", "--no-same-owner", "--strip-components=1",
-     "--file", fs::absolute(archive).string(), "--directory", staging.string()},
+    {"tar", "--extract", "--gzip", "--no-same-owner", "--no-same-permissions",
+     "--transform=s,/.*/,/,g", "--strip-components=1", "--file",
+     fs::absolute(archive).string(), "--directory", staging.string()},
     "tar", {});
   auto files = folder_entries(staging);
+  std::erase_if(files, [](const fs::path& x) {
+    return fs::is_directory(fs::symlink_status(x));
+  });
+  for (const auto& file : files)
+    if (!fs::is_regular_file(fs::symlink_status(file))) {
+      fs::remove_all(staging);
+      throw data_error(
+        fmt::format("{}: {} is a link or special file, unlike in the official "
+                    "archive; use another --mirror",
+                    archive.string(), file.filename().string()));
+    }
   for (const auto& file : files)
     fs::rename(file, folder / file.filename());
-  fs::remove(staging);
+  fs::remove_all(staging);
   if (files.empty())
     throw data_error(fmt::format("{} has no top directory with files, unlike "
                                  "the official archive; unpack it by hand",
@@ -108,12 +121,8 @@ exit_code download_dataset(const download_options& options) {
   auto lock = lock_download_folder(folder);
   for (const auto& file : published_datasets().at(options.dataset).files) {
     auto path = folder / file.name;
-    if (!is_present(path, file, options)) {
-      auto content = fetch_verified(file, options);
-      atomic_file out{path};
-      out.write(std::as_bytes(std::span{content}));
-      out.commit();
-    }
+    if (!is_present(path, file, options))
+      write_file(path, fetch_verified(file, options));
     if (file.name.ends_with(".tar.gz"))
       unpack_archive(path);
   }

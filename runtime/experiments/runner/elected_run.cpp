@@ -1,5 +1,6 @@
 #include "runtime/experiments/runner/elected_run.hpp"
 
+#include "models/io/atomic_file.hpp"
 #include "runtime/cluster/election/leader_election.hpp"
 #include "runtime/cluster/election/run_commit.hpp"
 #include "runtime/experiments/runner/external_observer.hpp"
@@ -152,7 +153,8 @@ public:
 private:
   void commit(std::optional<exit_code> outcome) const {
     auto folder = term_directory(options_.out, leader_.term());
-    sync_term_directory(folder);
+    // Syncing each file would release this process's locks on the recording.
+    sync_file_system(folder);
     leader_.commit({leader_.term(), outcome});
     if (!options_.quiet && !outcome)
       print_line(

@@ -1,5 +1,6 @@
 #include "runtime/experiments/runner/fork_run.hpp"
 
+#include "models/io/safe_paths.hpp"
 #include "runtime/experiments/calibration/calibrated_plan.hpp"
 #include "runtime/experiments/runner/reported_run.hpp"
 #include "runtime/experiments/runner/resource_estimate.hpp"
@@ -28,8 +29,7 @@ namespace fs = std::filesystem;
 /// Returns the directory for a fork's timing traces. It is a sibling of the
 /// output directory, because the traces are written first.
 fs::path fork_trace_directory(const fs::path& out, bool force) {
-  auto result = out;
-  result += "-times";
+  auto result = path_beneath(out.parent_path(), out.filename() += "-times");
   if (!force && fs::exists(result))
     throw input_error(fmt::format(
       "{}: already exists; choose another --out, or overwrite it with --force",

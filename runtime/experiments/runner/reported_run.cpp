@@ -1,6 +1,7 @@
 #include "runtime/experiments/runner/reported_run.hpp"
 
 #include "actors/node/initial_weights.hpp"
+#include "models/io/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/client_data.hpp"
@@ -348,7 +349,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
   write_file(out / "scenario.toml", to_toml(x));
   if (options.caught_up
       && std::filesystem::exists(results.earlier() / "log.txt"))
-    std::filesystem::copy_file(results.earlier() / "log.txt", out / "log.txt");
+    std::filesystem::copy_file(path_beneath(results.earlier(), "log.txt"),
+                               out / "log.txt");
   auto log = open_log(out / "log.txt", options.log_level);
   log->info("{} runs scenario {} with {} threads", version_text(),
             options.origin, settings.threads);

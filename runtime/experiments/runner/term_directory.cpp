@@ -1,19 +1,14 @@
 #include "runtime/experiments/runner/term_directory.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "models/io/safe_paths.hpp"
 
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <map>
 #include <thread>
 #include <utility>
-
-#include <fcntl.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -36,7 +31,7 @@ auto file_versions_in(const fs::path& folder) {
 } // namespace
 
 fs::path term_directory(const fs::path& out, int64_t term) {
-  return out / fmt::format("term-{}", term);
+  return path_beneath(out, fmt::format("term-{}", term));
 }
 
 void copy_term_directory(const fs::path& from, const fs::path& to) {
@@ -59,17 +54,11 @@ void copy_term_directory(const fs::path& from, const fs::path& to) {
                           to.string(), problem));
 }
 
-void sync_term_directory(const fs::path& folder) {
-  unique_fd handle{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (!handle || ::syncfs(handle.get()) != 0)
-    throw error(
-      fmt::format("cannot sync {}: {}", folder.string(), std::strerror(errno)));
-}
-
 void link_final_term(const fs::path& out, int64_t term) {
   // Every candidate tries, because the leader may die right after its commit.
   std::error_code exists;
-  fs::create_directory_symlink(term_directory({}, term), out / "final", exists);
+  fs::create_directory_symlink(term_directory(out, term).filename(),
+                               out / "final", exists);
 }
 
 } // namespace caps

@@ -10,6 +10,7 @@ namespace caps {
 //     term-N/  the results written by the leader of term N
 //     final    a symbolic link to the term that finished the run
 
+/// @throws input_error if the directory is a link
 std::filesystem::path term_directory(const std::filesystem::path& out,
                                      int64_t term);
 
@@ -19,11 +20,6 @@ std::filesystem::path term_directory(const std::filesystem::path& out,
 /// @throws error if the copy fails or the files keep changing
 void copy_term_directory(const std::filesystem::path& from,
                          const std::filesystem::path& to);
-
-/// Flushes the file system of `folder`. Syncing each file instead would release
-/// this process's locks on the recording.
-/// @throws error on failure
-void sync_term_directory(const std::filesystem::path& folder);
 
 /// Creates the link `final` unless it exists.
 void link_final_term(const std::filesystem::path& out, int64_t term);

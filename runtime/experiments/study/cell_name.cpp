@@ -1,5 +1,6 @@
 #include "runtime/experiments/study/cell_name.hpp"
 
+#include "models/io/safe_paths.hpp"
 #include "runtime/experiments/study/study.hpp"
 
 #include <cctype>
@@ -18,7 +19,7 @@ std::string slugify(const std::string& name) {
   }
   while (!result.empty() && result.back() == '-')
     result.pop_back();
-  return result.empty() ? "-" : result;
+  return is_plain_name(result) ? result : "-";
 }
 
 bool study_cell::name_matches(const std::string& text) const {

@@ -1,6 +1,7 @@
 #include "runtime/experiments/study/run_study.hpp"
 
 #include "models/base/options.hpp"
+#include "models/io/safe_paths.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/plan.hpp"
@@ -138,8 +139,9 @@ public:
   study_runner(const study_options& options, const components& known)
     : options_(options), known_(known),
       study_(load_study_with_metric(options, known)),
-      out_(options.out.empty() ? checked_subdirectory("runs", study_.name)
-                               : options.out),
+      out_(options.out.empty()
+             ? default_location({}, checked_subdirectory("runs", study_.name))
+             : options.out),
       jobs_(std::max<size_t>(1, options.jobs)) {
     setup_phase setup{{&interrupted_, true}};
     setup.begin("reading the scenarios");
@@ -311,7 +313,7 @@ private:
     run.cell = &cell;
     run.seed = seed;
     run.fold = fold;
-    run.out = out_ / cell.name / name;
+    run.out = path_beneath(out_, cell.name + "/" + name);
     auto settings = executor_.settings_of(run);
     auto loaded = load(cell, settings.all_settings());
     deprecations_.print(loaded);

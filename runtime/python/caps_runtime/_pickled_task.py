@@ -128,7 +128,7 @@ def _pickle_module() -> ModuleType:
 def remove_unused(folder: Path) -> None:
     """Delete the pickled tasks in `folder` that its scenario does not refer to."""
     scenario = folder / "scenario.toml"
-    text = scenario.read_text(encoding="utf-8") if scenario.exists() else ""
+    text = scenario.read_text(encoding="utf-8") if scenario.is_file() else ""
     for file in folder.glob(f"pickled_task_{'[0-9a-f]' * 8}.p[ty]"):
         if file.stem not in text:
             file.unlink()

@@ -6,6 +6,7 @@ import ast
 import itertools
 import json
 import os
+import stat
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -272,6 +273,9 @@ def _output_folder(out: str | os.PathLike[str] | None, name: str, force: bool) -
 def _new_folder(name: str) -> Path:
     """Create a unique directory in runs/, also if several runs start at once."""
     stem = name.replace("/", "_") + time.strftime("-%Y%m%d-%H%M%S")
+    # Users link "runs" to larger disks, but within a run the link is not theirs.
+    if Path("runs").is_symlink() and any(map(os.path.exists, ("files.txt", "run.caps"))):
+        raise FileExistsError("runs is a symbolic link in a run directory; remove it or pass `out`")
     Path("runs").mkdir(exist_ok=True)
     folder, suffixes = Path("runs", stem), itertools.count(2)
     while True:
@@ -282,13 +286,27 @@ def _new_folder(name: str) -> Path:
             folder = Path("runs", f"{stem}-{next(suffixes)}")
 
 
+def _read_only_uri(recording: Path) -> str:
+    """Return a URI with which SQLite writes through no link (as in recording_file.cpp)."""
+    target = recording.resolve()
+    uri, log = f"{target.as_uri()}?mode=ro", Path(f"{target}-wal")
+    if not all(file.is_file() and file.stat().st_size for file in (target, log)):
+        return f"{uri}&immutable=1"
+    for suffix in ("-wal", "-shm", "-journal"):
+        with suppress(FileNotFoundError):
+            entry = os.lstat(f"{target}{suffix}")
+            if not stat.S_ISREG(entry.st_mode) or entry.st_nlink > 1:
+                raise OSError(f"{target}{suffix} is a link or special file; replace it with a copy")
+    return f"{uri}&readonly_shm=1" if recording.is_symlink() else uri
+
+
 def _read_events(recording: Path) -> pd.DataFrame:
     """Read the table `event` (see runtime/recording/format/schema.hpp)."""
     import sqlite3
 
     import pandas as pd
 
-    with closing(sqlite3.connect(f"{recording.as_uri()}?mode=ro", uri=True)) as database:
+    with closing(sqlite3.connect(_read_only_uri(recording), uri=True)) as database:
         # In an untrusted file, `event` could be a view that never terminates.
         if database.execute("SELECT 1 FROM sqlite_master WHERE type = 'view'").fetchone():
             raise sqlite3.DatabaseError(f"{recording}: not a recording")

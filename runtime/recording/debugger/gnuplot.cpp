@@ -26,15 +26,13 @@ std::string in_quotes(std::string_view text) {
 
 std::string gnuplot_script(const std::vector<series>& all,
                            std::string_view title, std::string_view axis,
-                           const std::filesystem::path& file,
                            plot_file_format format) {
   auto terminal = format == plot_file_format::png
                     ? "set terminal pngcairo noenhanced size 960,600"
                     : "set terminal svg noenhanced size 960,600";
-  auto result = fmt::format("{}\nset output {}\nset title {}\nset xlabel {}\n"
+  auto result = fmt::format("{}\nset title {}\nset xlabel {}\n"
                             "set grid\nset key outside\n",
-                            terminal, in_quotes(file.string()),
-                            in_quotes(title), in_quotes(axis));
+                            terminal, in_quotes(title), in_quotes(axis));
   std::string plots;
   for (size_t i = 0; i < all.size(); ++i) {
     result += fmt::format("$data{} << EOD\n", i);

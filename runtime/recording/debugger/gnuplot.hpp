@@ -2,7 +2,6 @@
 
 #include "runtime/recording/debugger/series.hpp"
 
-#include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,10 +11,9 @@ namespace caps {
 /// The file format of a plot.
 enum class plot_file_format : uint8_t { png, svg };
 
-/// Returns a gnuplot script that plots one line per series to `file`.
+/// Returns a gnuplot script that plots one line per series to standard output.
 std::string gnuplot_script(const std::vector<series>& all,
                            std::string_view title, std::string_view axis,
-                           const std::filesystem::path& file,
                            plot_file_format format);
 
 /// Runs a gnuplot script and returns its standard output. Used for debugger

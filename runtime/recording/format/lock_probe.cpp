@@ -14,7 +14,11 @@
 namespace caps {
 
 lock_probe::lock_probe(const std::filesystem::path& recording)
-  : descriptor_(::open(recording.c_str(), O_RDONLY | O_CLOEXEC)) {}
+  : descriptor_(-1) {
+  if (std::error_code unknown;
+      std::filesystem::is_regular_file(recording, unknown))
+    descriptor_ = ::open(recording.c_str(), O_RDONLY | O_CLOEXEC);
+}
 
 lock_probe::~lock_probe() {
   if (descriptor_ >= 0)
@@ -28,7 +32,7 @@ std::optional<pid_t> lock_probe::find() const {
   // holds a lock on this byte range.
   constexpr off_t first_lock_byte = 0x40000000;
   constexpr off_t lock_bytes = 512;
-  struct flock lock{};
+  struct flock lock {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
   lock.l_start = first_lock_byte;

@@ -1,6 +1,7 @@
 #include "runtime/recording/format/recording_file.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/io/safe_paths.hpp"
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"
@@ -39,13 +40,19 @@ std::string uri(const std::filesystem::path& path) {
   // A live or killed run has its latest transactions in the WAL file. Otherwise
   // there is no writer, so open the file as immutable, which needs no write
   // access for locking.
-  std::error_code ignored;
-  auto log = path;
-  log += "-wal";
-  auto size = std::filesystem::file_size(log, ignored);
-  if (ignored || size == 0)
-    result += "&immutable=1";
-  return result;
+  auto has_content = [](const std::string& file) {
+    std::error_code missing;
+    return std::filesystem::file_size(file, missing) > 0 && !missing;
+  };
+  // SQLite keeps its side files next to the target of a link.
+  auto is_link = std::filesystem::is_symlink(path);
+  auto target = (is_link ? std::filesystem::canonical(path) : path).string();
+  if (!has_content(target) || !has_content(target + "-wal"))
+    return result + "&immutable=1";
+  // Even a reader opens them, and it writes the WAL index unless told not to.
+  for (auto suffix : {"-wal", "-shm", "-journal"})
+    require_unshared(target + suffix);
+  return is_link ? result + "&readonly_shm=1" : result;
 }
 
 std::string checked_uri(const std::filesystem::path& path) {

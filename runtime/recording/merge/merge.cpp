@@ -530,7 +530,7 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
     result = merge.run();
     if (const auto& latest = merge.latest_snapshot())
       save_latest_snapshot(to, *latest);
-    for (auto ending : {"-wal", "-shm"})
+    for (auto ending : {"-wal", "-shm", "-journal"})
       std::filesystem::remove(to.string() + ending, unknown);
     std::filesystem::rename(temporary_path, to);
   } catch (...) {

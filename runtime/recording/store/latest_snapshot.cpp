@@ -112,7 +112,7 @@ std::optional<run_snapshot> read_referenced_states(std::istream& in,
 /// write-ahead log only at checkpoints.
 void sync_committed_rows(const std::filesystem::path& recording) {
   auto log = recording.string() + "-wal";
-  unique_fd handle{::open(log.c_str(), O_RDONLY | O_CLOEXEC)};
+  unique_fd handle{::open(log.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   if (handle && ::fsync(handle.get()) != 0)
     throw error(fmt::format("cannot sync {}", log));
 }

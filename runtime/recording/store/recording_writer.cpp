@@ -1,6 +1,7 @@
 #include "runtime/recording/store/recording_writer.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/io/safe_paths.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"
@@ -75,6 +76,11 @@ recording_writer::recording_writer(std::filesystem::path file,
 
 recording_writer::recording_writer(std::filesystem::path file)
   : file_(std::move(file)), uses_wal_(true) {
+  for (auto ending : {"", "-wal", "-shm"})
+    require_unshared(file_.string() + ending);
+  // A rollback journal holds no rows of a recording, but it can name any file
+  // as its super-journal, which SQLite would delete.
+  std::filesystem::remove(file_.string() + "-journal");
   guarded([&] {
     open();
     read_metadata();

@@ -3,6 +3,7 @@
 #include "models/base/checksums.hpp"
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
+#include "models/io/safe_paths.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 
@@ -202,8 +203,7 @@ write_ahead_log::write_ahead_log(const fs::path& recording) {
   for (size_t i = 0; i < segments_.size(); ++i) {
     auto& x = segments_[i];
     x.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
-    x.file = ::open(x.path.c_str(),
-                    O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
+    x.file = create_file(x.path, O_APPEND);
   }
   if (segments_[0].file < 0 || segments_[1].file < 0)
     give_up();

@@ -38,9 +38,10 @@ fs::path landscape_folder(const landscape_options& options) {
   if (!options.out.empty())
     return options.out;
   if (options.input_runs.size() > 1)
-    return "landscape";
+    return default_location({}, "landscape");
   const auto& run = options.input_runs.front();
-  return (fs::is_directory(run) ? run : run.parent_path()) / "landscape";
+  return default_location(fs::is_directory(run) ? run : run.parent_path(),
+                          "landscape");
 }
 
 [[noreturn]] void throw_invalid_range(const std::string& text) {
@@ -228,6 +229,7 @@ void print_landscape_summary(const landscape_options& options,
 
 exit_code export_landscape(const landscape_options& options,
                            const components& known) {
+  auto folder = landscape_folder(options);
   landscape_settings settings;
   settings.directions = options.directions == "random"
                           ? landscape_directions::random
@@ -252,7 +254,6 @@ exit_code export_landscape(const landscape_options& options,
   setup.end();
   for (const auto& remark : subject.remarks)
     print_diagnostic("warning: {}\n", remark);
-  auto folder = landscape_folder(options);
   stopwatch time;
   landscape_outcome outcome;
   {

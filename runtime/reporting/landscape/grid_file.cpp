@@ -3,6 +3,7 @@
 #include "models/base/errors.hpp"
 #include "models/base/file_text.hpp"
 #include "models/base/options.hpp"
+#include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 
@@ -55,12 +56,7 @@ grid_file::grid_file(fs::path folder, const std::string& description,
   if (rows_.empty())
     fs::remove(folder_ / grid_name);
   write_file(folder_ / description_name, description);
-  // Copy only complete rows, then replace the file atomically.
-  auto half = folder_ / "grid.csv.new";
-  file_ = std::make_unique<csv_file>(half, header);
-  for (const auto& [row, unused] : rows_)
-    file_->append(lines_of(row));
-  fs::rename(half, folder_ / grid_name);
+  file_.emplace(folder_ / grid_name, text());
 }
 
 void grid_file::read() {
@@ -95,6 +91,13 @@ std::string grid_file::lines_of(int64_t row) const {
   return result;
 }
 
+std::string grid_file::text() const {
+  auto result = fmt::format("{}\n", header);
+  for (const auto& [row, unused] : rows_)
+    result += lines_of(row);
+  return result;
+}
+
 void grid_file::add(int64_t row, std::vector<evaluation> values) {
   assert(std::ssize(values) == alpha_.points);
   rows_.insert_or_assign(row, std::move(values));
@@ -104,12 +107,9 @@ void grid_file::add(int64_t row, std::vector<evaluation> values) {
 loss_grid grid_file::finish() {
   assert(rows() == beta_.points);
   loss_grid result{alpha_, beta_, {}};
-  auto text = fmt::format("{}\n", header);
-  for (const auto& [row, values] : rows_) {
-    text += lines_of(row);
+  for (const auto& [row, values] : rows_)
     result.values.insert(result.values.end(), values.begin(), values.end());
-  }
-  write_file(folder_ / grid_name, text);
+  file_->replace(text());
   return result;
 }
 

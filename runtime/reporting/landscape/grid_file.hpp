@@ -1,12 +1,12 @@
 #pragma once
 
 #include "runtime/reporting/landscape/loss_grid.hpp"
-#include "runtime/reporting/outputs/csv_file.hpp"
+#include "runtime/reporting/outputs/append_only_file.hpp"
 
 #include <cstdint>
 #include <filesystem>
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,12 +39,14 @@ public:
 private:
   void read();
   std::string lines_of(int64_t row) const;
+  /// Returns the header and the complete rows, in row order.
+  std::string text() const;
 
   std::filesystem::path folder_;
   grid_axis alpha_;
   grid_axis beta_;
   std::map<int64_t, std::vector<evaluation>> rows_;
-  std::unique_ptr<csv_file> file_;
+  std::optional<append_only_file> file_;
 };
 
 } // namespace caps

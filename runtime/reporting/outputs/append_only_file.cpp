@@ -1,7 +1,8 @@
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
 #include "models/base/errors.hpp"
-#include "runtime/reporting/outputs/output_directory.hpp"
+#include "models/io/atomic_file.hpp"
+#include "models/io/safe_paths.hpp"
 
 #include <fmt/format.h>
 
@@ -23,11 +24,15 @@ error refused(const std::filesystem::path& file) {
 } // namespace
 
 append_only_file::append_only_file(std::filesystem::path file)
-  : file_(std::move(file)),
-    descriptor_(
-      ::open(file_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)) {
+  : file_(std::move(file)), descriptor_(create_file(file_)) {
   if (descriptor_ < 0)
     throw refused(file_);
+}
+
+append_only_file::append_only_file(std::filesystem::path file,
+                                   std::string_view bytes)
+  : file_(std::move(file)) {
+  replace(bytes);
 }
 
 append_only_file::~append_only_file() {
@@ -53,7 +58,8 @@ void append_only_file::append(std::string_view bytes) {
 
 void append_only_file::replace(std::string_view bytes) {
   write_file(file_, bytes);
-  ::close(descriptor_);
+  if (descriptor_ >= 0)
+    ::close(descriptor_);
   descriptor_ = ::open(file_.c_str(), O_WRONLY | O_CLOEXEC);
   if (descriptor_ < 0)
     throw refused(file_);

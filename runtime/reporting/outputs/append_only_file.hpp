@@ -10,9 +10,13 @@ namespace caps {
 /// An unbuffered, append-only file that other processes can read during a run.
 class append_only_file {
 public:
-  /// Creates or truncates the file.
+  /// Creates an empty file, in place of any existing one.
   /// @throws error on failure
   explicit append_only_file(std::filesystem::path file);
+
+  /// Atomically replaces any existing file by one that holds `bytes`.
+  /// @throws error on failure
+  append_only_file(std::filesystem::path file, std::string_view bytes);
 
   ~append_only_file();
 
@@ -32,7 +36,7 @@ public:
 
 private:
   std::filesystem::path file_;
-  int descriptor_;
+  int descriptor_ = -1;
   /// Size after the last successful append.
   off_t size_ = 0;
 };

@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/io/atomic_file.hpp"
+#include "models/io/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/chrono.h>
@@ -9,17 +9,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <ctime>
 #include <fstream>
 #include <iterator>
 #include <optional>
-#include <span>
 #include <utility>
-
-#include <fcntl.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -35,16 +29,14 @@ constexpr auto dropped_name = "dropped_results";
 /// `nullopt` if there is none.
 std::optional<std::vector<fs::path>>
 read_results_manifest(const fs::path& folder) {
-  std::ifstream in{folder / manifest_name};
+  std::ifstream in{path_beneath(folder, manifest_name)};
   if (!in)
     return std::nullopt;
   std::vector<fs::path> result;
-  for (std::string name; std::getline(in, name);) {
-    fs::path plain{name};
-    if (!plain.empty() && plain.filename() == plain && name != "."
-        && name != ".." && name != manifest_name)
-      result.push_back(std::move(plain));
-  }
+  std::set<std::string> seen{manifest_name, backup_name};
+  for (std::string name; std::getline(in, name);)
+    if (is_plain_name(name) && seen.insert(name).second)
+      result.emplace_back(name);
   return result;
 }
 
@@ -86,18 +78,18 @@ std::vector<fs::path> results_in(const fs::path& folder) {
   return result;
 }
 
-/// Removes the empty parent directories of `file`, up to `top`.
-void prune(const fs::path& file, const fs::path& top) {
+/// Removes the empty directories between `top` and `top / file`.
+void prune(const fs::path& top, const fs::path& file) {
   std::error_code problem;
-  for (auto x = file.parent_path(); x != top && !x.empty(); x = x.parent_path())
-    if (!fs::remove(x, problem) || problem)
+  for (auto x = file.parent_path(); !x.empty(); x = x.parent_path())
+    if (!fs::remove(top / x, problem) || problem)
       return;
 }
 
 void move_file(const fs::path& from, const fs::path& to, const fs::path& x) {
-  fs::create_directories((to / x).parent_path());
+  fs::create_directories(path_beneath(to, x.parent_path()));
   fs::rename(from / x, to / x);
-  prune(from / x, from);
+  prune(from, x);
 }
 
 /// Moves the manifest last, so that it always lists the files of an interrupted
@@ -109,7 +101,7 @@ void move_results(const fs::path& from, const fs::path& to) {
       move_file(from, to, x);
       moved.push_back(x);
     }
-  } catch (const fs::filesystem_error&) {
+  } catch (const std::exception&) {
     for (const auto& x : moved)
       move_file(to, from, x);
     throw;
@@ -119,28 +111,16 @@ void move_results(const fs::path& from, const fs::path& to) {
 void remove_results(const fs::path& folder) {
   for (const auto& x : results_in(folder)) {
     fs::remove(folder / x);
-    prune(folder / x, folder);
+    prune(folder, x);
   }
 }
 
 /// Replaces the uncommitted new results with the backup.
 void restore_backup(const fs::path& folder) {
   remove_results(folder);
-  move_results(folder / backup_name, folder);
+  move_results(path_beneath(folder, backup_name), folder);
   std::error_code not_empty;
   fs::remove(folder / backup_name, not_empty);
-}
-
-/// Flushes the file system that contains `folder`.
-void sync_disk_of(const fs::path& folder) {
-  auto descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  auto failed = descriptor < 0 || ::syncfs(descriptor) != 0;
-  auto problem = std::strerror(errno);
-  if (descriptor >= 0)
-    ::close(descriptor);
-  if (failed)
-    throw error(fmt::format("cannot sync the file system of {}: {}",
-                            folder.string(), problem));
 }
 
 /// Creates a hard link, or a copy where links are unsupported.
@@ -171,7 +151,7 @@ output_directory::output_directory(fs::path folder, bool force,
   try {
     // Recover from a killed command.
     fs::remove_all(folder_ / dropped_name);
-    auto backup = folder_ / backup_name;
+    auto backup = path_beneath(folder_, backup_name);
     remove_partial_results(folder_);
     if (fs::exists(backup))
       remove_partial_results(backup);
@@ -199,7 +179,7 @@ void output_directory::claim(const std::vector<std::string>& names) {
   for (const auto& x : names) {
     if (claimed_.contains(x))
       continue;
-    if (fs::exists(fs::symlink_status(folder_ / x)))
+    if (fs::exists(fs::symlink_status(checked_subdirectory(folder_, x))))
       throw input_error(
         fmt::format("{} {}: {} already exists and is not a result of an "
                     "earlier run; choose another directory",
@@ -236,7 +216,7 @@ bool output_directory::commit_carrying(
         link_file(backup / x, folder_ / x);
         carried_.emplace(x, fs::last_write_time(folder_ / x));
       }
-    sync_disk_of(folder_);
+    sync_file_system(folder_);
   } catch (const std::exception& e) {
     print_diagnostic("error: cannot commit the new results; the earlier "
                      "ones remain in {}: {}\n",
@@ -286,7 +266,7 @@ void output_directory::restore() noexcept {
 }
 
 void restore_earlier_results(const fs::path& folder) {
-  auto backup = folder / backup_name;
+  auto backup = path_beneath(folder, backup_name);
   try {
     if (fs::exists(backup / manifest_name)) {
       restore_backup(folder);
@@ -341,14 +321,12 @@ void write_results_manifest(const fs::path& folder,
 }
 
 void add_to_manifest(const fs::path& folder, const std::string& name) {
-  auto list = folder / manifest_name;
-  std::ifstream in{list};
-  if (!in)
+  auto listed = read_results_manifest(folder);
+  if (!listed)
     return;
-  std::set<std::string> names{name};
-  for (std::string line; std::getline(in, line);)
-    names.insert(line);
-  write_file(list, fmt::format("{}\n", fmt::join(names, "\n")));
+  std::set<std::string> names{listed->begin(), listed->end()};
+  names.insert(name);
+  write_results_manifest(folder, {names.begin(), names.end()});
 }
 
 void ensure_directory(const fs::path& folder) {
@@ -360,10 +338,7 @@ void ensure_directory(const fs::path& folder) {
 }
 
 fs::path checked_subdirectory(const fs::path& folder, const std::string& name) {
-  auto inside = !name.empty() && name != "." && name != ".."
-                && name.find('/') == std::string::npos
-                && name.find('\0') == std::string::npos;
-  if (!inside)
+  if (!is_plain_name(name))
     throw input_error(
       fmt::format("'{}' is not a valid name for a subdirectory of {}: it must "
                   "not be empty, '.' or '..', or contain '/'",
@@ -371,21 +346,28 @@ fs::path checked_subdirectory(const fs::path& folder, const std::string& name) {
   return folder / name;
 }
 
+fs::path default_location(const fs::path& folder, const fs::path& relative) {
+  try {
+    return path_beneath(folder, relative);
+  } catch (const input_error& e) {
+    throw input_error(
+      fmt::format("{}; to write to {} anyway, name it with --out", e.what(),
+                  (folder / relative).string()));
+  }
+}
+
 fs::path default_output_directory(const std::string& scenario_name) {
+  // Users link "runs" to larger disks, but within a run the link is not theirs.
+  auto is_in_run = fs::exists(manifest_name) || fs::exists("run.caps");
+  auto runs = is_in_run ? default_location({}, "runs") : "runs";
   auto now = fmt::localtime(std::time(nullptr));
   auto stem
     = fmt::format("{}-{:%Y%m%d-%H%M%S}",
-                  checked_subdirectory("runs", scenario_name).string(), now);
+                  checked_subdirectory(runs, scenario_name).string(), now);
   fs::path result{stem};
-  for (int i = 2; fs::exists(result); ++i)
+  for (int i = 2; fs::exists(fs::symlink_status(result)); ++i)
     result = fmt::format("{}-{}", stem, i);
   return result;
-}
-
-void write_file(const fs::path& file, std::string_view content) {
-  atomic_file out{file};
-  out.write(std::as_bytes(std::span{content}));
-  out.commit();
 }
 
 } // namespace caps

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "models/io/atomic_file.hpp"
+
 #include <filesystem>
 #include <map>
 #include <set>
@@ -22,7 +24,8 @@ class output_directory {
 public:
   /// Creates the directory.
   /// @param option command-line flag to name in errors
-  /// @throws input_error if the directory is not empty and `force` is false
+  /// @throws input_error if the directory is not empty and `force` is false, or
+  ///   if a manifest or the backup is a link
   /// @throws error if it cannot be created or earlier results cannot be moved
   output_directory(std::filesystem::path folder, bool force,
                    std::string_view option = "--out");
@@ -100,18 +103,17 @@ void add_to_manifest(const std::filesystem::path& folder,
 void ensure_directory(const std::filesystem::path& folder);
 
 /// Returns `folder / name` for an untrusted name.
-/// @throws input_error unless `name` is a single path component other than "."
-///   and ".."
+/// @throws input_error unless `is_plain_name(name)`
 std::filesystem::path checked_subdirectory(const std::filesystem::path& folder,
                                            const std::string& name);
+
+/// Like `path_beneath`, for the default value of `--out`.
+std::filesystem::path default_location(const std::filesystem::path& folder,
+                                       const std::filesystem::path& relative);
 
 /// Returns "runs/<scenario>-<date>-<time>", with a numeric suffix if that
 /// exists.
 std::filesystem::path
 default_output_directory(const std::string& scenario_name);
-
-/// Writes a file atomically.
-/// @throws error on failure
-void write_file(const std::filesystem::path& file, std::string_view content);
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "models/base/errors.hpp"
+#include "models/io/atomic_file.hpp"
 #include "runtime/recording/debugger/exports.hpp"
 #include "runtime/recording/debugger/gnuplot.hpp"
 #include "runtime/recording/debugger/series.hpp"
@@ -57,7 +58,8 @@ answer plot_command(session& s, words& in) {
   result.json["metric"] = name;
   result.json["axis"] = label_of(axis);
   if (!file.empty()) {
-    run_gnuplot(gnuplot_script(all, name, label_of(axis), file, format));
+    write_file(file,
+               run_gnuplot(gnuplot_script(all, name, label_of(axis), format)));
     result.text = fmt::format("plotted {} into {}\n", name, file.string());
     result.json["file"] = file.string();
     return result;

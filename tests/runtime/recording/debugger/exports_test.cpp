@@ -101,8 +101,7 @@ TEST_CASE_METHOD(fixture, "a failed export names the file", "[exports]") {
 TEST_CASE("gnuplot scripts escape untrusted text", "[exports]") {
   std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}, {-1, {{2, 3}}}};
   auto script = gnuplot_script(all, "it's `date`\nset output 'x'", "step",
-                               "o'file.png", plot_file_format::png);
-  CHECK_THAT(script, contains("set output 'o''file.png'\n"));
+                               plot_file_format::png);
   CHECK_THAT(script, contains("set title 'it''s `date`?set output ''x'''\n"));
   CHECK_THAT(script, contains("$data0 << EOD\n0 1\n1 0.5\nEOD\n"));
   CHECK_THAT(script, contains("title 'node 0', $data1"));
@@ -110,18 +109,16 @@ TEST_CASE("gnuplot scripts escape untrusted text", "[exports]") {
 }
 
 TEST_CASE("gnuplot renders plots if it is installed", "[exports]") {
-  synthetic_recording made;
   std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}};
   for (auto [format, begin] : {std::pair{plot_file_format::png, "\x89PNG"},
                                std::pair{plot_file_format::svg, "<?xml"}}) {
-    auto file = made / "plot";
+    std::string bytes;
     try {
-      run_gnuplot(gnuplot_script(all, "loss", "step", file, format));
+      bytes = run_gnuplot(gnuplot_script(all, "loss", "step", format));
     } catch (const input_error& e) {
       CHECK_THAT(e.what(), contains("gnuplot-nox"));
       return;
     }
-    auto bytes = read_text(file);
     CHECK(bytes.starts_with(begin));
   }
 }
