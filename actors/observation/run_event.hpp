@@ -103,6 +103,9 @@ struct run_end {
   bool degraded = false;
   /// One line each.
   std::vector<std::string> warnings{};
+  /// The nodes that were lost or have left, ascending. No final metric of the
+  /// run includes them.
+  std::vector<node_id> excluded_nodes{};
 };
 
 /// The `status` of a run in summary.json.
