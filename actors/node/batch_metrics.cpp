@@ -11,7 +11,8 @@
 namespace caps {
 
 void batch_metrics::add(const gradient_summary& summary) {
-  auto weight = static_cast<double>(summary.samples);
+  auto weight = summary.weight();
+  weight_ += weight;
   loss_ += summary.loss * weight;
   correct_ += summary.correct;
   samples_ += summary.samples;
@@ -23,14 +24,12 @@ void batch_metrics::add(const gradient_summary& summary) {
 
 void batch_metrics::move_to(node_snapshot& x, const data_shape& shape) {
   constexpr auto unknown = std::numeric_limits<double>::quiet_NaN();
-  auto share = [](double part, int64_t whole) {
-    return whole > 0 ? part / static_cast<double>(whole) : unknown;
-  };
   x.train_samples = samples_;
-  x.train_loss = share(loss_, samples_);
-  x.train_accuracy = shape.classes == 0
-                       ? unknown
-                       : share(static_cast<double>(correct_), samples_);
+  x.train_loss = samples_ > 0 ? loss_ / weight_ : unknown;
+  x.train_accuracy
+    = shape.classes == 0 || samples_ == 0
+        ? unknown
+        : static_cast<double>(correct_) / static_cast<double>(samples_);
   for (const auto& [name, sum] : metric_sums_)
     x.train_metrics.push_back({name, sum / metric_samples_[name]});
   if (shape.has_perplexity && samples_ > 0)
@@ -43,6 +42,9 @@ void batch_metrics::visit_state(state_visitor& visitor) {
   visit_value(visitor, "loss", loss_);
   visit_value(visitor, "correct", correct_);
   visit_value(visitor, "samples", samples_);
+  visit_added(visitor, "count", [&] { visit_value(visitor, "sum", weight_); });
+  if (weight_ == 0)
+    weight_ = static_cast<double>(samples_);
   visit_named_values(visitor, "metric_sums", metric_sums_);
   visit_named_values(visitor, "metric_samples", metric_samples_);
   visitor.leave();

@@ -12,7 +12,7 @@ class state_visitor;
 /// Accumulates training metrics over the batches since the last snapshot.
 class batch_metrics {
 public:
-  /// Adds a batch, weighted by its number of samples.
+  /// Adds a batch, weighted by `summary.weight()`.
   void add(const gradient_summary& summary);
 
   /// Writes the means to `x` and resets the accumulator. Loss and accuracy are
@@ -25,6 +25,9 @@ private:
   double loss_ = 0;
   int64_t correct_ = 0;
   int64_t samples_ = 0;
+  /// Sum of the batches' weights; differs from `samples_` if they are
+  /// fractional.
+  double weight_ = 0;
   /// Sums of the task's metrics, and the number of samples in each.
   named_metrics metric_sums_;
   named_metrics metric_samples_;

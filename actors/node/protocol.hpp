@@ -216,6 +216,11 @@ public:
   /// workers, connected to every server but not to each other.
   virtual server_requirements servers() const { return {}; }
 
+  /// Whether the servers' shards must end at tensor boundaries. Only a protocol
+  /// in which nothing works per tensor may return false.
+  /// @throws input_error if options conflict
+  virtual bool needs_whole_tensors() const { return true; }
+
   /// Whether the peers form a directed ring in place of [topology]. Each
   /// membership view then closes the ring and takes effect immediately. See
   /// `ring_protocol`.

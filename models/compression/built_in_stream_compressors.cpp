@@ -12,6 +12,8 @@ public:
                                           random_stream&) const override {
     return nullptr;
   }
+
+  bool needs_whole_tensors() const override { return false; }
 };
 
 } // namespace

@@ -119,6 +119,8 @@ public:
                         "set error_feedback = false");
   }
 
+  bool needs_whole_tensors() const override { return false; }
+
   bool sums_gradients() const override { return options_.ef21; }
 
 private:

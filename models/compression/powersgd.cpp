@@ -22,17 +22,14 @@ std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
                                         int64_t rank) {
   std::vector<matrix_factors> result;
   for (const auto& x : layout.entries()) {
-    matrix_factors y{1, x.numel, 0};
-    if (x.kind == parameter_kind::weight && x.shape.size() > 1) {
-      matrix_factors thin{x.shape[0], x.numel / x.shape[0], rank};
-      thin.rank = std::min({rank, thin.rows, thin.columns});
-      if (thin.factors_numel() < x.numel)
-        y = thin;
-    }
-    if (y.rank == 0 && !result.empty() && result.back().rank == 0)
-      result.back().columns += y.columns;
+    auto [count, rows, columns] = x.matrices();
+    matrix_factors thin{rows, columns, std::min({rank, rows, columns})};
+    if (is_weight(x.role) && thin.factors_numel() < thin.numel())
+      result.insert(result.end(), static_cast<size_t>(count), thin);
+    else if (!result.empty() && result.back().rank == 0)
+      result.back().columns += x.numel;
     else
-      result.push_back(y);
+      result.push_back({1, x.numel, 0});
   }
   return result;
 }

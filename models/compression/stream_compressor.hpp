@@ -115,6 +115,10 @@ public:
   /// Throws `input_error` if options conflict.
   virtual void check() const {}
 
+  /// Whether the parameters may be sharded only between tensors. Only a
+  /// compressor that ignores the layout may return false.
+  virtual bool needs_whole_tensors() const { return true; }
+
   /// Whether the receiver must accumulate all messages to reconstruct a
   /// gradient (EF21).
   virtual bool sums_gradients() const { return false; }

@@ -74,10 +74,8 @@ private:
 
 size_t add_embedding(parameter_layout& layout, const std::string& name,
                      int64_t count, int64_t width) {
-  auto index
-    = layout.add(name + ".weight", {count, width}, parameter_kind::weight);
-  layout.mark_embedding(index);
-  return index;
+  return layout.add(name + ".weight", {count, width},
+                    parameter_role::embedding);
 }
 
 std::vector<transformer_block>
@@ -97,9 +95,9 @@ void set_gpt_initialization(parameter_layout& layout, int64_t layers) {
     const auto& entry = layout.entries()[i];
     if (entry.name.ends_with("c_proj.weight"))
       layout.set_initial_std(i, residual_std);
-    else if (entry.kind == parameter_kind::weight)
+    else if (is_weight(entry.role))
       layout.set_initial_std(i, gpt_initial_std);
-    else if (entry.kind == parameter_kind::bias)
+    else if (entry.role == parameter_role::bias)
       layout.set_initial_std(i, 0);
   }
 }

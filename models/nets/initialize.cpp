@@ -21,28 +21,16 @@ void draw(const parameter_entry& entry, initialization how,
     return;
   }
   auto fan_in = static_cast<double>(entry.fan_in);
-  switch (entry.kind) {
-    case parameter_kind::norm_weight:
-      x.fill_(1);
-      return;
-    case parameter_kind::norm_bias:
-      x.zero_();
-      return;
-    case parameter_kind::weight:
-      if (how == initialization::he) {
-        x.normal_(0, std::sqrt(2 / fan_in), generator);
-        return;
-      }
-      break;
-    case parameter_kind::bias:
-      if (how == initialization::he) {
-        x.zero_();
-        return;
-      }
-      break;
-  }
-  auto bound = 1 / std::sqrt(fan_in);
-  x.uniform_(-bound, bound, generator);
+  auto role = entry.default_role;
+  auto is_he = how == initialization::he;
+  if (role == parameter_role::norm_weight)
+    x.fill_(1);
+  else if (role == parameter_role::norm_bias || (is_he && !is_weight(role)))
+    x.zero_();
+  else if (is_he)
+    x.normal_(0, std::sqrt(2 / fan_in), generator);
+  else
+    x.uniform_(-1 / std::sqrt(fan_in), 1 / std::sqrt(fan_in), generator);
 }
 
 } // namespace

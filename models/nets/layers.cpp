@@ -52,10 +52,10 @@ int64_t window::positions(int64_t extent) const noexcept {
 linear::linear(parameter_layout& layout, const std::string& name,
                int64_t inputs, int64_t outputs, bool bias)
   : weight_(
-      layout.add(name + ".weight", {outputs, inputs}, parameter_kind::weight)),
+    layout.add(name + ".weight", {outputs, inputs}, parameter_role::matrix)),
     multiply_adds_(inputs * outputs) {
   if (bias)
-    bias_ = layout.add(name + ".bias", {outputs}, parameter_kind::bias);
+    bias_ = layout.add(name + ".bias", {outputs}, parameter_role::bias);
 }
 
 at::Tensor linear::operator()(const forward_pass& pass,
@@ -70,9 +70,9 @@ conv2d::conv2d(parameter_layout& layout, const std::string& name,
                               kernel_.positions(in.width)},
     weight_(layout.add(name + ".weight",
                        {how.filters, in.channels, kernel_.size, kernel_.size},
-                       parameter_kind::weight)),
+                       parameter_role::convolution)),
     bias_(how.bias
-            ? layout.add(name + ".bias", {how.filters}, parameter_kind::bias)
+            ? layout.add(name + ".bias", {how.filters}, parameter_role::bias)
             : 0),
     has_bias_(how.bias),
     multiply_adds_(out_.numel() * in.channels * kernel_.size * kernel_.size) {}
@@ -92,8 +92,8 @@ at::Tensor conv2d::operator()(const forward_pass& pass,
 batch_norm::batch_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels)
   : weight_(
-      layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
-    bias_(layout.add(name + ".bias", {channels}, parameter_kind::norm_bias)),
+    layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
+    bias_(layout.add(name + ".bias", {channels}, parameter_role::norm_bias)),
     running_mean_(layout.add_buffer(name + ".running_mean", {channels}, 0)),
     running_var_(layout.add_buffer(name + ".running_var", {channels}, 1)) {}
 
@@ -112,8 +112,8 @@ at::Tensor batch_norm::operator()(const forward_pass& pass,
 group_norm::group_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels, int64_t groups)
   : weight_(
-      layout.add(name + ".weight", {channels}, parameter_kind::norm_weight)),
-    bias_(layout.add(name + ".bias", {channels}, parameter_kind::norm_bias)),
+    layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
+    bias_(layout.add(name + ".bias", {channels}, parameter_role::norm_bias)),
     groups_(groups) {}
 
 at::Tensor group_norm::operator()(const forward_pass& pass,
@@ -125,9 +125,9 @@ at::Tensor group_norm::operator()(const forward_pass& pass,
 layer_norm::layer_norm(parameter_layout& layout, const std::string& name,
                        int64_t features, bool bias)
   : weight_(
-      layout.add(name + ".weight", {features}, parameter_kind::norm_weight)) {
+    layout.add(name + ".weight", {features}, parameter_role::norm_weight)) {
   if (bias)
-    bias_ = layout.add(name + ".bias", {features}, parameter_kind::norm_bias);
+    bias_ = layout.add(name + ".bias", {features}, parameter_role::norm_bias);
 }
 
 at::Tensor layer_norm::operator()(const forward_pass& pass,

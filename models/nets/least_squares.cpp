@@ -82,15 +82,15 @@ make_least_squares(const data_shape& data,
                    const least_squares_options& options) {
   auto layout = std::make_shared<parameter_layout>();
   if (!options.weight.empty()) {
-    layout->add("fc.weight", options.weight, parameter_kind::weight);
-    layout->add("fc.bias", {options.weight[0]}, parameter_kind::bias);
+    layout->add("fc.weight", options.weight, parameter_role::output);
+    layout->add("fc.bias", {options.weight[0]}, parameter_role::bias);
   } else if (data.sample.size() == 1) {
-    layout->add("fc.weight", {1, data.sample[0]}, parameter_kind::weight);
+    layout->add("fc.weight", {1, data.sample[0]}, parameter_role::output);
   }
   expect_regression_rows(data, layout->numel());
   auto intercept = options.intercept && options.weight.empty();
   if (intercept)
-    layout->add("fc.bias", {1}, parameter_kind::bias);
+    layout->add("fc.bias", {1}, parameter_role::bias);
   return std::make_shared<least_squares_net>(std::move(layout), intercept);
 }
 

@@ -59,10 +59,17 @@ struct gradient_summary {
   double loss = 0;
   /// Correctly classified samples; 0 for regression.
   int64_t correct = 0;
-  /// Samples in the batch, or a Python task's `count`, which may be 0.
+  /// Samples in the batch, or a Python task's `count` rounded up; may be 0.
   int64_t samples = 0;
   /// Means over the batch.
   named_metrics metrics{};
+  /// A Python task's `count`, if that differs from `samples`.
+  std::optional<double> fractional_count{};
+
+  /// The batch's weight in means.
+  double weight() const {
+    return fractional_count.value_or(static_cast<double>(samples));
+  }
 };
 
 /// A stateless model: a parameter layout and a function of (parameters, input).
@@ -83,8 +90,7 @@ public:
   /// Maps a batch [n, sample...] to logits [n, classes], or to [n] for
   /// regression. A language model returns [n, length, vocabulary].
   virtual at::Tensor forward(const forward_pass& pass,
-                             const at::Tensor& input) const
-    = 0;
+                             const at::Tensor& input) const = 0;
 
   /// Returns the scalar training loss. The default is the mean cross entropy of
   /// the logits against class indices or token ids.

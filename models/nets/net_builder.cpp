@@ -124,9 +124,11 @@ net_builder& net_builder::max_pool(const window& how) {
 
 net_builder& net_builder::global_average() {
   shape_ = {in().channels};
-  return append([](const forward_pass&,
-                   const at::Tensor& x) { return at::mean(x, {2, 3}); },
-                true);
+  return append(
+    [](const forward_pass&, const at::Tensor& x) {
+      return at::mean(x, {2, 3});
+    },
+    true);
 }
 
 net_builder& net_builder::flatten() {
@@ -180,6 +182,13 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
 }
 
 std::shared_ptr<const net> net_builder::finish() {
+  // Layers run in the order of their parameters.
+  const auto& entries = layout_->entries();
+  for (auto i = entries.size(); i-- > 0;)
+    if (is_weight(entries[i].role)) {
+      layout_->set_role(i, parameter_role::output);
+      break;
+    }
   return std::make_shared<chain>(std::move(layout_), std::move(layers_),
                                  multiply_adds_);
 }

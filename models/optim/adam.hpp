@@ -44,6 +44,8 @@ public:
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
 
+  bool needs_whole_tensors() const noexcept override { return false; }
+
   void visit_state(state_visitor& visitor) override;
 
 private:

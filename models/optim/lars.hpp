@@ -62,7 +62,7 @@ private:
 
   /// Whether the parameter is excluded from adaptation and decay.
   bool is_excluded(const parameter_entry& entry) const {
-    return options_.weights_only && entry.kind != parameter_kind::weight;
+    return options_.weights_only && !is_weight(entry.role);
   }
 
   lars_options options_;

@@ -1,19 +1,17 @@
 #include "models/optim/muon.hpp"
 
 #include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
 #include "models/base/prefixed_options.hpp"
 #include "models/optim/per_tensor_optimizer.hpp"
 
 #include <ATen/ops/addmm.h>
+#include <ATen/ops/cat.h>
 #include <ATen/ops/zeros_like.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
-
-#include <fnmatch.h>
 
 namespace caps {
 
@@ -39,39 +37,6 @@ double muon_scale(const muon_options& options, double rows, double columns) {
            : 0.2 * std::sqrt(std::max(rows, columns));
 }
 
-/// Removes the embeddings and the output layer, which is either tied to an
-/// embedding or taken to be the last weight.
-void erase_embeddings_and_head(std::vector<parameter_entry>& entries) {
-  auto has_tied_head = std::ranges::any_of(entries, [](const auto& x) {
-    return x.is_embedding && !x.aliases.empty();
-  });
-  std::erase_if(entries, [](const auto& x) {
-    return x.is_embedding || x.shape.size() < 2;
-  });
-  if (!has_tied_head && !entries.empty())
-    entries.pop_back();
-}
-
-/// Removes the entries whose name or alias matches a glob pattern.
-void erase_matching(std::vector<parameter_entry>& entries,
-                    const std::string& pattern, const parameter_layout& model) {
-  auto matches_name = [&](const std::string& name) {
-    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
-  };
-  auto matches = [&](const parameter_entry& x) {
-    return matches_name(x.name) || std::ranges::any_of(x.aliases, matches_name);
-  };
-  if (std::ranges::none_of(model.entries(), matches)) {
-    std::vector<std::string> names;
-    for (const auto& x : model.entries())
-      names.push_back(x.name);
-    throw input_error(fmt::format(
-      "muon: '{}' in adamw_parameters matches no parameter; the model has {}",
-      pattern, name_list(names)));
-  }
-  std::erase_if(entries, matches);
-}
-
 /// Returns the parameters that Muon updates.
 std::vector<parameter_entry>
 muon_matrices(const parameter_layout& model,
@@ -79,25 +44,29 @@ muon_matrices(const parameter_layout& model,
   auto result = model.entries();
   if (result.empty())
     return result;
-  if (adamw_patterns.empty())
-    erase_embeddings_and_head(result);
   for (const auto& pattern : adamw_patterns)
-    erase_matching(result, pattern, model);
-  std::erase_if(result, [](const auto& x) {
-    return x.shape.size() < 2 || x.shape[0] < 2 || x.fan_in < 2;
+    for (auto i : model.matching(pattern, "optimizer.adamw_parameters"))
+      result[i].role = parameter_role::other;
+  std::erase_if(result, [&](const parameter_entry& x) {
+    auto is_hidden
+      = x.role != parameter_role::embedding && x.role != parameter_role::output;
+    auto shape = x.matrices();
+    return !is_weight(x.role) || (!is_hidden && adamw_patterns.empty())
+           || shape.rows < 2 || shape.columns < 2;
   });
   if (result.empty())
-    throw input_error("muon: no hidden weight matrix is left to optimize; use "
-                      "\"adamw\", or change adamw_parameters");
+    throw input_error(
+      "muon: no hidden weight matrix is left to optimize; use "
+      "\"adamw\", or change adamw_parameters or model.parameter_roles");
   return result;
 }
 
 } // namespace
 
-muon::muon(const muon_options& options, int64_t rows, int64_t columns)
-  : optimizer(options.learning_rate), options_(options), rows_(rows),
-    scale_(muon_scale(options, static_cast<double>(rows),
-                      static_cast<double>(columns))) {}
+muon::muon(const muon_options& options, const matrix_shape& shape)
+  : optimizer(options.learning_rate), options_(options), shape_(shape),
+    scale_(muon_scale(options, static_cast<double>(shape.rows),
+                      static_cast<double>(shape.columns))) {}
 
 void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
@@ -107,8 +76,10 @@ void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
   auto direction = options_.nesterov
                      ? gradient.lerp(velocity_, options_.momentum)
                      : velocity_;
-  auto orthogonal
-    = newton_schulz(direction.view({rows_, -1}), options_.ns_steps).flatten();
+  auto matrices = direction.view({-1, shape_.rows, shape_.columns}).unbind();
+  for (auto& x : matrices)
+    x = newton_schulz(x, options_.ns_steps).flatten();
+  auto orthogonal = shape_.count == 1 ? matrices.front() : at::cat(matrices);
   coefficient shrink = 1 - learning_rate() * options_.weight_decay;
   coefficient rate = learning_rate() * scale_;
   fused_pass(element_range{0, weights.numel()}, into(next),
@@ -138,7 +109,7 @@ void muon_factory::describe(option_visitor& visitor) {
                  "learning rate tuned for AdamW (Liu et al. 2025)");
   visitor.texts("adamw_parameters", adamw_parameters_,
                 "glob patterns of the matrices that use AdamW, as vectors "
-                "always do; empty: embeddings and the output layer");
+                "always do; empty: the roles embedding and output");
   prefixed_options adamw{"adamw_", visitor};
   adamw_.describe(adamw);
   if (options_.momentum == 0)
@@ -154,10 +125,10 @@ muon_factory::make(std::shared_ptr<const parameter_layout> layout,
     auto matrix = std::ranges::find(matrices, x.name, &parameter_entry::name);
     if (matrix == matrices.end()) {
       auto single = std::make_shared<parameter_layout>();
-      single->add(x.name, x.shape, x.kind);
+      single->add(x.name, x.shape, x.role);
       result->add(x, adamw_.make(single, like));
     } else if (matrix->numel == x.numel) {
-      result->add(x, std::make_unique<muon>(options_, x.shape[0], x.fan_in));
+      result->add(x, std::make_unique<muon>(options_, x.matrices()));
     } else {
       throw input_error(
         fmt::format("muon needs whole matrices, but '{}' is split "

@@ -20,7 +20,7 @@ struct muon_options {
   std::string adjust_lr = "original";
 };
 
-/// Muon (Jordan et al. 2024) for one matrix, as torch.optim.Muon defines it:
+/// Muon (Jordan et al. 2024) as torch.optim.Muon defines it for each matrix:
 ///
 ///     v = momentum v + (1 - momentum) g
 ///     d = nesterov ? momentum v + (1 - momentum) g : v
@@ -31,8 +31,8 @@ struct muon_options {
 /// which is slow on most CPUs; this class uses the parameters' dtype.
 class muon final : public optimizer {
 public:
-  /// Steps take the row-major matrix as a vector [rows * columns].
-  muon(const muon_options& options, int64_t rows, int64_t columns);
+  /// Steps take the matrices as a vector [count * rows * columns].
+  muon(const muon_options& options, const matrix_shape& shape);
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
@@ -41,14 +41,14 @@ public:
 
 private:
   muon_options options_;
-  int64_t rows_;
+  matrix_shape shape_;
   double scale_;
   /// Undefined before the first step.
   at::Tensor velocity_;
 };
 
 /// Combines Muon for a model's hidden matrices with AdamW for its other
-/// parameters. A convolution kernel is a matrix with one row per filter.
+/// parameters; see `parameter_role` and `parameter_entry::matrices`.
 class muon_factory : public optimizer_factory {
 public:
   void describe(option_visitor& visitor) override;
@@ -61,7 +61,7 @@ public:
 
 private:
   muon_options options_;
-  /// Glob patterns; empty selects the embeddings and the output layer.
+  /// Glob patterns; empty selects the roles `embedding` and `output`.
   std::vector<std::string> adamw_parameters_;
   adam_factory adamw_{/*decoupled_decay=*/true};
 };

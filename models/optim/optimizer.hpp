@@ -26,8 +26,9 @@ public:
   /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }
 
-  /// Whether the parameters may be sharded only between tensors.
-  virtual bool needs_whole_tensors() const noexcept { return false; }
+  /// Whether the parameters may be sharded only between tensors. Only an
+  /// element-wise optimizer may return false.
+  virtual bool needs_whole_tensors() const noexcept { return true; }
 
   /// Saves or restores the optimizer state, including the learning rate.
   virtual void visit_state(state_visitor& visitor);

@@ -51,6 +51,11 @@ void outer_optimizer_choice::check() const {
   make(std::make_shared<parameter_layout>(), at::kFloat);
 }
 
+bool outer_optimizer_choice::needs_whole_tensors() const {
+  return make(std::make_shared<parameter_layout>(), at::kFloat)
+    ->needs_whole_tensors();
+}
+
 std::unique_ptr<optimizer>
 outer_optimizer_choice::make(std::shared_ptr<const parameter_layout> layout,
                              at::TensorOptions like) const {

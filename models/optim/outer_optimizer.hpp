@@ -21,6 +21,9 @@ public:
   /// Throws `input_error` if options conflict.
   void check() const;
 
+  /// See `optimizer::needs_whole_tensors`. Throws as `check` does.
+  bool needs_whole_tensors() const;
+
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions like) const;

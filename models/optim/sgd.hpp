@@ -44,6 +44,8 @@ public:
     return options_.momentum == 0 && options_.weight_decay == 0;
   }
 
+  bool needs_whole_tensors() const noexcept override { return false; }
+
   void visit_state(state_visitor& visitor) override;
 
 private:

@@ -1,9 +1,17 @@
 #include "models/tensor/parameter_layout.hpp"
 
+#include "models/base/errors.hpp"
+#include "models/base/name_list.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <numeric>
+
+#include <fnmatch.h>
 
 namespace caps {
 
@@ -21,21 +29,48 @@ void mix(uint64_t& hash, std::string_view bytes) {
 
 } // namespace
 
+matrix_shape parameter_entry::matrices() const {
+  if (shape.size() < 2 || numel == 0)
+    return {1, 1, numel};
+  if (role != parameter_role::matrix_stack)
+    return {1, shape[0], product(shape, 1)};
+  auto rows = shape.size() - 2;
+  return {numel / product(shape, rows), shape[rows], shape.back()};
+}
+
 size_t parameter_layout::add(std::string name, std::vector<int64_t> shape,
-                             parameter_kind kind) {
+                             parameter_role role) {
   parameter_entry entry;
   entry.name = std::move(name);
   entry.numel = product(shape);
-  entry.offset = numel_;
-  entry.kind = kind;
-  if (kind == parameter_kind::bias && !entries_.empty())
-    entry.fan_in = entries_.back().fan_in;
-  else
-    entry.fan_in = shape.size() > 1 ? product(shape, 1) : entry.numel;
   entry.shape = std::move(shape);
+  entry.offset = numel_;
+  entry.role = entry.default_role = role;
+  entry.fan_in = role == parameter_role::bias && !entries_.empty()
+                   ? entries_.back().fan_in
+                   : entry.matrices().columns;
   numel_ += entry.numel;
   entries_.push_back(std::move(entry));
   return entries_.size() - 1;
+}
+
+std::vector<size_t> parameter_layout::matching(const std::string& pattern,
+                                               std::string_view key) const {
+  auto matches = [&](const std::string& name) {
+    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+  };
+  std::vector<size_t> result;
+  std::vector<std::string> names;
+  for (const auto& x : entries_) {
+    if (matches(x.name) || std::ranges::any_of(x.aliases, matches))
+      result.push_back(names.size());
+    names.push_back(x.name);
+  }
+  if (result.empty())
+    throw input_error(
+      fmt::format("'{}' in {} matches no parameter; the model trains {}",
+                  pattern, key, name_list(names)));
+  return result;
 }
 
 size_t parameter_layout::add_buffer(std::string name,
@@ -71,10 +106,14 @@ parameter_layout part_of(const parameter_layout& whole, int64_t offset,
   for (const auto& entry : whole.entries()) {
     auto first = std::max(entry.offset, offset);
     auto last = std::min(entry.offset + entry.numel, offset + numel);
-    if (last - first == entry.numel)
-      result.add(entry.name, entry.shape, entry.kind);
-    else if (last > first)
-      result.add(entry.name, {last - first}, entry.kind);
+    if (last <= first)
+      continue;
+    auto& part = result.entries_.emplace_back(entry);
+    part.offset = result.numel_;
+    part.numel = last - first;
+    if (part.numel < entry.numel)
+      part.shape = {part.numel};
+    result.numel_ += part.numel;
   }
   if (offset == 0)
     for (const auto& buffer : whole.buffers())
@@ -82,18 +121,17 @@ parameter_layout part_of(const parameter_layout& whole, int64_t offset,
   return result;
 }
 
-std::string_view to_text(parameter_kind kind) {
-  switch (kind) {
-    case parameter_kind::weight:
-      return "weight";
-    case parameter_kind::bias:
-      return "bias";
-    case parameter_kind::norm_weight:
-      return "norm_weight";
-    case parameter_kind::norm_bias:
-      return "norm_bias";
-  }
-  return "?";
+std::string_view to_text(parameter_role role) {
+  return parameter_role_names[static_cast<size_t>(role)];
+}
+
+parameter_role parse_parameter_role(std::string_view text) {
+  const auto& names = parameter_role_names;
+  auto i = std::ranges::find(names, text);
+  if (i == names.end())
+    throw input_error(fmt::format("unknown parameter role '{}'; known: {}",
+                                  text, fmt::join(names, ", ")));
+  return static_cast<parameter_role>(i - names.begin());
 }
 
 std::string shape_text(const std::vector<int64_t>& shape) {

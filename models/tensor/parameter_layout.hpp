@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -9,17 +10,44 @@
 
 namespace caps {
 
-/// Role of a parameter. Determines its initialization and whether weight decay
-/// and LARS apply.
-enum class parameter_kind : uint8_t {
-  /// Kernel or matrix of a convolution, linear or embedding layer.
-  weight,
-  /// Bias of a convolution or linear layer.
+/// What a parameter does in its model. Optimizers and compressors choose by
+/// role, never by shape, name or position.
+enum class parameter_role : uint8_t {
+  /// Weight of a hidden linear or recurrent layer.
+  matrix,
+  /// Independent matrices in the last two dimensions, such as the experts of a
+  /// mixture of experts.
+  matrix_stack,
+  /// Kernel of a hidden convolution: a matrix with one row per filter.
+  convolution,
+  /// A lookup table or learned positions, also if the output layer shares it.
+  embedding,
+  /// Weight of a layer that computes the model's output.
+  output,
   bias,
   /// Scale of a normalization layer.
   norm_weight,
   /// Shift of a normalization layer.
   norm_bias,
+  /// Any other scalar or vector, such as a temperature or a gate.
+  other,
+};
+
+/// The names of the roles in scenarios and outputs, in the order above.
+inline constexpr std::array<std::string_view, 9> parameter_role_names{
+  "matrix", "matrix_stack", "convolution", "embedding", "output",
+  "bias",   "norm_weight",  "norm_bias",   "other"};
+
+/// Whether the role is not a bias, part of a normalization layer, or `other`.
+constexpr bool is_weight(parameter_role role) noexcept {
+  return role <= parameter_role::output;
+}
+
+/// A parameter viewed as `count` consecutive row-major matrices.
+struct matrix_shape {
+  int64_t count = 1;
+  int64_t rows = 1;
+  int64_t columns = 1;
 };
 
 /// One parameter tensor within the flat parameter vector.
@@ -31,18 +59,21 @@ struct parameter_entry {
   int64_t offset = 0;
   /// Number of elements, the product of `shape`.
   int64_t numel = 0;
-  parameter_kind kind = parameter_kind::weight;
-  /// Inputs per output unit: the product of all dimensions but the first, or
-  /// the length of a 1-D tensor. A bias inherits the fan-in of the preceding
-  /// weight.
+  parameter_role role = parameter_role::matrix;
+  /// The role before a scenario overrides it. Determines the initialization.
+  parameter_role default_role = parameter_role::matrix;
+  /// Inputs per output unit: the columns of `matrices()`. A bias inherits the
+  /// fan-in of the preceding weight.
   int64_t fan_in = 0;
   /// Other state dictionary names of a tied parameter.
   std::vector<std::string> aliases{};
-  /// Whether the weight is a lookup table.
-  bool is_embedding = false;
   /// If set, the parameter starts from N(0, initial_std^2) whatever the
   /// initialization scheme.
   std::optional<double> initial_std{};
+
+  /// Unless the role is `matrix_stack`, this is one matrix whose rows are the
+  /// first dimension. A vector or scalar is one row.
+  matrix_shape matrices() const;
 };
 
 /// One buffer, such as BatchNorm statistics, within the flat buffer vector.
@@ -60,14 +91,29 @@ struct buffer_entry {
 class parameter_layout {
 public:
   /// Appends a parameter and returns its index.
-  size_t add(std::string name, std::vector<int64_t> shape, parameter_kind kind);
+  size_t add(std::string name, std::vector<int64_t> shape, parameter_role role);
 
   /// Ties `name` to the parameter at `index`.
   void add_alias(std::string name, size_t index) {
     entries_.at(index).aliases.push_back(std::move(name));
   }
 
-  void mark_embedding(size_t index) { entries_.at(index).is_embedding = true; }
+  /// Sets the role that the model gives to the parameter at `index`.
+  void set_role(size_t index, parameter_role role) {
+    entries_.at(index).role = entries_.at(index).default_role = role;
+  }
+
+  /// Replaces the role, but not the initialization.
+  void override_role(size_t index, parameter_role role) {
+    entries_.at(index).role = role;
+  }
+
+  /// Returns the indices of the parameters whose name or alias matches a glob
+  /// pattern.
+  /// @param key names the pattern's option in the error
+  /// @throws input_error if there is none
+  std::vector<size_t> matching(const std::string& pattern,
+                               std::string_view key) const;
 
   void set_initial_std(size_t index, double value) {
     entries_.at(index).initial_std = value;
@@ -115,14 +161,17 @@ private:
 };
 
 /// Returns the layout of the shard [offset, offset + numel). A partially
-/// covered parameter becomes a 1-D entry of the same kind. Buffers belong to
+/// covered parameter becomes a 1-D entry of the same role. Buffers belong to
 /// the shard at offset 0.
 /// @pre the range is within `whole`
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel);
 
-/// "weight", "bias", ...
-std::string_view to_text(parameter_kind kind);
+std::string_view to_text(parameter_role role);
+
+/// The inverse of `to_text`.
+/// @throws input_error that lists the roles
+parameter_role parse_parameter_role(std::string_view text);
 
 /// Formats a shape, such as "[6, 1, 5, 5]".
 std::string shape_text(const std::vector<int64_t>& shape);

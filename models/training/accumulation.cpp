@@ -16,10 +16,12 @@ double add_batch_summary(gradient_summary& total,
                          const gradient_summary& next) {
   if (next.samples == 0)
     return 0;
+  auto weight = total.weight() + next.weight();
   total.samples += next.samples;
   total.correct += next.correct;
-  auto fraction
-    = static_cast<double>(next.samples) / static_cast<double>(total.samples);
+  if (total.fractional_count || next.fractional_count)
+    total.fractional_count = weight;
+  auto fraction = next.weight() / weight;
   total.loss += fraction * (next.loss - total.loss);
   for (const auto& [name, value] : next.metrics) {
     auto& mean = total.metrics.try_emplace(name, value).first->second;

@@ -33,8 +33,9 @@ evaluation_sum evaluate_text(const net& model, const at::Tensor& weights,
                              const at::Tensor& buffers, const batch& samples) {
   constexpr int64_t tokens_per_pass = 1024;
   auto step = std::max<int64_t>(1, tokens_per_pass / samples.target.size(1));
-  evaluation_sum result{.count = samples.target.size(0)};
-  for (int64_t i = 0; i < result.count; i += step) {
+  auto size = samples.target.size(0);
+  evaluation_sum result{.count = static_cast<double>(size)};
+  for (int64_t i = 0; i < size; i += step) {
     auto [logits, tokens]
       = predict_batch(model, weights, buffers,
                       {samples.input.slice(0, i, i + step),
@@ -76,10 +77,10 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
     return evaluate_text(model, weights, buffers, samples);
   auto [output, target] = predict_batch(model, weights, buffers, samples);
   evaluation_sum result;
-  result.count = samples.target.size(0);
+  result.count = static_cast<double>(samples.target.size(0));
   result.loss = model.loss(output, target).item().toDouble();
   if (!model.sums_loss())
-    result.loss *= static_cast<double>(result.count);
+    result.loss *= result.count;
   // Integer targets are class labels.
   if (target.scalar_type() == at::kLong)
     result.correct = count_correct(output, target, top);
@@ -88,7 +89,7 @@ evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
 
 evaluation_sum combine(std::span<const evaluation_sum> sums) {
   evaluation_sum result;
-  std::map<std::string, int64_t> counts;
+  std::map<std::string, double> counts;
   for (const auto& sum : sums) {
     result.loss += sum.loss;
     result.correct += sum.correct;
@@ -101,15 +102,14 @@ evaluation_sum combine(std::span<const evaluation_sum> sums) {
     }
   }
   for (const auto& [name, count] : counts)
-    result.metrics[name]
-      *= static_cast<double>(result.count) / static_cast<double>(count);
+    result.metrics[name] *= result.count / count;
   return result;
 }
 
 evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape) {
   if (sum.count == 0)
     throw input_error("cannot evaluate an empty set of samples");
-  auto count = static_cast<double>(sum.count);
+  auto count = sum.count;
   evaluation result;
   result.loss = sum.loss / count;
   if (shape.classes > 0)

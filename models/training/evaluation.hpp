@@ -22,8 +22,8 @@ struct evaluation_sum {
   double loss = 0;
   /// Samples whose class is among the top-k logits; 0 for regression.
   int64_t correct = 0;
-  /// Samples in the sum.
-  int64_t count = 0;
+  /// Samples in the sum, or a Python task's `count`, which may be fractional.
+  double count = 0;
   /// Sums over the samples.
   named_metrics metrics{};
 };

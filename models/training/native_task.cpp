@@ -10,8 +10,9 @@ namespace {
 
 class native_task final : public task {
 public:
-  native_task(std::shared_ptr<const net> model, preset_weights start)
-    : task({.layout = model->layout_ptr(),
+  native_task(std::shared_ptr<const net> model, preset_weights start,
+              std::shared_ptr<const parameter_layout> layout)
+    : task({.layout = layout != nullptr ? layout : model->layout_ptr(),
             .start = std::move(start),
             .multiply_adds = model->multiply_adds(),
             .sums_loss = model->sums_loss()}),
@@ -52,11 +53,13 @@ private:
 
 } // namespace
 
-std::shared_ptr<const task> make_native_task(std::shared_ptr<const net> model,
-                                             preset_weights start) {
+std::shared_ptr<const task>
+make_native_task(std::shared_ptr<const net> model, preset_weights start,
+                 std::shared_ptr<const parameter_layout> layout) {
   if (!start.weights.defined() && model->start() != nullptr)
     start = *model->start();
-  return std::make_shared<native_task>(std::move(model), std::move(start));
+  return std::make_shared<native_task>(std::move(model), std::move(start),
+                                       std::move(layout));
 }
 
 } // namespace caps

@@ -8,7 +8,9 @@ namespace caps {
 
 /// Returns a task that runs a C++ model on the calling thread.
 /// @param start initial values; by default those supplied with the model
-std::shared_ptr<const task> make_native_task(std::shared_ptr<const net> model,
-                                             preset_weights start = {});
+/// @param layout the model's layout with other roles; by default its own
+std::shared_ptr<const task>
+make_native_task(std::shared_ptr<const net> model, preset_weights start = {},
+                 std::shared_ptr<const parameter_layout> layout = nullptr);
 
 } // namespace caps

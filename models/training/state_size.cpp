@@ -12,7 +12,7 @@ namespace {
 
 std::shared_ptr<const parameter_layout> single_matrix() {
   auto result = std::make_shared<parameter_layout>();
-  result->add("weight", {128, 128}, parameter_kind::weight);
+  result->add("weight", {128, 128}, parameter_role::matrix);
   return result;
 }
 
@@ -24,9 +24,7 @@ miniature_of(const parameter_layout& model) {
   for (auto x : model.entries()) {
     for (auto& extent : x.shape)
       extent = std::min(extent, extent_max);
-    auto index = result->add(x.name, x.shape, x.kind);
-    if (x.is_embedding)
-      result->mark_embedding(index);
+    auto index = result->add(x.name, x.shape, x.role);
     for (const auto& alias : x.aliases)
       result->add_alias(alias, index);
   }

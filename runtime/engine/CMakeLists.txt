@@ -16,6 +16,7 @@ caps_sources(engine GROUP engine
   metric_probe.cpp
   node_data.cpp
   observation_log.cpp
+  parameter_roles.cpp
   parameter_shards.cpp
   plan.cpp
   real_compute.cpp

@@ -337,7 +337,7 @@ void find_task_conflicts(const run_plan& plan, source_map& places) {
         "data.node_sizes"});
   idle("model", "the task provides the model",
        {"model.init_from", "model.init_from_digest", "model.dtype",
-        "model.device"});
+        "model.device", "model.parameter_roles"});
   for (auto key : {"training.loss", "training.label_smoothing"})
     idle(key, "the task provides the loss");
   if (!plan.data.node_sizes.empty())

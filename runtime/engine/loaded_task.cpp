@@ -8,6 +8,7 @@
 #include "models/training/native_task.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/node_data.hpp"
+#include "runtime/engine/parameter_roles.hpp"
 #include "runtime/engine/python/python_task.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -65,8 +66,12 @@ loaded_task load_native_task(const scenario& x, const source_map& places) {
   auto start = places.locate("model.init_from", [&] {
     return load_initial_weights(x, model->layout());
   });
-  return {make_native_task(std::move(model), std::move(start)),
-          std::move(data)};
+  auto layout = places.locate("model.parameter_roles", [&] {
+    return with_parameter_roles(model->layout(), x.parameter_roles);
+  });
+  return {
+    make_native_task(std::move(model), std::move(start), std::move(layout)),
+    std::move(data)};
 }
 
 const torchscript_options* torchscript_of(const scenario& x) {

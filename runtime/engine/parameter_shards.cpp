@@ -20,7 +20,7 @@ void align_to_tensors(std::vector<int64_t>& boundaries,
   auto servers = std::ssize(boundaries) - 1;
   if (servers > std::ssize(starts))
     throw input_error(
-      fmt::format("protocol.servers: the optimizer needs whole "
+      fmt::format("protocol.servers: an optimizer or compressor needs whole "
                   "tensors, so this model allows at most {} servers",
                   starts.size()));
   auto start = starts.begin();

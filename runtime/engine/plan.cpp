@@ -53,7 +53,11 @@ std::vector<server_shard> shard_parameters(const run_plan& plan,
                                            const source_map& places) {
   if (servers == 0)
     return {};
-  auto whole_tensors = probe_optimizer(plan, places)->needs_whole_tensors();
+  auto whole_tensors
+    = probe_optimizer(plan, places)->needs_whole_tensors()
+      || places.locate("protocol", [&] {
+           return plan.content.protocol.factory()->needs_whole_tensors();
+         });
   auto offsets = places.locate("protocol.servers", [&] {
     return shard_boundaries(plan.model->layout(), servers, whole_tensors);
   });

@@ -127,6 +127,8 @@ struct scenario {
   bool shared_init = true;
   std::string init_from;
   file_digest init_from_digest;
+  /// Roles by glob pattern, as an inline TOML table.
+  std::string parameter_roles = "{}";
   std::string dtype = "float32";
   std::string device = "cpu";
 

@@ -136,6 +136,10 @@ public:
     return options_.serving.demand();
   }
 
+  bool needs_whole_tensors() const override {
+    return options_.serving.needs_whole_tensors();
+  }
+
   int64_t local_steps() const override { return options_.local_steps; }
 
   used_settings uses(const exchange_plan&) const override {

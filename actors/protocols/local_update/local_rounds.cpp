@@ -82,6 +82,12 @@ server_requirements local_rounds_factory::servers() const {
   return serving_.demand();
 }
 
+bool local_rounds_factory::needs_whole_tensors() const {
+  return serving_.needs_whole_tensors()
+         || make_outer(std::make_shared<parameter_layout>(), at::kFloat)
+              ->needs_whole_tensors();
+}
+
 used_settings
 local_rounds_factory::uses(const exchange_plan& communication) const {
   if (serving_.servers > 0)

@@ -50,6 +50,7 @@ class local_rounds_factory : public peer_rounds_factory {
 public:
   void describe(option_visitor& visitor) override;
   server_requirements servers() const final;
+  bool needs_whole_tensors() const final;
   used_settings uses(const exchange_plan& communication) const final;
   std::unique_ptr<protocol> make(node_context& node) const final;
   round_cost cost(const node_setting& node) const final;
@@ -65,8 +66,7 @@ private:
 
   virtual std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
-             at::TensorOptions like) const
-    = 0;
+             at::TensorOptions like) const = 0;
 
   virtual std::string_view name() const = 0;
 

@@ -218,6 +218,11 @@ public:
     return options_.serving.demand();
   }
 
+  bool needs_whole_tensors() const override {
+    return options_.serving.needs_whole_tensors()
+           || outer_.needs_whole_tensors();
+  }
+
   int64_t local_steps() const override { return options_.local_steps; }
 
   used_settings uses(const exchange_plan&) const override {

@@ -177,6 +177,10 @@ public:
     return options_.serving.demand();
   }
 
+  bool needs_whole_tensors() const override {
+    return options_.serving.needs_whole_tensors();
+  }
+
   used_settings uses(const exchange_plan&) const override {
     return used_with_servers();
   }

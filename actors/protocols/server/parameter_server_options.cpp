@@ -13,7 +13,7 @@ namespace caps {
 void parameter_server_options::describe(option_visitor& visitor) {
   std::string none = servers_min == 0 ? "; 0: peer-to-peer" : "";
   visitor.integer("servers", servers, {.min = servers_min, .max = 10'000},
-                  "number of parameter servers, each holding an equal shard; "
+                  "number of parameter servers, each holding one shard; "
                   "their ids follow the workers'"
                     + none);
   visitor.integer(
@@ -54,6 +54,11 @@ void check(const parameter_server_options& options, const node_setting& node,
   if (options.shared_steps && options.servers > 1)
     throw input_error(fmt::format(
       "{}: shared_steps requires a single server; set servers = 1", protocol));
+  if (options.aggregation.needs_center() && options.servers > 1)
+    throw input_error(
+      fmt::format("{}: {} needs the norm of a whole update, but each server "
+                  "sees only its shard; set servers = 1",
+                  protocol, options.aggregation.name()));
   options.compression.factory().check();
   if (options.compress_pulls && options.compression.none())
     throw input_error(

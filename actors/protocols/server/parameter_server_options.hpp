@@ -40,6 +40,10 @@ struct parameter_server_options {
 
   void describe(option_visitor& visitor);
 
+  bool needs_whole_tensors() const {
+    return compression.factory().needs_whole_tensors();
+  }
+
   server_requirements demand() const {
     return {servers, asynchronous, servers > 0 ? min_workers : 0, shared_steps,
             workers_update};

@@ -59,10 +59,10 @@ template <class Real>
 void draw(const parameter_layout& layout, const at::Tensor& origin,
           const at::Tensor& to, random_stream& stream) {
   for (const auto& entry : layout.entries()) {
-    if (entry.kind != parameter_kind::weight || entry.numel == 0)
+    if (!is_weight(entry.role) || entry.numel == 0)
       continue;
-    // A 1-D weight is a single filter.
-    auto filters = entry.shape.size() > 1 ? entry.shape[0] : 1;
+    auto view = entry.matrices();
+    auto filters = view.count * view.rows;
     auto size = entry.numel / filters;
     for (int64_t i = 0; i < filters; ++i) {
       auto at = entry.offset + i * size;

@@ -1,6 +1,7 @@
 #include "runtime/engine/python/python_task.hpp"
 
 #include "models/data/private_data.hpp"
+#include "runtime/engine/parameter_roles.hpp"
 #include "runtime/engine/python/remote_dataset.hpp"
 #include "runtime/engine/python/worker_pool.hpp"
 
@@ -8,6 +9,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 #include <functional>
 #include <numeric>
@@ -78,7 +80,10 @@ public:
       worker.assign(tensors.weights, tensors.buffers);
       auto reply = worker.call("gradient", message);
       result = scores_of_reply<gradient_summary>(reply);
-      reply.fields.at("count").get_to(result.samples);
+      auto count = reply.fields.at("count").get<double>();
+      result.samples = static_cast<int64_t>(std::ceil(count));
+      if (count != result.weight())
+        result.fractional_count = count;
       tensors.gradient.copy_(worker.gradient());
       if (layout().buffer_numel() > 0)
         tensors.buffers.copy_(worker.buffers());
@@ -162,29 +167,22 @@ private:
   mutable python_worker_pool pool_;
 };
 
-parameter_kind parse_parameter_kind(const std::string& text) {
-  using enum parameter_kind;
-  for (auto kind : {bias, norm_weight, norm_bias})
-    if (text == to_text(kind))
-      return kind;
-  return weight;
-}
-
-task_description describe_worker_task(const python_worker& worker) {
+task_description describe_worker_task(const python_worker& worker,
+                                      const scenario& content) {
   const auto& fields = worker.description().fields;
-  auto layout = std::make_shared<parameter_layout>();
+  parameter_layout layout;
   for (const auto& x : fields.at("parameters")) {
-    auto index = layout->add(x.at("name"), x.at("shape"),
-                             parse_parameter_kind(x.at("kind")));
-    if (x.at("kind") == "embedding")
-      layout->mark_embedding(index);
+    auto index
+      = layout.add(x.at("name"), x.at("shape"),
+                   parse_parameter_role(x.at("role").get<std::string>()));
     for (const auto& alias : x.at("aliases"))
-      layout->add_alias(alias, index);
+      layout.add_alias(alias, index);
   }
   for (const auto& x : fields.at("buffers"))
-    layout->add_buffer(x.at("name"), x.at("shape"), 0);
-  layout->local_buffer_numel(fields.at("local_buffer_numel"));
-  return {.layout = std::move(layout),
+    layout.add_buffer(x.at("name"), x.at("shape"), 0);
+  layout.local_buffer_numel(fields.at("local_buffer_numel"));
+  return {.layout
+          = with_parameter_roles(std::move(layout), content.parameter_roles),
           .start = {worker.weights().clone(), worker.buffers().clone()},
           .is_dynamic = true,
           .is_fork_safe = false};
@@ -200,11 +198,12 @@ python_worker_config common_worker_config(const scenario& x) {
           .timeout = x.task.timeout};
 }
 
-loaded_task adopt_worker(std::unique_ptr<python_worker> first,
+loaded_task adopt_worker(const scenario& x,
+                         std::unique_ptr<python_worker> first,
                          python_worker_config config, dataset_pair data) {
   for (const auto& text : first->description().fields.at("warnings"))
     data.warnings.push_back(text);
-  auto description = describe_worker_task(*first);
+  auto description = describe_worker_task(*first, x);
   auto needs_float64 = first->weights().scalar_type() == at::kDouble;
   return {std::make_shared<python_task>(std::move(description),
                                         std::move(config), std::move(first)),
@@ -229,7 +228,7 @@ loaded_task start_python_task(const scenario& x) {
   config.settings["node_sizes"] = x.node_sizes;
   auto first = std::make_unique<python_worker>(config);
   auto description = first->description();
-  auto result = adopt_worker(std::move(first), std::move(config), {});
+  auto result = adopt_worker(x, std::move(first), std::move(config), {});
   std::function<node_data_summary(int64_t)> load_node;
   if (!x.node_sizes.empty())
     load_node = std::bind_front(
@@ -271,7 +270,7 @@ loaded_task start_torchscript_task(const scenario& x,
   config.trial_batch = tensors_of_batch(
     probe->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
   auto first = std::make_unique<python_worker>(config);
-  return adopt_worker(std::move(first), std::move(config), std::move(data));
+  return adopt_worker(x, std::move(first), std::move(config), std::move(data));
 }
 
 } // namespace caps

@@ -193,8 +193,7 @@ evaluated_checkpoint measure(const fs::path& file,
   else if (!std::isfinite(result.found.loss))
     result.divergence = "its loss is not finite";
   if (options.top_k > 1 && result.found.accuracy)
-    result.top = static_cast<double>(sum_of(options.top_k).correct)
-                 / static_cast<double>(sum.count);
+    result.top = static_cast<double>(sum_of(options.top_k).correct) / sum.count;
   return result;
 }
 

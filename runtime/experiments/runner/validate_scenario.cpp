@@ -22,6 +22,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <regex>
 #include <sstream>
 
 namespace caps {
@@ -205,6 +206,34 @@ void print_shards(const run_plan& plan, const class_counts& classes) {
   }
 }
 
+/// Prints each parameter's role. Names that differ only in a layer's index
+/// share a line.
+void print_roles(const parameter_layout& layout) {
+  static const std::regex index{R"((^|\.)\d+(?=\.))"};
+  using group = std::vector<const parameter_entry*>;
+  std::vector<std::pair<std::string, group>> groups;
+  for (const auto& x : layout.entries()) {
+    auto pattern = std::regex_replace(x.name, index, "$1*");
+    auto i = std::ranges::find_if(groups, [&](const auto& other) {
+      const auto& y = *other.second.front();
+      return other.first == pattern && y.shape == x.shape && y.role == x.role
+             && y.default_role == x.default_role;
+    });
+    (i == groups.end() ? groups.emplace_back(pattern, group{}) : *i)
+      .second.push_back(&x);
+  }
+  print("# parameter roles (model.parameter_roles overrides them):\n");
+  for (const auto& [pattern, members] : groups) {
+    const auto& x = *members.front();
+    print("#   {:<13}{} {}{}{}\n", to_text(x.role),
+          members.size() > 1 ? pattern : x.name, shape_text(x.shape),
+          members.size() > 1 ? fmt::format(", {} tensors", members.size()) : "",
+          x.role == x.default_role
+            ? ""
+            : fmt::format(", instead of {}", to_text(x.default_role)));
+  }
+}
+
 json_object graph_json(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
   const auto& facts = plan.mixing_properties;
@@ -234,6 +263,9 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
   for (size_t i = 0; i < classes.size(); ++i)
     shards.push_back(
       {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
+  auto roles = json_object::array();
+  for (const auto& x : layout.entries())
+    roles.push_back({{"name", x.name}, {"role", to_text(x.role)}});
   auto servers = plan.environment->servers.size();
   json_object result{
     {"file", options.scenario.string()},
@@ -242,6 +274,7 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
     {"parameters", layout.numel()},
     {"parameter_bytes", vector_bytes(plan)},
+    {"parameter_roles", roles},
     {"buffers", layout.buffer_numel()},
     {"multiply_adds", plan.model->describe().multiply_adds},
     {"steps", steps_per_node(plan)},
@@ -307,6 +340,7 @@ exit_code validate_scenario(const run_options& options,
   print_cost(plan);
   print_estimate(options, costs);
   print_shards(plan, classes);
+  print_roles(plan.model->layout());
   print("\n{}", to_toml(plan.content));
   flush_standard_output();
   return exit_code::success;

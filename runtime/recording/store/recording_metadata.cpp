@@ -25,7 +25,7 @@ std::string layout_text(const parameter_layout& layout) {
                       {"shape", x.shape},
                       {"offset", x.offset},
                       {"numel", x.numel},
-                      {"kind", to_text(x.kind)}});
+                      {"kind", to_text(x.role)}});
   for (const auto& x : layout.buffers())
     result.push_back({{"name", x.name},
                       {"shape", x.shape},

@@ -68,6 +68,7 @@ json first_layer_feature_maps(const task& model, const at::Tensor& weights,
   const auto& entries = model.layout().entries();
   const auto& first = entries.front();
   if (input_image.dim() != 4 || first.shape.size() != 4
+      || first.default_role != parameter_role::convolution
       || first.shape[1] != input_image.size(1) || first.shape[0] > maps_shown)
     return nullptr;
   auto part = [&](const parameter_entry& x) {
@@ -75,7 +76,7 @@ json first_layer_feature_maps(const task& model, const at::Tensor& weights,
   };
   c10::optional<at::Tensor> bias;
   if (entries.size() > 1 && entries[1].shape == std::vector{first.shape[0]}
-      && entries[1].name.ends_with("bias"))
+      && entries[1].role == parameter_role::bias)
     bias = part(entries[1]);
   auto seen = at::conv2d(input_image, part(first), bias).relu();
   auto maps = json::array();

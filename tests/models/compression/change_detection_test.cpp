@@ -21,9 +21,9 @@ namespace {
 
 caps::parameter_layout example_layout() {
   caps::parameter_layout result;
-  result.add("a", {10'000}, caps::parameter_kind::weight);
-  result.add("b", {10}, caps::parameter_kind::weight);
-  result.add("c", {4}, caps::parameter_kind::weight);
+  result.add("a", {10'000}, caps::parameter_role::matrix);
+  result.add("b", {10}, caps::parameter_role::matrix);
+  result.add("c", {4}, caps::parameter_role::matrix);
   return result;
 }
 

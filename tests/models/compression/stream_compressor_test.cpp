@@ -29,9 +29,9 @@ using caps::test::option_values;
 const caps::parameter_layout& layout() {
   static const auto result = [] {
     caps::parameter_layout x;
-    x.add("a", {100, 10}, caps::parameter_kind::weight);
-    x.add("b", {20}, caps::parameter_kind::bias);
-    x.add("c", {300}, caps::parameter_kind::weight);
+    x.add("a", {100, 10}, caps::parameter_role::matrix);
+    x.add("b", {20}, caps::parameter_role::bias);
+    x.add("c", {300}, caps::parameter_role::matrix);
     return x;
   }();
   return result;

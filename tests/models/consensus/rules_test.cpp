@@ -29,11 +29,11 @@ namespace {
 /// Three layers, the second longer than a block.
 caps::parameter_layout example_layout() {
   caps::parameter_layout result;
-  result.add("a.weight", {3, 5}, caps::parameter_kind::weight);
-  result.add("a.bias", {3}, caps::parameter_kind::bias);
-  result.add("b.weight", {61, 67}, caps::parameter_kind::weight);
-  result.add("c.weight", {9}, caps::parameter_kind::norm_weight);
-  result.add("c.bias", {9}, caps::parameter_kind::norm_bias);
+  result.add("a.weight", {3, 5}, caps::parameter_role::matrix);
+  result.add("a.bias", {3}, caps::parameter_role::bias);
+  result.add("b.weight", {61, 67}, caps::parameter_role::matrix);
+  result.add("c.weight", {9}, caps::parameter_role::norm_weight);
+  result.add("c.bias", {9}, caps::parameter_role::norm_bias);
   return result;
 }
 
@@ -353,7 +353,7 @@ TEST_CASE("rules reject mismatched vectors", "[rules]") {
   }
   vectors x{at::kDouble};
   caps::parameter_layout other;
-  other.add("w", {3}, caps::parameter_kind::weight);
+  other.add("w", {3}, caps::parameter_role::matrix);
   CHECK_THROWS_WITH(
     caps::pdmm_sgd({}, 0.1, other, x.weights, x.gradient, x.edges, x.weights),
     contains("but the model has 3"));

@@ -199,9 +199,9 @@ TEST_CASE("saving random state does not disturb it", "[state_archive]") {
 
 TEST_CASE("every optimizer resumes bit for bit", "[state_archive]") {
   auto layout = std::make_shared<parameter_layout>();
-  layout->add("fc.weight", {3, 4}, parameter_kind::weight);
-  layout->add("fc.bias", {3}, parameter_kind::bias);
-  layout->add("head.weight", {2, 3}, parameter_kind::weight);
+  layout->add("fc.weight", {3, 4}, parameter_role::matrix);
+  layout->add("fc.bias", {3}, parameter_role::bias);
+  layout->add("head.weight", {2, 3}, parameter_role::matrix);
   auto n = layout->numel();
   auto random = [&](uint64_t seed) {
     auto generator = at::make_generator<at::CPUGeneratorImpl>(seed);

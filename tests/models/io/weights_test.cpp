@@ -18,8 +18,8 @@ namespace {
 
 parameter_layout small_layout() {
   parameter_layout x;
-  x.add("fc.weight", {2, 3}, parameter_kind::weight);
-  x.add("fc.bias", {2}, parameter_kind::bias);
+  x.add("fc.weight", {2, 3}, parameter_role::matrix);
+  x.add("fc.bias", {2}, parameter_role::bias);
   x.add_buffer("bn.running_mean", {4}, 0);
   return x;
 }

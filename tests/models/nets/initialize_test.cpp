@@ -26,10 +26,10 @@ std::vector<at::Tensor> draw(const parameter_layout& layout, initialization how,
 /// A layout with one parameter of each kind, large enough for statistics.
 parameter_layout every_kind() {
   parameter_layout x;
-  x.add("w", {400, 100}, parameter_kind::weight);
-  x.add("b", {4'000}, parameter_kind::bias);
-  x.add("n.weight", {5}, parameter_kind::norm_weight);
-  x.add("n.bias", {5}, parameter_kind::norm_bias);
+  x.add("w", {400, 100}, parameter_role::matrix);
+  x.add("b", {4'000}, parameter_role::bias);
+  x.add("n.weight", {5}, parameter_role::norm_weight);
+  x.add("n.bias", {5}, parameter_role::norm_bias);
   x.add_buffer("n.running_mean", {5}, 0);
   x.add_buffer("n.running_var", {5}, 1);
   return x;

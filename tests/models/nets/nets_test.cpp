@@ -177,7 +177,7 @@ TEST_CASE("the gradient of least squares is A'(Ax - b)", "[nets]") {
   REQUIRE(entries.size() == 2);
   CHECK(entries[0].fan_in == 2);
   CHECK(entries[1].fan_in == 2);
-  CHECK(entries[1].kind == parameter_kind::bias);
+  CHECK(entries[1].role == parameter_role::bias);
   auto a = random_input(data, 12, 2, at::kDouble);
   auto b = random_target(data, 12);
   compute_gradient(*node.model, {node.weights, node.gradient, node.buffers},

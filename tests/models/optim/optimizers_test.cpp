@@ -20,10 +20,10 @@ namespace {
 
 std::shared_ptr<const caps::parameter_layout> example_layout() {
   auto result = std::make_shared<caps::parameter_layout>();
-  result->add("a.weight", {60, 50}, caps::parameter_kind::weight);
-  result->add("a.bias", {60}, caps::parameter_kind::bias);
-  result->add("b.weight", {7}, caps::parameter_kind::norm_weight);
-  result->add("b.bias", {7}, caps::parameter_kind::norm_bias);
+  result->add("a.weight", {60, 50}, caps::parameter_role::matrix);
+  result->add("a.bias", {60}, caps::parameter_role::bias);
+  result->add("b.weight", {7}, caps::parameter_role::norm_weight);
+  result->add("b.bias", {7}, caps::parameter_role::norm_bias);
   return result;
 }
 

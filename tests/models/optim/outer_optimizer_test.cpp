@@ -21,7 +21,7 @@ constexpr int64_t length = 5;
 
 std::shared_ptr<const parameter_layout> five_weights() {
   auto result = std::make_shared<parameter_layout>();
-  result->add("a.weight", {length, 1}, parameter_kind::weight);
+  result->add("a.weight", {length, 1}, parameter_role::matrix);
   return result;
 }
 

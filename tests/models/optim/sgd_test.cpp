@@ -36,9 +36,9 @@ struct plain_sgd {
 
 caps::parameter_layout layout() {
   caps::parameter_layout result;
-  result.add("a.weight", {100, 10}, caps::parameter_kind::weight);
-  result.add("a.bias", {1}, caps::parameter_kind::bias);
-  result.add("b.weight", {2}, caps::parameter_kind::norm_weight);
+  result.add("a.weight", {100, 10}, caps::parameter_role::matrix);
+  result.add("a.bias", {1}, caps::parameter_role::bias);
+  result.add("b.weight", {2}, caps::parameter_role::norm_weight);
   return result;
 }
 

@@ -33,9 +33,9 @@ std::shared_ptr<parameter_layout> read_layout(const ptree& tree) {
   for (const auto& [key, entry] : tree) {
     auto name = entry.get<std::string>("name");
     auto shape = read_list<int64_t>(entry.get_child("shape"));
-    auto kind = !name.ends_with(".weight") ? parameter_kind::bias
-                : shape.size() > 1         ? parameter_kind::weight
-                                           : parameter_kind::norm_weight;
+    auto kind = !name.ends_with(".weight") ? parameter_role::bias
+                : shape.size() > 1         ? parameter_role::matrix
+                                           : parameter_role::norm_weight;
     result->add(std::move(name), std::move(shape), kind);
   }
   return result;

@@ -70,7 +70,7 @@ TEST_CASE("shards of whole tensors are balanced and never empty",
           "[language_model]") {
   parameter_layout tensors;
   for (int64_t size : {1, 1, 90, 8})
-    tensors.add("", {size}, parameter_kind::weight);
+    tensors.add("", {size}, parameter_role::matrix);
   CHECK(shard_boundaries(tensors, 2, true) == std::vector<int64_t>{0, 92, 100});
   CHECK(shard_boundaries(tensors, 4, true)
         == std::vector<int64_t>{0, 1, 2, 92, 100});

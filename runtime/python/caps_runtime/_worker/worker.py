@@ -86,7 +86,7 @@ class Worker(RequestHandler):
                 {
                     "name": x.name,
                     "shape": x.shape,
-                    "kind": _kind(x, embeddings),
+                    "role": _kind(x, embeddings).replace("weight", "matrix").replace("norm_matrix", "norm_weight"),
                     "aliases": x.aliases,
                 }
                 for x in parameters
@@ -267,7 +267,7 @@ def _lazy_names(model: torch.nn.Module) -> list[str]:
 
 
 def _kind(slot: Slot, embeddings: set[torch.Tensor]) -> str:
-    """See `parameter_kind` in models/tensor/parameter_layout.hpp."""
+    """See `parameter_role` in models/tensor/parameter_layout.hpp."""
     if len(slot.shape) > 1:
         return (
             "embedding"

@@ -80,7 +80,10 @@ TEST_CASE("a kernel counts in each of its ranges", "[kernels]") {
       [](auto a, auto b) { return a != b; }, take);
     caps::counting_pass(
       ranges, caps::into(y), caps::from(x, y),
-      [](auto a, auto b) { return std::tuple{a + b, a == b}; }, take);
+      [](auto a, auto b) {
+        return std::tuple{a + b, a == b};
+      },
+      take);
     result.push_back(static_cast<int64_t>(1e6 * y.cpu().sum().item<double>()));
     return result;
   };
@@ -125,8 +128,8 @@ TEST_CASE("optimizers on a device match the CPU", "[kernels]") {
     {"delayed_nesterov", {{"delay", int64_t{3}}}},
   };
   auto layout = std::make_shared<caps::parameter_layout>();
-  layout->add("a.weight", {60, 50}, caps::parameter_kind::weight);
-  layout->add("a.bias", {60}, caps::parameter_kind::bias);
+  layout->add("a.weight", {60, 50}, caps::parameter_role::matrix);
+  layout->add("a.bias", {60}, caps::parameter_role::bias);
   auto n = layout->numel();
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   for (const auto& [name, values] : variants) {

@@ -47,7 +47,7 @@ TEST_CASE("random directions are filter-normalized", "[directions]") {
   for (size_t i = 0; i < parts.size(); ++i) {
     const auto& entry = layout.entries()[i];
     INFO(entry.name);
-    if (entry.kind != parameter_kind::weight) {
+    if (!is_weight(entry.role)) {
       CHECK(norm_of(parts[i]) == 0);
       continue;
     }
@@ -72,11 +72,11 @@ TEST_CASE("random directions are zero in normalization layers",
   auto parts = parameter_views(net.model->layout(), direction);
   int normalizing = 0;
   for (size_t i = 0; i < parts.size(); ++i) {
-    auto kind = net.model->layout().entries()[i].kind;
-    auto is_norm = kind == parameter_kind::norm_weight
-                   || kind == parameter_kind::norm_bias;
+    auto kind = net.model->layout().entries()[i].role;
+    auto is_norm = kind == parameter_role::norm_weight
+                   || kind == parameter_role::norm_bias;
     normalizing += is_norm ? 1 : 0;
-    CHECK((norm_of(parts[i]) == 0) == (kind != parameter_kind::weight));
+    CHECK((norm_of(parts[i]) == 0) == !is_weight(kind));
   }
   CHECK(normalizing > 0);
 }
