@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <string_view>
 
@@ -44,6 +45,9 @@ std::chrono::nanoseconds parse_time(std::string_view text,
 } // namespace
 
 std::vector<std::chrono::nanoseconds> read_times(const std::string& file) {
+  if (std::error_code unknown; std::filesystem::is_other(file, unknown))
+    throw input_error(
+      fmt::format("{}: is not a regular file, expected a trace", file));
   std::ifstream in{file};
   // Opening a directory succeeds, but reading it fails.
   if (!in || in.peek() == std::ifstream::traits_type::eof())
