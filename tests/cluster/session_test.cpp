@@ -4,6 +4,7 @@
 
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/cluster/transport/listener.hpp"
+#include "runtime/cluster/transport/route_selector.hpp"
 #include "runtime/cluster/transport/session_protocol.hpp"
 #include "runtime/cluster/transport/session_table.hpp"
 #include "tests/cluster/support/tcp_proxy.hpp"
@@ -69,12 +70,16 @@ struct simulated_end {
     protocol.transmit(connection);
     peer.connection.input += std::exchange(connection.output, {});
     protocol.receive(connection);
+    protocol.transmit(relay, session_route::relay);
+    peer.relay.input += std::exchange(relay.output, {});
+    protocol.receive(relay, session_route::relay);
     protocol.deliver(application);
   }
 
   session_protocol protocol;
   memory_stream application;
   memory_stream connection;
+  memory_stream relay;
 };
 
 auto deadline() {
@@ -158,9 +163,11 @@ struct proxied_session {
 
 } // namespace
 
-TEST_CASE("bytes arrive exactly once wherever a connection breaks",
-          "[session]") {
+TEST_CASE(
+  "bytes arrive exactly once wherever a connection breaks or the route changes",
+  "[session]") {
   auto seed = GENERATE(range(1u, 21u));
+  auto changes_routes = GENERATE(false, true);
   std::minstd_rand random{seed};
   std::array<simulated_end, 2> ends;
   std::array data{random_bytes(5000, seed), random_bytes(5000, seed + 100)};
@@ -170,6 +177,11 @@ TEST_CASE("bytes arrive exactly once wherever a connection breaks",
     auto i = random() % 2;
     ends[i].application.limit = random() % 50;
     ends[i].connection.limit = random() % 50;
+    ends[i].relay.limit = random() % 50;
+    if (changes_routes && random() % 10 == 0) {
+      ends[i].protocol.select(static_cast<session_route>(random() % 2));
+      ends[i].protocol.keep_alive(static_cast<session_route>(random() % 2));
+    }
     ends[i].step(ends[1 - i]);
     if (random() % 20 == 0)
       for (auto& x : ends) {
@@ -179,6 +191,34 @@ TEST_CASE("bytes arrive exactly once wherever a connection breaks",
   }
   CHECK((ends[1].application.output == data[0]));
   CHECK((ends[0].application.output == data[1]));
+}
+
+TEST_CASE("a flapping route is held down for longer each time", "[session]") {
+  route_selector routes;
+  route_selector::clock::time_point now{};
+  auto tick = [&](bool direct_fails, bool peer_probes) {
+    routes.update(now += 1s, direct_fails, peer_probes);
+  };
+  auto seconds_held_down = [&] {
+    tick(true, true);
+    tick(true, true);
+    CHECK(routes.is_cut());
+    int seconds = 0;
+    for (; routes.uses_relay() && seconds < 1000; ++seconds)
+      tick(false, true);
+    CHECK_FALSE(routes.is_cut());
+    return seconds;
+  };
+  routes.connected();
+  for (auto expected : {4, 8, 16, 32, 64, 64})
+    CHECK(seconds_held_down() == expected);
+  now += 65s;
+  CHECK(seconds_held_down() == 4);
+  // A peer that is silent on both routes is not cut off, but down.
+  tick(true, false);
+  tick(true, false);
+  CHECK_FALSE(routes.uses_relay());
+  CHECK_FALSE(routes.is_cut());
 }
 
 TEST_CASE("the window bounds the data held for a stalled reader", "[session]") {

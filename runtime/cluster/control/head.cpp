@@ -73,19 +73,17 @@ head_data_plane_settings(const run_plan& plan, const process_group& all,
   data_plane::settings result;
   result.streams = std::move(streams);
   result.limits = limits_of(plan, all.where(), all.where().processes());
-  result.process_of_node = all.where().processes_of_nodes();
-  result.authorize = [where = all.where()](size_t process, node_id from,
-                                           node_id to, const caf::message& x) {
-    return where.has(to) // relayed
-             ? authorization_error_at_worker(where, process, from, to, x)
-             : authorization_error_at_head(where, process, to, x);
+  result.authorize = [where = all.where()](size_t process, node_id, node_id to,
+                                           const caf::message& x) {
+    return authorization_error_at_head(where, process, to, x);
   };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose({static_cast<uint32_t>(process), text});
   };
-  result.note = [&observer](const std::string& text) {
-    print_diagnostic("note: {}\n", text);
-    observer.notify(node_event{{}, 0, text, event_severity::info});
+  result.note = [&observer](event_severity severity, const std::string& text) {
+    print_diagnostic(
+      "{}: {}\n", severity == event_severity::info ? "note" : "warning", text);
+    observer.notify(node_event{{}, 0, text, severity});
   };
   return result;
 }

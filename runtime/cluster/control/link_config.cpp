@@ -164,7 +164,8 @@ void configure_process(caf::actor_system_config& config, size_t threads,
   configure_actors(config, threads, plan);
   config.add_message_type<peer_started>("caps::peer_started");
   config.add_message_type<peer_evicted>("caps::peer_evicted");
-  config.add_message_type<route_step>("caps::route_step");
+  config.add_message_type<relayed_bytes>("caps::relayed_bytes");
+  config.add_message_type<route_report>("caps::route_report");
   config.add_message_type<remote_transfer>("caps::remote_transfer");
   config.add_message_type<transfer_due>("caps::transfer_due");
   payload_bytes_max(largest_payload(plan));

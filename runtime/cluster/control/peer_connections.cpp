@@ -1,5 +1,7 @@
 #include "runtime/cluster/control/peer_connections.hpp"
 
+#include "messages/payload_chunks.hpp"
+#include "runtime/cluster/control/process_admission.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -7,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace caps {
@@ -18,14 +21,13 @@ using clock = std::chrono::steady_clock;
 
 constexpr auto head_connect_timeout = 60s;
 
-/// Allows for one lost SYN. The peer is known to be listening, and a firewall
-/// that drops packets delays the start by this much in each direction.
-constexpr auto peer_connect_timeout = 2500ms;
+/// Every link accepts payloads of this size, without a pooled buffer.
+constexpr size_t relayed_bytes_max = size_t{61} << 10;
 
 /// Names one incarnation's listener. The listening socket outlives it, so the
 /// next incarnation may accept connections that were not meant for it.
-std::string listener_id(const launch_spec& order, uint32_t incarnation) {
-  return fmt::format("{}/{}", order.network->run, incarnation);
+std::string listener_id(const launch_spec& spec, uint32_t incarnation) {
+  return fmt::format("{}/{}", spec.network->run, incarnation);
 }
 
 void log_peer_message(uint32_t process, std::string_view severity,
@@ -35,31 +37,35 @@ void log_peer_message(uint32_t process, std::string_view severity,
 
 } // namespace
 
-peer_connections::peer_connections(const launch_spec& order,
-                                   std::set<size_t> neighbors)
-  : order_(order), neighbors_(std::move(neighbors)),
-    tls_(std::make_shared<tls_context>(load_identity(order.network->identity))),
-    admission_(listener_id(order, order.incarnation), order.where.processes()),
-    listener_({order.network->listener, tls_,
-               std::bind_front(&process_admission::decide, &admission_),
-               std::bind_front(log_peer_message, order.process, "warning")}) {}
+peer_connections::peer_connections(const launch_spec& spec,
+                                   std::set<size_t> neighbors,
+                                   std::chrono::nanoseconds failure_timeout)
+  : spec_(spec), neighbors_(std::move(neighbors)),
+    // Detecting a stall and probing the relay take up to half as long again.
+    stall_timeout_(std::min(default_stall_timeout, failure_timeout * 2 / 3)),
+    tls_(std::make_shared<tls_context>(load_identity(spec.network->identity))),
+    listener_({spec.network->listener, tls_,
+               std::bind_front(&peer_connections::admit, this),
+               std::bind_front(log_peer_message, spec.process, "warning")}) {}
 
-std::unique_ptr<byte_stream> peer_connections::dial_head() const {
-  const auto& x = *order_.network;
-  return dial({x.head_address, x.head_port}, *tls_,
-              {x.head_name, cluster_role::head},
-              process_request(x.run, order_.process, order_.incarnation),
-              clock::now() + head_connect_timeout)
-    .stream;
+std::unique_ptr<byte_stream> peer_connections::dial_head() {
+  const auto& network = *spec_.network;
+  auto head
+    = dial({network.head_address, network.head_port}, *tls_,
+           {network.head_name, cluster_role::head},
+           process_request(network.run, spec_.process, spec_.incarnation),
+           clock::now() + head_connect_timeout);
+  head_address_ = head.address.host;
+  return std::move(head.stream);
 }
 
 void peer_connections::start(data_plane& plane) {
   boost::asio::post(plane.executor(), [this, &plane] {
     plane_ = &plane;
     // The head keeps this name only if the process runs on its own host.
-    peer_started own{order_.process, order_.incarnation,
-                     order_.network->head_name, "", listener_.port()};
-    plane.send_route(order_.where.processes(), caf::make_message(own));
+    peer_started own{spec_.process, spec_.incarnation, spec_.network->head_name,
+                     "", listener_.port()};
+    plane.route_sender(spec_.where.processes())(caf::make_message(own));
   });
 }
 
@@ -68,99 +74,92 @@ void peer_connections::handle(const caf::message& content) {
     add(content.get_as<peer_started>(0));
   else if (content.match_elements<peer_evicted>())
     forget(content.get_as<peer_evicted>(0).process);
-  else if (content.match_elements<route_step>())
-    advance(content.get_as<route_step>(0));
-  ready_ = ready_ || (announced_ && pending_.empty());
+  else if (content.match_elements<relayed_bytes>())
+    receive(content.get_as<relayed_bytes>(0));
 }
 
-void peer_connections::add(const peer_started& x) {
-  announced_ |= x.process == order_.process;
-  if (x.process == order_.process || order_.sockets.at(x.process) >= 0)
+void peer_connections::add(peer_started peer) {
+  if (peer.process == spec_.process)
+    announced_ = true;
+  if (peer.process == spec_.process || spec_.sockets.at(peer.process) >= 0)
     return;
-  forget(x.process);
-  auto& peer = pending_[x.process].peer = x;
+  forget(peer.process);
   if (peer.address.empty())
-    peer.address = order_.network->head_address;
-  auto is_neighbor = neighbors_.contains(x.process);
-  if (is_neighbor)
-    admission_.assign(x.process, x.host);
-  if (!announced_)
-    return; // the peer started earlier, so it takes the first step
-  send(x, is_neighbor ? action::dial : action::use_relay);
-  if (!is_neighbor)
-    fix_route(x.process, nullptr);
+    peer.address = head_address_;
+  plane_->open_on_demand(peer.process,
+                         [this, peer] { return begin_session(peer); });
+  if (neighbors_.contains(peer.process))
+    plane_->open(peer.process);
 }
 
 void peer_connections::forget(uint32_t process) {
-  pending_.erase(process);
-  admission_.assign(process, "");
-  admission_.take(process);
   plane_->end(process);
+  std::lock_guard lock{mutex_};
+  sessions_.erase(process);
 }
 
-void peer_connections::advance(const route_step& x) {
-  auto i = pending_.find(x.peer);
-  if (i == pending_.end() || x.incarnation != order_.incarnation)
+void peer_connections::receive(const relayed_bytes& message) {
+  if (message.incarnation != spec_.incarnation || message.bytes.empty())
     return;
-  // Unless the peer says otherwise, it has given up on this connection.
-  auto accepted = admission_.take(x.peer);
-  if (x.next == action::use_direct)
-    fix_route(x.peer, std::move(accepted));
-  else if (x.next == action::use_relay)
-    fix_route(x.peer, nullptr);
-  else if (!std::exchange(i->second.has_dialed, true))
-    start_dial(i->second.peer,
-               x.next == action::dial ? action::dial_back : action::use_relay);
+  plane_->open(message.peer);
+  std::string bytes(message.bytes.size_bytes(), '\0');
+  message.bytes.storage()->copy_to(reinterpret_cast<std::byte*>(bytes.data()));
+  session_with(message.peer).session.receive_relayed(std::move(bytes));
 }
 
-void peer_connections::start_dial(const peer_started& peer, action on_failure) {
-  dials_.remove_if(
-    [](const auto& x) { return x.wait_for(0s) == std::future_status::ready; });
-  dials_.push_back(std::async(std::launch::async, [=, this] {
-    std::unique_ptr<byte_stream> stream;
-    try {
-      stream = dial({peer.address, peer.port}, *tls_,
-                    {peer.host, cluster_role::host},
-                    process_request(listener_id(order_, peer.incarnation),
-                                    order_.process, order_.incarnation),
-                    clock::now() + peer_connect_timeout, session_expiry::never)
-                 .stream;
-    } catch (const std::exception& e) {
-      log_peer_message(order_.process, "note",
-                       fmt::format("host {}: {}", peer.host, e.what()));
-    }
-    boost::asio::post(plane_->executor(),
-                      [=, this, x = std::move(stream)]() mutable {
-                        report_dial(peer, on_failure, std::move(x));
-                      });
-  }));
+std::unique_ptr<byte_stream>
+peer_connections::begin_session(const peer_started& peer) {
+  endpoint address{peer.address, peer.port};
+  // The session may outlive this object.
+  auto to_head = plane_->route_sender(spec_.where.processes());
+  auto send = [to_head, peer](std::string bytes) {
+    for (auto& chunk : to_payload_chunks(std::move(bytes), relayed_bytes_max))
+      to_head(caf::make_message(
+        relayed_bytes{peer.process, peer.incarnation, std::move(chunk)}));
+  };
+  auto report = [to_head, peer, address, own = spec_.process](bool is_cut) {
+    if (is_cut)
+      log_peer_message(own, "warning",
+                       fmt::format("no direct connection to host {} at {}: "
+                                   "relaying through the head",
+                                   peer.host, address.text()));
+    to_head(caf::make_message(route_report{peer.process, is_cut}));
+  };
+  auto authenticate = [tls = tls_, host = peer.host](SSL* connection) {
+    authenticate_listener(connection, *tls, {host, cluster_role::host});
+  };
+  auto request = process_request(listener_id(spec_, peer.incarnation),
+                                 spec_.process, spec_.incarnation);
+  // The peer dials as soon as it hears from the session; `admit` must know it.
+  std::lock_guard lock{mutex_};
+  auto stream = std::make_unique<session_stream>(session_settings{
+    .peer = peer.host,
+    .expiry = session_expiry::never,
+    .target = resume_target{address, *tls_, authenticate, request},
+    .relay = relay_route{send, report, spec_.process < peer.process},
+    .stall_timeout = stall_timeout_});
+  sessions_[peer.process] = {peer, stream->session()};
+  return stream;
 }
 
-void peer_connections::report_dial(const peer_started& peer, action on_failure,
-                                   std::unique_ptr<byte_stream> stream) {
-  auto i = pending_.find(peer.process);
-  if (i == pending_.end() || i->second.peer.incarnation != peer.incarnation)
-    return;
-  auto next = stream ? action::use_direct : on_failure;
-  send(peer, next);
-  if (next != action::dial_back)
-    fix_route(peer.process, std::move(stream));
+peer_connections::peer_session
+peer_connections::session_with(uint32_t process) const {
+  std::lock_guard lock{mutex_};
+  auto i = sessions_.find(process);
+  return i == sessions_.end() ? peer_session{} : i->second;
 }
 
-void peer_connections::send(const peer_started& peer, action next) {
-  plane_->send_route(
-    order_.where.processes(),
-    caf::make_message(route_step{peer.process, peer.incarnation, next}));
-}
-
-void peer_connections::fix_route(uint32_t process,
-                                 std::unique_ptr<byte_stream> stream) {
-  if (stream)
-    plane_->replace(process, std::move(stream));
-  else
-    plane_->relay(process);
-  pending_.erase(process);
-  ready_ = ready_ || (announced_ && pending_.empty());
+connection_decision
+peer_connections::admit(const connection_request& client) const {
+  if (!client.subject)
+    return refused("no client certificate presented");
+  auto [peer, session] = session_with(client.request.value("process", 0U));
+  auto expected = process_request(listener_id(spec_, spec_.incarnation),
+                                  peer.process, peer.incarnation);
+  if (session.ended() || client.request != expected
+      || client.subject->name != peer.host)
+    return refused("unknown session");
+  return {{{"welcome", true}}, {}, session};
 }
 
 } // namespace caps

@@ -1,37 +1,36 @@
 #pragma once
 
 #include "runtime/cluster/control/launch_spec.hpp"
-#include "runtime/cluster/control/process_admission.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
+#include "runtime/cluster/transport/listener.hpp"
 
 #include <atomic>
-#include <future>
-#include <list>
+#include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 
 namespace caps {
 
-/// Connects a worker to the processes on other hosts, and lets them resume
-/// their sessions. For each pair of incarnations, it fixes one route before any
-/// node uses it, so that messages stay in order.
+/// Connects a worker to the processes on other hosts. Each pair of incarnations
+/// has one session, which the head relays whenever it has no working direct
+/// connection (see `session_stream`).
 ///
-/// When the head announces a new worker, each running one sends it the first
-/// `route_step`. Without an edge between their nodes, that is `use_relay`.
-/// Otherwise they take turns, and the end that dialed last decides:
-///
-///     dial ──fails──> dial_back ──fails──> use_relay
-///       └─────connects────┴──> use_direct
+/// A session with a neighbor begins when the head announces that process. Any
+/// other begins with the first message in either direction.
 class peer_connections {
 public:
   /// Starts listening.
   /// @param neighbors the processes that share an edge with this one
-  /// @pre `order.network` is set
-  peer_connections(const launch_spec& order, std::set<size_t> neighbors);
+  /// @param failure_timeout the time within which a cut must be repaired
+  /// @pre `spec.network` is set
+  peer_connections(const launch_spec& spec, std::set<size_t> neighbors,
+                   std::chrono::nanoseconds failure_timeout);
 
+  /// Call before `start`, unless the head is on this host.
   /// @throws error if the head cannot be reached
-  std::unique_ptr<byte_stream> dial_head() const;
+  std::unique_ptr<byte_stream> dial_head();
 
   /// Announces this process. Call once, after `plane` has started. The plane
   /// must own this object and pass its route messages to `handle`.
@@ -40,41 +39,39 @@ public:
   /// Handles a route message from the head, on the plane's I/O thread.
   void handle(const caf::message& content);
 
-  /// Whether the workers that started earlier all have a route. Thread-safe.
-  bool is_ready() const noexcept { return ready_; }
+  /// Whether the head has announced this process to the other workers, and
+  /// those to this one. Thread-safe.
+  bool is_ready() const noexcept { return announced_; }
 
 private:
-  using action = route_step::action;
-
-  /// A peer whose route is not fixed yet.
-  struct negotiation {
-    peer_started peer;
-    bool has_dialed = false;
+  /// A peer whose session has begun.
+  struct peer_session {
+    peer_started peer{};
+    session_handle session{};
   };
 
-  void add(const peer_started& x);
+  void add(peer_started peer);
   void forget(uint32_t process);
-  void advance(const route_step& x);
-  /// Dials on a separate thread, then calls `report_dial` on the I/O thread.
-  void start_dial(const peer_started& peer, action on_failure);
-  void report_dial(const peer_started& peer, action on_failure,
-                   std::unique_ptr<byte_stream> stream);
-  void send(const peer_started& peer, action next);
-  /// @param stream null to relay
-  void fix_route(uint32_t process, std::unique_ptr<byte_stream> stream);
+  void receive(const relayed_bytes& message);
 
-  launch_spec order_;
+  // Other threads call these three.
+  std::unique_ptr<byte_stream> begin_session(const peer_started& peer);
+  peer_session session_with(uint32_t process) const;
+  connection_decision admit(const connection_request& client) const;
+
+  launch_spec spec_;
   std::set<size_t> neighbors_;
+  std::chrono::nanoseconds stall_timeout_;
   std::shared_ptr<const tls_context> tls_;
-  process_admission admission_;
-  tls_listener listener_;
+  /// The IP address of the head's host; empty on that host.
+  std::string head_address_;
   data_plane* plane_ = nullptr;
-  /// Whether the head has announced this process.
-  bool announced_ = false;
-  std::atomic<bool> ready_{false};
-  std::map<uint32_t, negotiation> pending_;
-  /// Destroyed first, which waits for the dials.
-  std::list<std::future<void>> dials_;
+  std::atomic<bool> announced_{false};
+  mutable std::mutex mutex_;
+  /// Guarded by `mutex_`.
+  std::map<uint32_t, peer_session> sessions_;
+  /// Destroyed first, because its thread uses the other members.
+  tls_listener listener_;
 };
 
 } // namespace caps

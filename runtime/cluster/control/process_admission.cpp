@@ -45,18 +45,7 @@ connection_decision process_admission::decide(const connection_request& x) {
   if (known && *known >= incarnation)
     return refused(fmt::format("process {} is already connected", process));
   known = incarnation;
-  return {{{"welcome", true}},
-          [this, process](std::unique_ptr<byte_stream> stream) {
-            if (on_admitted_)
-              return on_admitted_(process, std::move(stream));
-            std::lock_guard guard{mutex_};
-            std::swap(peers_[process].stream, stream);
-          }};
-}
-
-std::unique_ptr<byte_stream> process_admission::take(size_t process) {
-  std::lock_guard lock{mutex_};
-  return std::move(peers_.at(process).stream);
+  return {{{"welcome", true}}, std::bind_front(on_admitted_, process)};
 }
 
 } // namespace caps

@@ -12,8 +12,8 @@
 
 namespace caps {
 
-/// Builds the connection request that a process sends to a peer's listener. The
-/// incarnation number grows with each restart.
+/// Builds the connection request that a process sends to another's listener.
+/// The incarnation number grows with each restart.
 nlohmann::json process_request(const std::string& run, uint32_t process,
                                uint32_t incarnation);
 
@@ -25,9 +25,8 @@ public:
     = std::function<void(size_t process, std::unique_ptr<byte_stream>)>;
 
   /// @param run the ID that requests must name
-  /// @param on_admitted receives the streams; if empty, they wait for `take`
-  process_admission(std::string run, size_t processes,
-                    receiver on_admitted = {});
+  /// @param on_admitted receives the streams
+  process_admission(std::string run, size_t processes, receiver on_admitted);
 
   /// Places a process on a host, the only one that may connect for it from now
   /// on; none if `host` is empty.
@@ -36,14 +35,10 @@ public:
   /// Accepts or rejects a `process_request`.
   connection_decision decide(const connection_request& x);
 
-  /// Takes the stream of an admitted process; null if there is none.
-  std::unique_ptr<byte_stream> take(size_t process);
-
 private:
   struct peer_state {
     std::string host;
     std::optional<uint32_t> incarnation;
-    std::unique_ptr<byte_stream> stream;
   };
 
   std::string run_;

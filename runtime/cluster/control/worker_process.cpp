@@ -12,6 +12,7 @@
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/real_compute.hpp"
 #include "runtime/engine/resumed_run.hpp"
+#include "runtime/os/failure_detector.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/shutdown_watchdog.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -108,6 +109,12 @@ std::set<size_t> neighbors_of(const run_plan& plan, const placement& where,
   return result;
 }
 
+std::chrono::nanoseconds shortest_failure_timeout(const run_plan& plan) {
+  return plan.membership == nullptr || plan.membership->adaptive
+           ? failure_detector::adaptive_min
+           : plan.membership->deadline;
+}
+
 /// Waits until the other workers can reach this one, or the run is over.
 /// @param peers null if all processes are local
 void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
@@ -119,7 +126,7 @@ void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
     while (plane.is_opening(i) && std::chrono::steady_clock::now() < deadline)
       if (over.wait_for(interval))
         return;
-  // Each peer answers, or the head evicts it.
+  // The head's later messages reach each peer after the announcement.
   while (peers != nullptr && !peers->is_ready())
     if (over.wait_for(interval))
       return;
@@ -140,7 +147,6 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
     result.route = std::bind_front(&peer_connections::handle, peers);
   }
   result.head = head;
-  result.process_of_node = order.where.processes_of_nodes();
   result.limits = limits_of(plan, order.where, order.process);
   result.authorize
     = [where = order.where](size_t process, node_id from, node_id to,
@@ -159,7 +165,7 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
   };
-  result.note = [i = order.process](const std::string& text) {
+  result.note = [i = order.process](event_severity, const std::string& text) {
     print_diagnostic("process {}: warning: {}\n", i, text);
   };
   return result;
@@ -246,7 +252,8 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     std::shared_ptr<peer_connections> peers;
     if (order.network)
       peers = std::make_shared<peer_connections>(
-        order, neighbors_of(plan, order.where, process));
+        order, neighbors_of(plan, order.where, process),
+        shortest_failure_timeout(plan));
     auto plane = std::make_shared<data_plane>(
       system, worker_data_plane_settings(plan, order, peers, over));
     host_config own;

@@ -39,27 +39,52 @@ slot_shape pool_shape(const std::vector<wire_limits>& links) {
 
 } // namespace
 
-/// Holds the link that carries the messages for each process: its own, the
-/// head's if it is relayed, or null. Thread-safe.
+/// Holds the link to each process, or a function that makes it, or neither.
+/// Thread-safe.
 class data_plane::route_table {
 public:
-  explicit route_table(size_t processes) : links_(processes) {}
+  using link_factory = std::function<std::shared_ptr<wire_link>()>;
 
+  explicit route_table(size_t processes) : routes_(processes) {}
+
+  /// Returns null if the link has not been made.
   std::shared_ptr<wire_link> get(size_t process) const {
     std::lock_guard lock{mutex_};
-    return links_.at(process);
+    return routes_.at(process).link;
+  }
+
+  std::shared_ptr<wire_link> open(size_t process) {
+    std::lock_guard lock{mutex_};
+    auto& entry = routes_.at(process);
+    if (entry.make_link)
+      entry.link = std::exchange(entry.make_link, {})();
+    return entry.link;
+  }
+
+  /// Returns the link if it has been made; otherwise it never will be.
+  std::shared_ptr<wire_link> close(size_t process) {
+    std::lock_guard lock{mutex_};
+    routes_.at(process).make_link = nullptr;
+    return routes_[process].link;
   }
 
   /// Returns the previous link.
   std::shared_ptr<wire_link> put(size_t process,
-                                 std::shared_ptr<wire_link> next) {
+                                 std::shared_ptr<wire_link> next,
+                                 link_factory make_next = {}) {
     std::lock_guard lock{mutex_};
-    return std::exchange(links_.at(process), std::move(next));
+    routes_.at(process).make_link = std::move(make_next);
+    return std::exchange(routes_[process].link, std::move(next));
   }
 
 private:
+  struct route {
+    std::shared_ptr<wire_link> link;
+    link_factory make_link;
+  };
+
   mutable std::mutex mutex_;
-  std::vector<std::shared_ptr<wire_link>> links_;
+  std::vector<route> routes_;
 };
 
 /// A local proxy for an actor in another process.
@@ -94,6 +119,10 @@ data_plane::~data_plane() {
   io_.stop();
   if (thread_.joinable())
     thread_.join();
+  // No link is made from here on.
+  std::vector<std::shared_ptr<wire_link>> current;
+  for (size_t i = 0; i < peers_.size(); ++i)
+    current.push_back(routes_->put(i, nullptr));
   if (slots_ != nullptr)
     slots_->close(); // the peers may outlive their links
   // Lets all sessions send their remaining data concurrently.
@@ -104,13 +133,13 @@ data_plane::~data_plane() {
   for (const auto& x : links_)
     if (auto link = x.lock())
       link->stop();
-  for (size_t i = 0; i < peers_.size(); ++i)
-    routes_->put(i, nullptr);
+  current.clear();
   settings_.route = nullptr; // may own threads that post to `io_`
 }
 
 std::shared_ptr<wire_link>
 data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
+  std::lock_guard lock{make_link_mutex_};
   auto limits = settings_.limits.at(process);
   if (!stream->local())
     limits.slots.count = 0;
@@ -126,7 +155,8 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
   if (settings_.closed)
     events.closed = std::bind_front(settings_.closed, process);
   events.replaced = [this](node_id from, node_id to) {
-    settings_.note(fmt::format("node {} is falling behind: dropping older "
+    settings_.note(event_severity::warning,
+                   fmt::format("node {} is falling behind: dropping older "
                                "messages from node {} in favor of newer ones",
                                to, from));
   };
@@ -151,7 +181,7 @@ std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
   auto send = [from, to, process, routes = routes_,
                may_block = settings_.head.has_value()](const caf::message& x) {
-    if (auto link = routes->get(process))
+    if (auto link = routes->open(process))
       link->send(from, to, x, may_block);
   };
   caf::actor_config config;
@@ -169,9 +199,7 @@ void data_plane::start(std::map<node_id, caf::actor> receivers) {
 // -- changing routes ----------------------------------------------------------
 
 void data_plane::end(size_t process) {
-  if (is_relayed(process))
-    routes_->put(process, nullptr);
-  else if (auto link = routes_->get(process))
+  if (auto link = routes_->close(process))
     link->end();
 }
 
@@ -186,13 +214,30 @@ void data_plane::replace(size_t process, std::unique_ptr<byte_stream> stream) {
   });
 }
 
-void data_plane::relay(size_t process) {
-  routes_->put(process, routes_->get(settings_.head.value()));
+void data_plane::open_on_demand(size_t process, stream_factory make_stream) {
+  end(process);
+  routes_->put(process, nullptr, [=, this]() -> std::shared_ptr<wire_link> {
+    try {
+      auto link = make_link(process, make_stream());
+      link->start();
+      return link;
+    } catch (const std::exception& e) {
+      settings_.broken(process, e.what());
+      return nullptr;
+    }
+  });
 }
 
-bool data_plane::is_relayed(size_t process) const {
-  return settings_.head && process != settings_.head
-         && routes_->get(process) == routes_->get(*settings_.head);
+void data_plane::open(size_t process) {
+  routes_->open(process);
+}
+
+std::function<void(const caf::message&)>
+data_plane::route_sender(size_t process) const {
+  return [process, routes = routes_](const caf::message& content) {
+    if (auto link = routes->get(process))
+      link->send(no_node, no_node, content, false);
+  };
 }
 
 void data_plane::take_streams_from(int socket) {
@@ -230,32 +275,16 @@ link_report data_plane::traffic() const {
 
 // -- receiving and relaying ---------------------------------------------------
 
-std::optional<size_t> data_plane::process_of(node_id node) const {
-  if (node < 0 || node >= std::ssize(settings_.process_of_node))
-    return std::nullopt;
-  return settings_.process_of_node[static_cast<size_t>(node)];
-}
-
 std::string data_plane::receive(size_t process, uint64_t generation,
                                 node_id from, node_id to,
                                 caf::message content) {
-  auto is_current = generation == peers_[process].generation;
   if (!settings_.head && to == no_node)
-    return is_current ? route_at_head(process, content) : "";
-  if (auto target = process_of(to); target && !settings_.head) {
-    auto problem = settings_.authorize(process, from, to, content);
-    return problem.empty() && is_current
-             ? forward(process, *target, from, to, content)
-             : problem;
-  }
+    return generation == peers_[process].generation
+             ? route_at_head(process, content)
+             : "";
   if (process == settings_.head && to == no_node && settings_.route) {
     settings_.route(content);
     return {};
-  }
-  if (auto source = process_of(from); source && process == settings_.head) {
-    if (!is_relayed(*source))
-      return {}; // sent to an earlier incarnation of this process
-    process = *source;
   }
   auto i = receivers_.find(to);
   if (i == receivers_.end())
@@ -269,40 +298,50 @@ std::string data_plane::receive(size_t process, uint64_t generation,
 
 std::string data_plane::route_at_head(size_t process,
                                       const caf::message& content) {
-  if (content.match_elements<route_step>()) {
-    auto step = content.get_as<route_step>(0);
-    auto target = std::exchange(step.peer, static_cast<uint32_t>(process));
-    if (target < peers_.size())
-      return forward(process, target, no_node, no_node,
-                     caf::make_message(step));
-  } else if (content.match_elements<peer_started>()) {
-    const auto& x = content.get_as<peer_started>(0);
-    if (x.process == process && !peers_[process].started) {
-      introduce(x);
-      return {};
-    }
-  }
-  return "an invalid route message";
+  auto is_peer = [&](size_t x) { return x < peers_.size() && x != process; };
+  if (content.match_elements<relayed_bytes>()
+      && is_peer(content.get_as<relayed_bytes>(0).peer))
+    forward(process, content.get_as<relayed_bytes>(0));
+  else if (content.match_elements<route_report>()
+           && is_peer(content.get_as<route_report>(0).peer))
+    note_route(process, content.get_as<route_report>(0));
+  else if (content.match_elements<peer_started>()
+           && content.get_as<peer_started>(0).process == process
+           && !peers_[process].started)
+    introduce(content.get_as<peer_started>(0));
+  else
+    return "an invalid route message";
+  return {};
 }
 
-std::string data_plane::forward(size_t source, size_t target, node_id from,
-                                node_id to, const caf::message& content) {
+void data_plane::forward(size_t source, relayed_bytes message) {
+  auto target = std::exchange(message.peer, static_cast<uint32_t>(source));
+  if (peers_[source].started && peers_[target].started)
+    routes_->get(source)->forward(routes_->get(target),
+                                  caf::make_message(std::move(message)));
+}
+
+void data_plane::note_route(size_t source, const route_report& report) {
   const auto& sender = peers_[source].started;
-  const auto& receiver = peers_[target].started;
+  const auto& receiver = peers_[report.peer].started;
   if (!sender || !receiver)
-    return {};
-  if (to != no_node
-      && relayed_pairs_.insert(std::minmax(source, target)).second)
-    settings_.note(fmt::format("relaying between hosts {} and {} through the "
+    return;
+  std::pair<size_t, size_t> route{source, report.peer};
+  auto has_changed = report.is_cut ? cut_routes_.insert(route).second
+                                   : cut_routes_.erase(route) > 0;
+  // The first end to leave the direct route counts, and the last to return.
+  if (!has_changed || cut_routes_.contains({route.second, route.first}))
+    return;
+  auto [first, second] = std::minmax(sender->host, receiver->host);
+  if (report.is_cut)
+    settings_.note(event_severity::warning,
+                   fmt::format("relaying between hosts {} and {} through the "
                                "head: they have no direct connection",
-                               std::min(sender->host, receiver->host),
-                               std::max(sender->host, receiver->host)));
-  try {
-    routes_->get(source)->forward(routes_->get(target), from, to, content);
-  } catch (const error& e) {
-    return fmt::format("a message that cannot be relayed: {}", e.what());
-  }
-  return {};
+                               first, second));
+  else
+    settings_.note(event_severity::info,
+                   fmt::format("hosts {} and {} are connected directly again",
+                               first, second));
 }
 
 void data_plane::introduce(peer_started x) {
@@ -314,7 +353,7 @@ void data_plane::introduce(peer_started x) {
     x.host = peer.host;
   for (const auto& other : peers_)
     if (other.started)
-      send_route(x.process, caf::make_message(*other.started));
+      route_sender(x.process)(caf::make_message(*other.started));
   peer.started = x;
   broadcast(caf::make_message(x));
 }
@@ -330,11 +369,7 @@ void data_plane::announce(const peer_evicted& x) {
 void data_plane::broadcast(const caf::message& content) {
   for (const auto& x : peers_)
     if (x.started)
-      send_route(x.started->process, content);
-}
-
-void data_plane::send_route(size_t process, const caf::message& content) {
-  routes_->get(process)->send(no_node, no_node, content, false);
+      route_sender(x.started->process)(content);
 }
 
 } // namespace caps

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,9 +23,10 @@ namespace caps {
 /// Routes messages between local actors and those in the run's other processes.
 /// One I/O thread serves all links and never runs protocol or model code.
 ///
-/// The head relays between workers that have no link to each other. It stops
-/// reading from a sender while the receiver's queue is full. This cannot
-/// deadlock, because workers always read, and the head's own sends never block.
+/// The head relays the bytes of sessions between workers that have no direct
+/// connection. It stops reading from a sender while the receiver's queue is
+/// full. This cannot deadlock, because workers always read, and the head's own
+/// sends never block.
 class data_plane {
 public:
   struct settings {
@@ -33,9 +35,8 @@ public:
     std::vector<std::unique_ptr<byte_stream>> streams;
     /// Link limits by process index.
     std::vector<wire_limits> limits;
-    /// Called on the I/O thread for each incoming or relayed message, with the
-    /// process that first sent it. Returns the reason to reject it, or an empty
-    /// string.
+    /// Called on the I/O thread for each incoming message. Returns the reason
+    /// to reject it, or an empty string.
     std::function<std::string(size_t process, node_id from, node_id to,
                               const caf::message& content)>
       authorize;
@@ -43,16 +44,16 @@ public:
     std::function<void(size_t process, const std::string& text)> broken;
     /// Called on the I/O thread when a peer closes a link; may be empty.
     std::function<void(size_t process)> closed;
-    /// Called once per edge when a receiver falls behind, and once per pair of
-    /// processes that the head relays for.
-    std::function<void(const std::string& text)> note;
+    /// Called once per edge when a receiver falls behind, and at the head when
+    /// the direct route between two hosts is cut or restored.
+    std::function<void(event_severity, const std::string& text)> note;
     /// Index of the head; unset at the head.
     std::optional<size_t> head{};
-    /// The process index of each node; needed only for relaying.
-    std::vector<uint32_t> process_of_node{};
     /// Called on a worker's I/O thread with the head's route messages.
     std::function<void(const caf::message& content)> route{};
   };
+
+  using stream_factory = std::function<std::unique_ptr<byte_stream>()>;
 
   data_plane(caf::actor_system& system, settings all);
 
@@ -83,11 +84,17 @@ public:
   /// `start`, and immediate on the I/O thread.
   void replace(size_t process, std::unique_ptr<byte_stream> stream);
 
-  /// Routes the messages to and from `process` through the head.
-  void relay(size_t process);
+  /// Replaces the route to a process on another host with a link that is made
+  /// for the first message, on the sender's thread, or by `open`. `make_stream`
+  /// must not change or use a route. Thread-safe after `start`.
+  void open_on_demand(size_t process, stream_factory make_stream);
 
-  /// Sends a route message to a process, without blocking. Thread-safe.
-  void send_route(size_t process, const caf::message& content);
+  /// Makes the link that `open_on_demand` has deferred, if any. Thread-safe.
+  void open(size_t process);
+
+  /// Returns a function that sends route messages to a process without
+  /// blocking. It is thread-safe and may outlive this object.
+  std::function<void(const caf::message&)> route_sender(size_t process) const;
 
   /// Receives connections to restarted processes from `socket`, as descriptors
   /// tagged with the process index (see `send_fd`). Takes ownership of the
@@ -107,14 +114,14 @@ private:
   class route_table;
   class remote_proxy;
 
-  /// What the I/O thread knows about a process.
+  /// What the head's I/O thread knows about a process.
   struct peer_state {
     /// Counts its links. A link can still deliver after it has been replaced.
     uint64_t generation = 0;
     /// The authenticated other end of the current link; empty if it is local.
     std::string host;
     std::string address;
-    /// At the head: set while the process is running and has routes.
+    /// Set while the process is running and has routes.
     std::optional<peer_started> started;
     uint64_t incarnation_min = 0;
   };
@@ -123,16 +130,14 @@ private:
                                        std::unique_ptr<byte_stream> stream);
   std::shared_ptr<slot_pool> slots_for(const wire_limits& link);
   void wait_for_streams();
-  bool is_relayed(size_t process) const;
-  std::optional<size_t> process_of(node_id node) const;
 
   // These handle a message from a link, and return the reason to reject it.
   std::string receive(size_t process, uint64_t generation, node_id from,
                       node_id to, caf::message content);
   std::string route_at_head(size_t process, const caf::message& content);
-  std::string forward(size_t source, size_t target, node_id from, node_id to,
-                      const caf::message& content);
 
+  void forward(size_t source, relayed_bytes message);
+  void note_route(size_t source, const route_report& report);
   void introduce(peer_started x);
   void broadcast(const caf::message& content);
 
@@ -146,11 +151,13 @@ private:
   /// Shared with the proxies, which may outlive this object.
   std::shared_ptr<route_table> routes_;
   std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
-  /// These four are accessed only on the I/O thread while it runs.
+  /// Serializes `make_link`, which a worker calls from any thread.
+  std::mutex make_link_mutex_;
   std::vector<peer_state> peers_;
   std::shared_ptr<slot_pool> slots_;
   std::vector<std::weak_ptr<wire_link>> links_;
-  std::set<std::pair<size_t, size_t>> relayed_pairs_;
+  /// At the head: the (sender, receiver) pairs whose direct route is cut.
+  std::set<std::pair<size_t, size_t>> cut_routes_;
   std::thread thread_;
 };
 

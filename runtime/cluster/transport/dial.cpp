@@ -43,34 +43,28 @@ nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
   throw error(text);
 }
 
-void check_subject(const certificate_subject& expected,
-                   const certificate_subject& found) {
-  auto right = expected.name.empty() ? found.role == cluster_role::head
-                                     : found.name == expected.name;
-  if (!right)
-    throw error(fmt::format("peer is {} {}, expected {} {}",
-                            to_string(found.role), found.name,
-                            to_string(expected.role), expected.name));
-}
-
 dialed_connection dial_once(const endpoint& where, const tls_context& tls,
                             const certificate_subject& expected,
                             const nlohmann::json& request,
                             clock::time_point deadline, session_expiry expiry) {
   dialed_connection result;
-  resume_target target{
-    {}, tls, {}, {{"session", request["session"]}, {"resume", true}}};
+  std::string fingerprint;
   auto authenticate = [&](SSL* x) {
-    auto certificate = peer_certificate(x);
-    result.subject = subject_of(certificate.get());
-    check_subject(expected, result.subject);
-    tls.revocations().check(certificate.get());
-    target.fingerprint = fingerprint_of(certificate.get());
+    result.subject = authenticate_listener(x, tls, expected);
+    fingerprint = fingerprint_of(peer_certificate(x).get());
   };
-  client_handshake handshake{connect_to(where, deadline, &target.address), tls,
+  client_handshake handshake{connect_to(where, deadline, &result.address), tls,
                              authenticate, request};
   result.reply = await_reply(handshake, where, deadline);
   if (result.reply.erase("session") > 0) {
+    auto check_same_certificate = [fingerprint](SSL* x) {
+      if (fingerprint_of(peer_certificate(x).get()) != fingerprint)
+        throw error("the peer's certificate has changed");
+    };
+    resume_target target{result.address,
+                         tls,
+                         check_same_certificate,
+                         {{"session", request["session"]}, {"resume", true}}};
     auto stream = std::make_unique<session_stream>(
       session_settings{result.subject.name, expiry, std::move(target)});
     stream->session().attach(handshake.release());
@@ -80,6 +74,21 @@ dialed_connection dial_once(const endpoint& where, const tls_context& tls,
 }
 
 } // namespace
+
+certificate_subject authenticate_listener(SSL* connection,
+                                          const tls_context& tls,
+                                          const certificate_subject& expected) {
+  auto certificate = peer_certificate(connection);
+  auto found = subject_of(certificate.get());
+  auto right = expected.name.empty() ? found.role == cluster_role::head
+                                     : found.name == expected.name;
+  if (!right)
+    throw error(fmt::format("peer is {} {}, expected {} {}",
+                            to_string(found.role), found.name,
+                            to_string(expected.role), expected.name));
+  tls.revocations().check(certificate.get());
+  return found;
+}
 
 dialed_connection dial(const endpoint& where, const tls_context& tls,
                        const certificate_subject& expected,

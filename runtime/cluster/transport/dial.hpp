@@ -25,7 +25,16 @@ struct dialed_connection {
   /// The peer's authenticated identity.
   certificate_subject subject;
   nlohmann::json reply;
+  /// The listener, by numeric address.
+  endpoint address;
 };
+
+/// Returns the identity of the listener at the other end of a TLS connection.
+/// @param expected the required identity; any head if the name is empty
+/// @throws error if it is another one, or its certificate is revoked
+certificate_subject authenticate_listener(SSL* connection,
+                                          const tls_context& tls,
+                                          const certificate_subject& expected);
 
 /// Connects to a `tls_listener`, authenticates the peer and sends `request`,
 /// which is repeated if the connection is reset before the reply.

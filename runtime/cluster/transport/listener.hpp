@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/transport/byte_stream.hpp"
+#include "runtime/cluster/transport/session.hpp"
 #include "runtime/cluster/transport/tls_context.hpp"
 
 #include <nlohmann/json.hpp>
@@ -26,8 +27,10 @@ struct connection_request {
 struct connection_decision {
   nlohmann::json reply;
   /// Receives the `session_stream` of a client with a certificate. If empty,
-  /// the connection is closed after the reply.
+  /// the connection goes to `session` or is closed after the reply.
   std::function<void(std::unique_ptr<byte_stream>)> take;
+  /// A session that exists already.
+  session_handle session{};
 };
 
 /// Rejects a request with a reason.

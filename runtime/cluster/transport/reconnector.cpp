@@ -12,7 +12,6 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 
 constexpr auto reconnect_backoff_min = 20ms;
-constexpr auto reconnect_backoff_max = 320ms;
 
 /// Short, because TCP's own backoff would delay the recovery from an outage.
 constexpr auto reconnect_tcp_timeout = 1s;
@@ -21,9 +20,9 @@ constexpr auto reconnect_tls_timeout = 5s;
 } // namespace
 
 reconnector::reconnector(asio::io_context& io, resume_target target,
-                         events handlers)
-  : io_(io), target_(std::move(target)), events_(std::move(handlers)),
-    timer_(io) {}
+                         std::chrono::milliseconds backoff_max, events handlers)
+  : io_(io), target_(std::move(target)), backoff_max_(backoff_max),
+    events_(std::move(handlers)), timer_(io) {}
 
 void reconnector::start() {
   if (timer_.pending())
@@ -48,12 +47,8 @@ void reconnector::connect() {
 
 void reconnector::begin_handshake() {
   timer_.after(reconnect_tls_timeout, [this] { retry(); });
-  auto authenticate = [this](SSL* x) {
-    if (fingerprint_of(peer_certificate(x).get()) != target_.fingerprint)
-      throw error("the peer's certificate has changed");
-  };
-  handshake_.emplace(release_connection(*socket_), target_.tls, authenticate,
-                     target_.request);
+  handshake_.emplace(release_connection(*socket_), target_.tls,
+                     target_.authenticate, target_.request);
   watch_.emplace(io_, handshake_->handle());
   continue_handshake();
 }
@@ -87,7 +82,7 @@ void reconnector::retry() {
     if (events_.needed())
       connect();
   });
-  backoff_ = std::min(2 * backoff_, reconnect_backoff_max);
+  backoff_ = std::min(2 * backoff_, backoff_max_);
 }
 
 void reconnector::end_attempt() {

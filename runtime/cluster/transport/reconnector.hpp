@@ -24,8 +24,9 @@ public:
     std::function<void()> rejected;
   };
 
+  /// @param backoff_max the longest pause between two attempts
   reconnector(boost::asio::io_context& io, resume_target target,
-              events handlers);
+              std::chrono::milliseconds backoff_max, events handlers);
 
   /// Starts dialing, unless that is already in progress.
   void start();
@@ -39,6 +40,7 @@ private:
 
   boost::asio::io_context& io_;
   resume_target target_;
+  std::chrono::milliseconds backoff_max_;
   events events_;
   /// Times the current attempt or the pause after it.
   scoped_timer timer_;

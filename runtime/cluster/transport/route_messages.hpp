@@ -1,12 +1,14 @@
 #pragma once
 
+#include "messages/tensor_payload.hpp"
+
 #include <caf/meta/type_name.hpp>
 
 #include <cstdint>
 #include <string>
 
-// The messages with which workers on different hosts agree on their routes (see
-// `peer_connections`). They all pass through the head.
+// The messages with which workers on different hosts find and reach each other
+// (see `peer_connections`). They all pass through the head.
 
 namespace caps {
 
@@ -31,15 +33,20 @@ struct peer_evicted {
   uint32_t incarnation = 0;
 };
 
-/// Asks a peer to dial the sender, or tells it which route both use.
-struct route_step {
-  enum class action : uint8_t { dial, dial_back, use_direct, use_relay };
-
+/// The next bytes of a session between two workers, on their way through the
+/// head.
+struct relayed_bytes {
   /// The receiving process. The head replaces it with the sending process.
   uint32_t peer = 0;
   /// The receiver's incarnation; any other ignores the message.
   uint32_t incarnation = 0;
-  action next = action::use_relay;
+  tensor_payload bytes{};
+};
+
+/// Tells the head whether the sender's direct route to a peer is cut.
+struct route_report {
+  uint32_t peer = 0;
+  bool is_cut = false;
 };
 
 template <class Inspector>
@@ -54,8 +61,14 @@ typename Inspector::result_type inspect(Inspector& f, peer_evicted& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, route_step& x) {
-  return f(caf::meta::type_name("route_step"), x.peer, x.incarnation, x.next);
+typename Inspector::result_type inspect(Inspector& f, relayed_bytes& x) {
+  return f(caf::meta::type_name("relayed_bytes"), x.peer, x.incarnation,
+           x.bytes);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, route_report& x) {
+  return f(caf::meta::type_name("route_report"), x.peer, x.is_cut);
 }
 
 } // namespace caps

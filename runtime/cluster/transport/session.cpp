@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/transport/async_io.hpp"
 #include "runtime/cluster/transport/reconnector.hpp"
+#include "runtime/cluster/transport/route_selector.hpp"
 #include "runtime/cluster/transport/session_protocol.hpp"
 
 #include <boost/asio/post.hpp>
@@ -12,6 +13,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
+#include <deque>
 #include <system_error>
 #include <utility>
 
@@ -23,10 +25,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto keepalive_interval = 250ms;
+/// Keepalives per stall timeout.
+constexpr int ticks_per_stall = 4;
 
-/// Silence after which the dialing end tries to replace the connection.
-constexpr auto connection_stall_timeout = 1s;
+/// Time for the first direct connection of a session that begins on the relay.
+/// Allows for one lost SYN.
+constexpr auto first_connection_timeout = 2500ms;
+
+/// A session that can use the relay is in no hurry, and a firewall may refuse
+/// its connections for the whole run.
+constexpr auto redial_interval_max = 320ms;
+constexpr auto relayed_redial_interval_max = 2560ms;
 
 /// After an outage, one direction can recover while TCP still backs off in the
 /// other. From this many timeouts on, a new connection is faster than waiting.
@@ -41,20 +50,77 @@ constexpr auto linger_timeout = 1s;
 
 } // namespace
 
-/// Runs a `session_protocol` between the application's socket and the current
-/// connection. Private members are used only on the thread that calls `run`.
-class session_relay {
+/// A `relay_route` as a stream. It accepts all output, which the session's
+/// window bounds.
+class relay_stream final : public byte_stream {
 public:
-  session_relay(int application, session_settings settings)
+  explicit relay_stream(std::function<void(std::string)> send)
+    : send_(std::move(send)) {}
+
+  void add_input(std::string bytes) { input_.push_back(std::move(bytes)); }
+
+  int handle() const noexcept override { return -1; }
+
+  std::optional<size_t> write(std::span<const iovec> parts) override {
+    std::string bytes;
+    for (const auto& part : parts)
+      if (part.iov_len > 0)
+        bytes.append(static_cast<const char*>(part.iov_base), part.iov_len);
+    auto count = bytes.size();
+    send_(std::move(bytes));
+    return count;
+  }
+
+  std::optional<size_t> read(std::span<const iovec> parts) override {
+    size_t total = 0;
+    for (const auto& part : parts)
+      for (size_t filled = 0; filled < part.iov_len && !input_.empty();) {
+        auto count
+          = input_.front().copy(static_cast<char*>(part.iov_base) + filled,
+                                part.iov_len - filled, offset_);
+        filled += count;
+        total += count;
+        offset_ += count;
+        if (offset_ == input_.front().size()) {
+          input_.pop_front();
+          offset_ = 0;
+        }
+      }
+    return total;
+  }
+
+private:
+  std::function<void(std::string)> send_;
+  std::deque<std::string> input_;
+  /// The part of the first string in `input_` that was read.
+  size_t offset_ = 0;
+};
+
+/// Runs a `session_protocol` between the application's socket and the current
+/// connection and relay. Private members are used only on the thread that calls
+/// `run`.
+class session_driver {
+public:
+  session_driver(int application, session_settings settings)
     : application_(application), settings_(std::move(settings)) {
+    if (settings_.relay) {
+      relay_ = std::make_unique<relay_stream>(settings_.relay->send);
+      protocol_.select(session_route::relay);
+    }
     if (settings_.target)
       reconnector_.emplace(
         io_, *settings_.target,
+        relay_ ? relayed_redial_interval_max : redial_interval_max,
         reconnector::events{
           .needed = [this] { return !connection_ || stalled(); },
           .connected = [this](auto x) { resume(std::move(x)); },
           .port_closed = [this] { suspect_peer_exit(); },
-          .rejected = [this] { end(); }});
+          .rejected =
+            [this] {
+              // With a relay, the listener may belong to another incarnation.
+              if (!relay_)
+                end();
+            }});
   }
 
   /// Returns when the session has ended and all received data is delivered.
@@ -72,8 +138,19 @@ public:
   }
 
   void attach(std::unique_ptr<byte_stream> connection) {
-    boost::asio::post(
-      io_, [this, x = std::move(connection)]() mutable { use(std::move(x)); });
+    boost::asio::post(io_, [this, x = std::move(connection)]() mutable {
+      use(std::move(x), false);
+    });
+  }
+
+  void receive_relayed(std::string bytes) {
+    boost::asio::post(io_, [this, x = std::move(bytes)]() mutable {
+      if (ended || !relay_)
+        return;
+      relay_->add_input(std::move(x));
+      hear_peer_on_relay();
+      schedule_transfer();
+    });
   }
 
   std::atomic<bool> ended{false};
@@ -85,16 +162,16 @@ private:
 
   // -- moving data ------------------------------------------------------------
 
-  void schedule_relay() {
-    if (!std::exchange(relay_scheduled_, true))
-      boost::asio::post(io_, [this] { relay(); });
+  void schedule_transfer() {
+    if (!std::exchange(transfer_scheduled_, true))
+      boost::asio::post(io_, [this] { transfer(); });
   }
 
-  void relay() {
-    relay_scheduled_ = false;
-    auto progress = connection_ && exchange_segments();
+  void transfer() {
+    transfer_scheduled_ = false;
+    auto progress = !ended && exchange_segments();
     if (protocol_.deliver(application_) || progress)
-      schedule_relay();
+      schedule_transfer();
     else if (ended && !protocol_.has_undelivered())
       io_.stop();
     else
@@ -103,23 +180,32 @@ private:
 
   bool exchange_segments() {
     auto progress = protocol_.collect(application_);
-    progress |= protocol_.receive(*connection_);
-    progress |= protocol_.transmit(*connection_);
+    if (connection_) {
+      if (protocol_.receive(*connection_)) {
+        silent_ticks_ = 0;
+        progress = true;
+      }
+      progress |= protocol_.transmit(*connection_);
+    }
+    if (relay_) {
+      progress |= protocol_.receive(*relay_, session_route::relay);
+      progress |= protocol_.transmit(*relay_, session_route::relay);
+    }
     if (protocol_.peer_closed())
       end();
-    else if (protocol_.connection_lost())
+    else if (connection_ && protocol_.connection_lost())
       lose_connection();
     return progress;
   }
 
   void wait_for_sockets() {
-    auto ready = [this] { schedule_relay(); };
+    auto ready = [this] { schedule_transfer(); };
     if (protocol_.has_undelivered())
       application_watch_.when(socket_watch::writable, ready);
+    if (!ended && protocol_.can_collect())
+      application_watch_.when(socket_watch::readable, ready);
     if (!connection_)
       return;
-    if (protocol_.can_collect())
-      application_watch_.when(socket_watch::readable, ready);
     connection_watch_->when(socket_watch::readable, ready);
     if (protocol_.has_partial_output() || connection_->unsent())
       connection_watch_->when(socket_watch::writable, ready);
@@ -128,43 +214,66 @@ private:
   // -- replacing the connection -----------------------------------------------
 
   void tick() {
-    keepalive_timer_.after(keepalive_interval, [this] { tick(); });
-    if (!connection_)
+    if (ended)
       return;
-    retransmissions = earlier_retransmissions_
-                      + tcp_status_of(connection_->handle()).retransmissions;
-    if (reconnector_ && stalled())
+    keepalive_timer_.after(settings_.stall_timeout / ticks_per_stall,
+                           [this] { tick(); });
+    if (connection_)
+      retransmissions = earlier_retransmissions_
+                        + tcp_status_of(connection_->handle()).retransmissions;
+    silent_ticks_ = std::min(silent_ticks_, ticks_per_stall) + 1;
+    if (first_relayed_at_)
+      choose_route();
+    // With a relay, the peer accepts connections once it has been heard.
+    if (reconnector_ && (relay_ ? first_relayed_at_.has_value() : !!connection_)
+        && (!connection_ || stalled()))
       reconnector_->start();
-    protocol_.keep_alive();
-    schedule_relay();
+    protocol_.keep_alive(session_route::direct);
+    if (relay_ && routes_.probes())
+      protocol_.keep_alive(session_route::relay);
+    schedule_transfer();
   }
 
   bool stalled() const {
     if (!connection_)
-      return clock::now() - lost_at_ > connection_stall_timeout;
+      return clock::now() - lost_at_ > settings_.stall_timeout;
     auto status = tcp_status_of(connection_->handle());
-    return status.silent_for > connection_stall_timeout
+    return status.silent_for > settings_.stall_timeout
            || status.backoff >= connection_stall_backoff;
   }
 
+  /// The other end of a session with a relay waits for its next tick.
+  bool dials_first() const { return !relay_ || settings_.relay->dials_first; }
+
   void resume(std::unique_ptr<byte_stream> connection) {
-    if (!connection_)
+    if (!connection_ && connected_at_)
       log("note", fmt::format("reconnected after {} ms",
                               (clock::now() - lost_at_) / 1ms));
-    use(std::move(connection));
+    use(std::move(connection), true);
   }
 
-  void use(std::unique_ptr<byte_stream> connection) {
+  void use(std::unique_ptr<byte_stream> connection, bool is_dialed_here) {
     if (ended)
       return;
+    auto is_preferred = !relay_ || is_dialed_here == dials_first();
+    if (connection_ && is_preferred_ && !is_preferred && !stalled())
+      return reset_on_close(connection->handle());
     drop_connection();
+    is_preferred_ = is_preferred;
+    if (!connected_at_)
+      silent_ticks_ = 0;
+    connected_at_ = clock::now();
     connection_ = std::move(connection);
     connection_watch_.emplace(io_, connection_->handle());
     connected = true;
     resume_timer_.cancel();
     peer_exit_timer_.cancel();
     protocol_.rewind();
-    schedule_relay();
+    if (relay_) {
+      routes_.connected();
+      apply_route();
+    }
+    schedule_transfer();
   }
 
   void lose_connection() {
@@ -174,7 +283,7 @@ private:
     expire_after(resume_timer_, resume_timeout);
     if (peer_closed)
       suspect_peer_exit();
-    if (reconnector_)
+    if (reconnector_ && dials_first())
       reconnector_->start();
   }
 
@@ -186,6 +295,50 @@ private:
     connection_.reset();
     connected = false;
     earlier_retransmissions_ = retransmissions;
+  }
+
+  // -- choosing the route -----------------------------------------------------
+
+  void hear_peer_on_relay() {
+    last_relayed_at_ = clock::now();
+    if (!first_relayed_at_) {
+      first_relayed_at_ = last_relayed_at_;
+      if (!connection_ && dials_first())
+        reconnector_->start();
+    } else if (routes_.probes() && !routes_.uses_relay()) {
+      choose_route();
+    }
+  }
+
+  void choose_route() {
+    auto now = clock::now();
+    auto peer_probes = now - last_relayed_at_ < settings_.stall_timeout;
+    routes_.update(now, direct_route_fails(now, peer_probes), peer_probes);
+    apply_route();
+  }
+
+  bool direct_route_fails(clock::time_point now, bool peer_probes) const {
+    if (!connected_at_)
+      return now - *first_relayed_at_ > first_connection_timeout;
+    // Ticks exclude the time during which this process is suspended, and keep
+    // counting while one connection after another fails.
+    auto is_silent = silent_ticks_ > ticks_per_stall;
+    if (!connection_)
+      return is_silent || routes_.probes();
+    if (is_silent && now - *connected_at_ < settings_.stall_timeout)
+      return true;
+    // If only this end's packets are lost, the peer notices it first.
+    return stalled()
+           || (peer_probes && tcp_status_of(connection_->handle()).backoff > 0);
+  }
+
+  void apply_route() {
+    protocol_.select(routes_.uses_relay() ? session_route::relay
+                                          : session_route::direct);
+    auto is_cut = routes_.is_cut();
+    if ((is_cut || !routes_.uses_relay())
+        && std::exchange(reported_cut_, is_cut) != is_cut)
+      settings_.relay->report(is_cut);
   }
 
   // -- ending -----------------------------------------------------------------
@@ -210,7 +363,7 @@ private:
     ended = true;
     reconnector_.reset();
     drop_connection();
-    schedule_relay();
+    schedule_transfer();
   }
 
   void log(std::string_view severity, std::string_view text) const {
@@ -227,23 +380,40 @@ private:
   std::unique_ptr<byte_stream> connection_;
   std::optional<socket_watch> connection_watch_;
   std::optional<reconnector> reconnector_;
+  /// Whether the end that dials first has dialed `connection_`.
+  bool is_preferred_ = false;
+  /// When the latest connection was made.
+  std::optional<clock::time_point> connected_at_;
+  /// Ticks since a segment arrived on a direct connection.
+  int silent_ticks_ = 0;
+  std::unique_ptr<relay_stream> relay_;
+  route_selector routes_;
+  std::optional<bool> reported_cut_;
+  /// When bytes arrived through the relay.
+  std::optional<clock::time_point> first_relayed_at_;
+  clock::time_point last_relayed_at_{};
   scoped_timer keepalive_timer_{io_};
   scoped_timer resume_timer_{io_};
   scoped_timer peer_exit_timer_{io_};
   scoped_timer linger_timer_{io_};
   clock::time_point lost_at_{};
   uint64_t earlier_retransmissions_ = 0;
-  bool relay_scheduled_ = false;
+  bool transfer_scheduled_ = false;
 };
 
 bool session_handle::ended() const {
-  auto relay = relay_.lock();
-  return relay == nullptr || relay->ended;
+  auto driver = driver_.lock();
+  return driver == nullptr || driver->ended;
 }
 
 void session_handle::attach(std::unique_ptr<byte_stream> connection) const {
-  if (auto relay = relay_.lock())
-    relay->attach(std::move(connection));
+  if (auto driver = driver_.lock())
+    driver->attach(std::move(connection));
+}
+
+void session_handle::receive_relayed(std::string bytes) const {
+  if (auto driver = driver_.lock())
+    driver->receive_relayed(std::move(bytes));
 }
 
 session_stream::session_stream(session_settings settings)
@@ -253,8 +423,8 @@ session_stream::session_stream(session_settings settings)
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
       throw std::system_error(errno, std::generic_category());
     socket_.emplace(ends[0]);
-    relay_ = std::make_shared<session_relay>(ends[1], std::move(settings));
-    thread_ = std::thread{[this] { relay_->run(); }};
+    driver_ = std::make_shared<session_driver>(ends[1], std::move(settings));
+    thread_ = std::thread{[this] { driver_->run(); }};
   } catch (const std::runtime_error& e) {
     throw error(fmt::format("cannot start a session: {}", e.what()));
   }
@@ -266,11 +436,11 @@ session_stream::~session_stream() {
 }
 
 bool session_stream::connected() const noexcept {
-  return relay_->connected;
+  return driver_->connected;
 }
 
 uint64_t session_stream::retransmissions() const noexcept {
-  return relay_->retransmissions;
+  return driver_->retransmissions;
 }
 
 } // namespace caps

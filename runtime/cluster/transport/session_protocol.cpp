@@ -28,14 +28,14 @@ std::array<iovec, 2> segment_buffers(segment_header& header,
 } // namespace
 
 void session_protocol::rewind() {
-  connection_ = {};
-  next_to_transmit_ = acknowledged_;
+  state_of(session_route::direct) = {.next_to_transmit = acknowledged_};
 }
 
 // -- sending ------------------------------------------------------------------
 
 bool session_protocol::all_transmitted() const noexcept {
-  return next_to_transmit_ == acknowledged_ + resend_queue_.size();
+  return state_of(selected_).next_to_transmit
+         == acknowledged_ + resend_queue_.size();
 }
 
 bool session_protocol::can_collect() const noexcept {
@@ -58,28 +58,32 @@ bool session_protocol::collect(byte_stream& application) {
 }
 
 std::optional<session_protocol::outgoing_segment>
-session_protocol::next_segment() {
-  if (connection_.close_sent)
+session_protocol::next_segment(session_route route) {
+  auto& state = state_of(route);
+  if (state.close_sent)
     return std::nullopt;
-  outgoing_segment result{{next_to_transmit_, delivered_}};
-  if (peer_closed_ || (application_closed_ && all_transmitted())) {
+  outgoing_segment result{{state.next_to_transmit, delivered_}};
+  auto is_selected = route == selected_;
+  if (peer_closed_
+      || (is_selected && application_closed_ && all_transmitted())) {
     result.header.closes = 1;
-    connection_.close_sent = true;
-  } else if (!all_transmitted()) {
-    result.data = resend_queue_[next_to_transmit_++ - acknowledged_];
+    state.close_sent = true;
+  } else if (is_selected && !all_transmitted()) {
+    result.data = resend_queue_[state.next_to_transmit++ - acknowledged_];
     result.header.data_bytes = static_cast<uint32_t>(result.data->size());
-  } else if (!connection_.acknowledgment_due) {
+  } else if (!state.acknowledgment_due) {
     return std::nullopt;
   }
-  connection_.acknowledgment_due = false;
-  bytes_to_acknowledge_ = 0;
+  state.acknowledgment_due = false;
+  if (is_selected)
+    bytes_to_acknowledge_ = 0;
   return result;
 }
 
-bool session_protocol::transmit(byte_stream& connection) {
-  auto& output = connection_.output;
+bool session_protocol::transmit(byte_stream& connection, session_route route) {
+  auto& output = state_of(route).output;
   if (!output)
-    output = next_segment();
+    output = next_segment(route);
   if (!output) {
     if (connection.unsent())
       connection.write({});
@@ -97,12 +101,12 @@ bool session_protocol::transmit(byte_stream& connection) {
 
 // -- receiving ----------------------------------------------------------------
 
-bool session_protocol::receive(byte_stream& connection) {
-  auto& input = connection_.input;
+bool session_protocol::receive(byte_stream& connection, session_route route) {
+  auto& input = state_of(route).input;
   while (input.bytes_received < sizeof input.header + input.data.size()) {
     auto count = connection.read(
       segment_buffers(input.header, input.data, input.bytes_received));
-    connection_.lost = !count;
+    state_of(route).lost = !count;
     if (count.value_or(0) == 0)
       return false;
     input.bytes_received += *count;
@@ -126,7 +130,8 @@ void session_protocol::accept_header(const segment_header& header) {
     resend_bytes_ -= window_cost(resend_queue_.front()->size());
     resend_queue_.pop_front();
   }
-  next_to_transmit_ = std::max(next_to_transmit_, acknowledged_);
+  for (auto& state : connections_)
+    state.next_to_transmit = std::max(state.next_to_transmit, acknowledged_);
 }
 
 void session_protocol::accept_segment(incoming_segment segment) {
@@ -154,7 +159,7 @@ bool session_protocol::deliver(byte_stream& application) {
   receive_bytes_ -= window_cost(data.size());
   bytes_to_acknowledge_ += window_cost(data.size());
   if (bytes_to_acknowledge_ >= window_bytes / 16)
-    connection_.acknowledgment_due = true;
+    keep_alive(selected_);
   receive_queue_.pop_front();
   delivery_offset_ = 0;
   ++delivered_;

@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/transport/byte_stream.hpp"
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -22,6 +23,9 @@ struct segment_header {
   uint32_t closes = 0;
 };
 
+/// The two connections that a session can have at a time.
+enum class session_route : uint8_t { direct, relay };
+
 /// One end of a sliding-window protocol that carries an application's bytes
 /// over successive connections, in order and exactly once.
 ///
@@ -32,6 +36,10 @@ struct segment_header {
 /// queues, and the connection stays readable while an application is stalled.
 /// Each of the four steps handles at most one segment without blocking, and
 /// returns whether it made progress. Not thread-safe.
+///
+/// Data is sent on the selected route, and received on both. Each route carries
+/// the unacknowledged segments without a gap, and the receiver drops
+/// duplicates, so an end can change its route at any time.
 class session_protocol {
 public:
   static constexpr size_t segment_bytes_max = size_t{120} << 10;
@@ -40,29 +48,39 @@ public:
   static constexpr size_t window_bytes = size_t{16} << 20;
 
   bool collect(byte_stream& application);
-  bool transmit(byte_stream& connection);
+  bool transmit(byte_stream& connection,
+                session_route route = session_route::direct);
   /// @throws error if the peer violates the protocol
-  bool receive(byte_stream& connection);
+  bool receive(byte_stream& connection,
+               session_route route = session_route::direct);
   bool deliver(byte_stream& application);
 
-  /// Prepares for a new connection, on which all unacknowledged segments are
-  /// sent again.
+  /// Prepares for a new direct connection, on which all unacknowledged segments
+  /// are sent again.
   void rewind();
 
+  /// Sends all further data, and the unacknowledged segments, on `route`.
+  void select(session_route route) noexcept { selected_ = route; }
+
   /// Makes `transmit` send a segment even if there is no data.
-  void keep_alive() noexcept { connection_.acknowledgment_due = true; }
+  void keep_alive(session_route route) noexcept {
+    state_of(route).acknowledgment_due = true;
+  }
 
   /// Whether `collect` would accept data. It waits for the connection, so that
   /// a backlog stays with the application, which may supersede messages.
   bool can_collect() const noexcept;
 
+  /// Whether the direct connection has accepted only a part of a segment.
   bool has_partial_output() const noexcept {
-    return connection_.output.has_value();
+    return state_of(session_route::direct).output.has_value();
   }
   bool has_undelivered() const noexcept { return !receive_queue_.empty(); }
 
-  /// Whether `receive` has reached the end of the current connection.
-  bool connection_lost() const noexcept { return connection_.lost; }
+  /// Whether `receive` has reached the end of the direct connection.
+  bool connection_lost() const noexcept {
+    return state_of(session_route::direct).lost;
+  }
 
   /// Whether the peer has ended the session; all its data has been received.
   bool peer_closed() const noexcept { return peer_closed_; }
@@ -85,17 +103,27 @@ private:
   struct connection_state {
     std::optional<outgoing_segment> output{};
     incoming_segment input{};
+    uint64_t next_to_transmit = 0;
     bool acknowledgment_due = true;
     bool close_sent = false;
     bool lost = false;
   };
 
+  connection_state& state_of(session_route route) noexcept {
+    return connections_[static_cast<size_t>(route)];
+  }
+  const connection_state& state_of(session_route route) const noexcept {
+    return connections_[static_cast<size_t>(route)];
+  }
+
+  /// Refers to the selected route.
   bool all_transmitted() const noexcept;
-  std::optional<outgoing_segment> next_segment();
+  std::optional<outgoing_segment> next_segment(session_route route);
   void accept_header(const segment_header& header);
   void accept_segment(incoming_segment segment);
 
-  connection_state connection_;
+  std::array<connection_state, 2> connections_{};
+  session_route selected_ = session_route::direct;
   bool application_closed_ = false;
   bool peer_closed_ = false;
 
@@ -104,7 +132,6 @@ private:
   std::deque<std::shared_ptr<std::string>> resend_queue_;
   size_t resend_bytes_ = 0;
   uint64_t acknowledged_ = 0;
-  uint64_t next_to_transmit_ = 0;
 
   /// The segments from number `delivered_` on.
   std::deque<std::string> receive_queue_;

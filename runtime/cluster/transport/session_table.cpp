@@ -17,7 +17,7 @@ session_table::response session_table::respond(const connection_request& x) {
                                                  : session_expiry::never;
   auto decision = decide_(x);
   if (!decision.take)
-    return {std::move(decision.reply)};
+    return {std::move(decision.reply), decision.session};
   auto stream = std::make_unique<session_stream>(
     session_settings{x.subject->name, expiry, {}, x.address});
   decision.reply["session"] = true;

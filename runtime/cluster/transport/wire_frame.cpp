@@ -18,7 +18,7 @@ int64_t wire_time() noexcept {
 
 wire_frame::wire_frame(caf::actor_system& system, node_id from, node_id to,
                        const caf::message& content,
-                       std::shared_ptr<slot_writer> slots, int64_t sent_at)
+                       std::shared_ptr<slot_writer> slots)
   : writer_(std::move(slots)) {
   text_.resize(sizeof(wire_header));
   std::vector<payload_segment> payloads;
@@ -32,7 +32,7 @@ wire_frame::wire_frame(caf::actor_system& system, node_id from, node_id to,
   auto message_bytes = text_.size() - sizeof(wire_header);
   for (const auto& x : payloads)
     add_entry(x);
-  finish_header(message_bytes, from, to, sent_at);
+  finish_header(message_bytes, from, to);
 }
 
 wire_frame::wire_frame(const wire_probe& probe, int64_t now) {
@@ -69,14 +69,13 @@ void wire_frame::add_entry(const payload_segment& x) {
   }
 }
 
-void wire_frame::finish_header(size_t message_bytes, node_id from, node_id to,
-                               int64_t sent_at) {
+void wire_frame::finish_header(size_t message_bytes, node_id from, node_id to) {
   wire_header head;
   head.from = from;
   head.to = to;
   head.message_bytes = static_cast<uint32_t>(message_bytes);
   head.payloads = static_cast<uint32_t>(entries_.size());
-  head.sent_at = sent_at;
+  head.sent_at = wire_time();
   std::memcpy(text_.data(), &head, sizeof head);
   auto table = reinterpret_cast<const char*>(entries_.data());
   text_.insert(text_.end(), table,

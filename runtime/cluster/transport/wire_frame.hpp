@@ -30,7 +30,7 @@ static_assert(std::endian::native == std::endian::little);
 
 /// Increment when the frame format changes. Peers with another version are
 /// rejected.
-constexpr int wire_version = 8;
+constexpr int wire_version = 9;
 
 struct wire_header {
   static constexpr uint32_t magic_number = 0x63617073;
@@ -82,8 +82,7 @@ public:
   /// @param slots null between hosts
   /// @throws error if the message cannot be serialized
   wire_frame(caf::actor_system& system, node_id from, node_id to,
-             const caf::message& content, std::shared_ptr<slot_writer> slots,
-             int64_t sent_at = wire_time());
+             const caf::message& content, std::shared_ptr<slot_writer> slots);
   wire_frame(const wire_probe& probe, int64_t now);
   ~wire_frame();
 
@@ -120,8 +119,7 @@ private:
   };
 
   void add_entry(const payload_segment& x);
-  void finish_header(size_t message_bytes, node_id from, node_id to,
-                     int64_t sent_at);
+  void finish_header(size_t message_bytes, node_id from, node_id to);
 
   std::shared_ptr<slot_writer> writer_;
   caf::binary_serializer::container_type text_;

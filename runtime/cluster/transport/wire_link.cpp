@@ -149,8 +149,8 @@ void wire_link::end() {
 // -- sending ------------------------------------------------------------------
 
 void wire_link::send(node_id from, node_id to, const caf::message& content,
-                     bool may_block, int64_t sent_at) {
-  wire_frame frame{system_, from, to, content, writer_, sent_at};
+                     bool may_block) {
+  wire_frame frame{system_, from, to, content, writer_};
   std::unique_lock lock{mutex_};
   if (limits_.drop_superseded && from > no_node && to > no_node)
     make_room(from, to, frame.bytes());
@@ -163,12 +163,10 @@ void wire_link::send(node_id from, node_id to, const caf::message& content,
     queue_.back().is_essential = holds_state_transfer(content);
 }
 
-void wire_link::forward(const std::shared_ptr<wire_link>& next, node_id from,
-                        node_id to, const caf::message& content) {
-  next->send(from, to, content, false, send_time().value_or(wire_time()));
-  // Superseding already bounds the messages of an edge.
-  if (!next->limits_.drop_superseded || to == no_node)
-    downstream_ = next;
+void wire_link::forward(const std::shared_ptr<wire_link>& next,
+                        const caf::message& content) {
+  next->send(no_node, no_node, content, false);
+  downstream_ = next;
 }
 
 void wire_link::send_probe(const wire_probe& x, int64_t now) {

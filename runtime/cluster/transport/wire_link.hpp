@@ -83,14 +83,13 @@ public:
   /// set, a node-to-node message replaces older ones on the same edge.
   /// Otherwise, with `may_block`, the call waits until there is space or the
   /// link closes, except on the I/O thread. Thread-safe.
-  /// @param sent_at start of the message's latency, as a `wire_time`
   void send(node_id from, node_id to, const caf::message& content,
-            bool may_block = true, int64_t sent_at = wire_time());
+            bool may_block = true);
 
-  /// Sends the message that has just arrived over `next`, which must share the
-  /// I/O thread. This link then reads nothing while that link's queue is full.
+  /// Sends a route message over `next`, which must share the I/O thread. This
+  /// link then reads nothing while that link's queue is full.
   /// Call only from `wire_events::arrived`.
-  void forward(const std::shared_ptr<wire_link>& next, node_id from, node_id to,
+  void forward(const std::shared_ptr<wire_link>& next,
                const caf::message& content);
 
   /// Whether the link is still being established. Thread-safe.

@@ -68,7 +68,7 @@ data_plane::settings settings_of(size_t other,
     return std::string{from == 0 ? "" : "an unauthorized message"};
   };
   x.broken = [&](size_t, const std::string& text) { problems += text; };
-  x.note = [&](const std::string& text) { problems += text; };
+  x.note = [&](event_severity, const std::string& text) { problems += text; };
   return x;
 }
 
@@ -390,11 +390,13 @@ struct route_config : message_config {
   route_config() {
     add_message_type<peer_started>("caps::peer_started");
     add_message_type<peer_evicted>("caps::peer_evicted");
-    add_message_type<route_step>("caps::route_step");
+    add_message_type<relayed_bytes>("caps::relayed_bytes");
+    add_message_type<route_report>("caps::route_report");
   }
 };
 
-/// Two workers that are connected only to the head. Worker i hosts node i.
+/// Two workers, on hosts "a" and "b", that are connected only to the head.
+/// Worker 1 does not read yet.
 struct relay_fixture {
   static constexpr size_t head_index = 2;
 
@@ -406,14 +408,16 @@ struct relay_fixture {
       auto own = plane_settings();
       own.streams[head_index] = over(sockets[1]);
       own.head = head_index;
-      own.route = [this](const caf::message&) { ++route_messages; };
+      own.route = [this](const caf::message& x) {
+        ++route_messages;
+        if (x.match_elements<relayed_bytes>())
+          caf::anon_send(caf::actor{receiver}, x.get_as<relayed_bytes>(0));
+      };
       workers[i].emplace(system, std::move(own));
-      workers[i]->send_route(head_index,
-                             caf::make_message(peer_started{i, 0, "b", "", 1}));
+      send(i, peer_started{i, 0, i == 0 ? "a" : "b", "", 1});
     }
     head.emplace(system, std::move(at_head));
     head->start({});
-    workers[0]->relay(1);
     workers[0]->start({});
     REQUIRE(wait_until([&] { return route_messages == 2; }));
   }
@@ -422,23 +426,26 @@ struct relay_fixture {
     data_plane::settings x;
     x.streams.resize(3);
     x.limits.assign(3, limits_with(0));
-    x.process_of_node = {0, 1};
-    x.authorize
-      = [](size_t process, node_id from, node_id, const caf::message&) {
-          auto is_own = process == head_index ? from < no_node
-                                              : std::cmp_equal(from, process);
-          return std::string{is_own ? "" : "a forged source"};
-        };
+    x.authorize = [](size_t, node_id, node_id, const caf::message&) {
+      return std::string{};
+    };
     x.broken
       = [this](size_t process, const std::string&) { ++broken[process]; };
-    x.note = [this](const std::string&) { ++notes; };
+    x.note = [this](event_severity, const std::string& text) {
+      caf::anon_send(caf::actor{receiver}, text);
+    };
     return x;
   }
 
-  /// Returns the step of the next message for node 1.
-  int64_t next_step() {
-    int64_t result = -1;
-    receiver->receive([&](const parameters& x) { result = x.stamp.step; },
+  void send(size_t worker, auto message) {
+    workers[worker]->route_sender(head_index)(caf::make_message(message));
+  }
+
+  /// Returns the next relayed message or note.
+  template <class T>
+  T next() {
+    T result{};
+    receiver->receive([&](const T& x) { result = x; },
                       caf::after(10s) >> [] {});
     return result;
   }
@@ -447,7 +454,6 @@ struct relay_fixture {
   caf::actor_system system{config};
   caf::scoped_actor receiver{system};
   std::atomic<int> route_messages{0};
-  std::atomic<int> notes{0};
   std::array<std::atomic<int>, 3> broken{};
   std::array<std::optional<data_plane>, 2> workers;
   std::optional<data_plane> head;
@@ -459,19 +465,24 @@ TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
                  "[wire_link]") {
   constexpr int64_t count = 100;
   std::atomic<int64_t> sent{0};
-  std::jthread sender{[&, proxy = workers[0]->make_proxy(0, 1, 1)] {
-    for (; sent < count; ++sent)
-      caf::anon_send(proxy, parameters_of(sent, large));
-  }};
-  // Worker 1 does not read yet, and each of the two queues holds 8 messages.
+  // Unlike `route_sender`, a proxy blocks while the queue is full.
+  std::jthread sender{
+    [&, proxy = workers[0]->make_proxy(no_node, no_node, head_index)] {
+      for (; sent < count; ++sent)
+        caf::anon_send(proxy,
+                       relayed_bytes{1, 0, parameters_of(sent, large).weights});
+    }};
+  // Each of the two queues holds 8 messages.
   CHECK(wait_until([&] { return sent >= 14; }));
   std::this_thread::sleep_for(300ms);
   CHECK(sent < 25);
   SECTION("until the receiver reads") {
-    workers[1]->relay(0);
-    workers[1]->start({{1, caf::actor{receiver}}});
-    for (int64_t i = 0; i < count; ++i)
-      REQUIRE(next_step() == i);
+    workers[1]->start({});
+    for (int64_t i = 0; i < count; ++i) {
+      auto message = next<relayed_bytes>();
+      REQUIRE(message.peer == 0);
+      REQUIRE(message.bytes == parameters_of(i, large).weights);
+    }
   }
   SECTION("until the receiver is evicted, which the full queue cannot delay") {
     caf::anon_send(head->make_proxy(-2, 1, 1), parameters_of(0, large));
@@ -480,33 +491,32 @@ TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
     CHECK(wait_until([&] { return route_messages == 3; }));
   }
   sender.join();
-  CHECK(notes == 1);
 }
 
-TEST_CASE_METHOD(relay_fixture, "the head relays only for a worker's own nodes",
+TEST_CASE_METHOD(relay_fixture, "the head rejects invalid route messages",
                  "[wire_link]") {
-  SECTION("a message") {
-    caf::anon_send(workers[0]->make_proxy(1, 1, 1), parameters_of(0, 1));
+  SECTION("a message for a node") {
+    caf::anon_send(workers[0]->make_proxy(0, 1, head_index),
+                   parameters_of(0, 1));
   }
-  SECTION("an announcement") {
-    workers[0]->send_route(head_index,
-                           caf::make_message(peer_started{1, 1, "b", "", 1}));
+  SECTION("the announcement of another process") {
+    send(0, peer_started{1, 1, "b", "", 1});
+  }
+  SECTION("an invalid peer") {
+    auto peer = GENERATE(0u, 3u);
+    GENERATE(false, true) ? send(0, relayed_bytes{peer})
+                          : send(0, route_report{peer});
   }
   CHECK(wait_until([&] { return broken[0] == 1; }));
-  CHECK(notes == 0);
 }
 
-TEST_CASE_METHOD(relay_fixture,
-                 "a worker drops relayed messages until their route is fixed",
+TEST_CASE_METHOD(relay_fixture, "the head reports each cut and its end once",
                  "[wire_link]") {
-  workers[1]->start({{1, caf::actor{receiver}}});
-  auto proxy = workers[0]->make_proxy(0, 1, 1);
-  caf::anon_send(proxy, parameters_of(1, 1));
-  workers[0]->send_route(head_index, caf::make_message(route_step{1}));
-  REQUIRE(wait_until([&] { return route_messages == 5; }));
-  workers[1]->relay(0);
-  caf::anon_send(proxy, parameters_of(2, 1));
-  CHECK(next_step() == 2);
+  for (auto is_cut : {false, true, true, false, false, true})
+    send(1, route_report{0, is_cut});
+  CHECK_THAT(next<std::string>(), contains("relaying between hosts a and b"));
+  CHECK(next<std::string>() == "hosts a and b are connected directly again");
+  CHECK_THAT(next<std::string>(), contains("relaying between hosts a and b"));
 }
 
 } // namespace wire_link_test
