@@ -36,7 +36,7 @@ void compute_model::describe(option_visitor& visitor) {
                "mean of a delay added to every gradient, on both clocks");
   visitor.time("delay_std", delay_std,
                "standard deviation of delay (normal, clamped at 0)");
-  visitor.text(
+  visitor.file(
     "trace", trace,
     "file of step times in seconds, one per line, used cyclically instead of "
     "step_time; nodes that share a file start at different offsets");

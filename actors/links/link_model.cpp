@@ -46,7 +46,7 @@ void link_model::describe(option_visitor& visitor) {
                "probability that a message is held back by reorder_delay");
   visitor.time("reorder_delay", reorder_delay,
                "extra delay of a reordered message");
-  visitor.text("trace", trace,
+  visitor.file("trace", trace,
                "file of message latencies in seconds, one per line, used "
                "cyclically instead of latency and jitter; edges that share the "
                "file set in [link] start at different offsets");

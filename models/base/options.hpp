@@ -55,7 +55,9 @@ inline interval<int64_t> at_least(int64_t min) {
 /// Parsing a scenario, writing the resolved scenario and listing options are
 /// all visitors, so they stay consistent.
 ///
-/// An option's value before the visit is its default.
+/// An option's value before the visit is its default. Declare every path with
+/// `file` and all code with `code_file` or `entry_point`: a host's policy and
+/// `--trust` apply by declaration.
 class option_visitor {
 public:
   using duration = std::chrono::nanoseconds;
@@ -77,11 +79,17 @@ public:
                     std::string_view doc)
     = 0;
 
-  /// A file or directory path; empty for none. Parsing resolves a relative path
-  /// against the scenario file that sets it.
+  /// The path of a file or directory to read; empty for none. Parsing resolves
+  /// a relative path against the scenario file that sets it.
   virtual void file(std::string_view name, std::string& value,
                     std::string_view doc) {
     text(name, value, doc);
+  }
+
+  /// Like `file`, for a file whose content is executed.
+  virtual void code_file(std::string_view name, std::string& value,
+                         std::string_view doc) {
+    file(name, value, doc);
   }
 
   /// "file.py:function", with the path resolved as for `file`, or

@@ -29,6 +29,21 @@ void prefixed_options::file(std::string_view name, std::string& value,
   visitor_.file(full(name), value, doc);
 }
 
+void prefixed_options::code_file(std::string_view name, std::string& value,
+                                 std::string_view doc) {
+  visitor_.code_file(full(name), value, doc);
+}
+
+void prefixed_options::entry_point(std::string_view name, std::string& value,
+                                   std::string_view doc) {
+  visitor_.entry_point(full(name), value, doc);
+}
+
+void prefixed_options::inline_table(std::string_view name, std::string& value,
+                                    std::string_view doc) {
+  visitor_.inline_table(full(name), value, doc);
+}
+
 void prefixed_options::choice(std::string_view name, std::string& value,
                               const std::vector<std::string_view>& choices,
                               std::string_view doc) {

@@ -28,6 +28,15 @@ public:
   void file(std::string_view name, std::string& value,
             std::string_view doc) override;
 
+  void code_file(std::string_view name, std::string& value,
+                 std::string_view doc) override;
+
+  void entry_point(std::string_view name, std::string& value,
+                   std::string_view doc) override;
+
+  void inline_table(std::string_view name, std::string& value,
+                    std::string_view doc) override;
+
   void choice(std::string_view name, std::string& value,
               const std::vector<std::string_view>& choices,
               std::string_view doc) override;

@@ -4,6 +4,7 @@
 #include "models/data/data_search.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/idx.hpp"
+#include "models/data/published_data.hpp"
 
 #include <fmt/format.h>
 
@@ -121,7 +122,7 @@ std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
   wanted.dataset = "Fashion-MNIST";
   wanted.name = "fashion_mnist";
   wanted.subdirectories = {"fashion-mnist", "FashionMNIST"};
-  wanted.system_directory = "/usr/share/datasets/fashion-mnist";
+  wanted.system_directory = std::string{system_data_folder} + "/fashion-mnist";
   return std::make_unique<mnist_factory>(std::move(wanted), true);
 }
 

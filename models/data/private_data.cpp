@@ -28,12 +28,6 @@ namespace {
 
 constexpr std::string_view node_placeholder = "{node}";
 
-std::string path_of_node(std::string pattern, int64_t node) {
-  for (size_t i; (i = pattern.find(node_placeholder)) != pattern.npos;)
-    pattern.replace(i, node_placeholder.size(), std::to_string(node));
-  return pattern;
-}
-
 /// The client id and the file or folder of each node.
 struct node_files {
   std::vector<std::string> ids;
@@ -300,6 +294,12 @@ private:
 };
 
 } // namespace
+
+std::string path_of_node(std::string pattern, int64_t node) {
+  for (size_t i; (i = pattern.find(node_placeholder)) != pattern.npos;)
+    pattern.replace(i, node_placeholder.size(), std::to_string(node));
+  return pattern;
+}
 
 data_schema data_schema::of(const dataset_pair& data) {
   return {data.train->shape().sample, *data.transform};

@@ -63,4 +63,7 @@ dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
 /// set unless it is private, else the test set, else random samples.
 std::shared_ptr<const dataset> probe_data(const dataset_pair& data);
 
+/// Replaces each "{node}" in `pattern` with the node id.
+std::string path_of_node(std::string pattern, int64_t node);
+
 } // namespace caps

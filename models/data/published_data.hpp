@@ -32,4 +32,7 @@ std::filesystem::path data_folder();
 /// Explains how to install the published dataset `name` without a network.
 std::string offline_instructions(const std::string& name);
 
+/// Where system packages install datasets.
+inline constexpr auto system_data_folder = "/usr/share/datasets";
+
 } // namespace caps

@@ -17,8 +17,9 @@ struct torchscript_options final : net_factory {
   bool fresh = false;
 
   void describe(option_visitor& visitor) override {
-    visitor.file("file", file,
-                 "a module saved by torch.jit.save; Python workers execute it");
+    visitor.code_file(
+      "file", file,
+      "a module saved by torch.jit.save; Python workers execute it");
     digest.describe(visitor, "digest", "model.file", file);
     visitor.boolean(
       "fresh", fresh,

@@ -78,6 +78,33 @@ void declare_cluster(CLI::App& app, cluster_arguments& options) {
                  "For init: name of this host [system host name]");
 }
 
+void add_policy_options(CLI::App& app, join_options& options) {
+  auto& allowed = options.permissions;
+  auto trust = app.add_flag("--trust", options.trust,
+                            "Let the head read any file, run any code and see "
+                            "this host's error messages");
+  auto add = [&](const char* name, auto& value, const char* text) {
+    return app.add_option(name, value, text)
+      ->type_name("PATH")
+      ->excludes(trust);
+  };
+  auto add_list = [&](const char* name, auto& values, const char* text) {
+    return add(name, values, text)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->allow_extra_args(false);
+  };
+  add_list("--allow-read", allowed.readable,
+           "Directory or file that runs may read, besides the current "
+           "directory and the standard datasets; repeatable")
+    ->check(CLI::ExistingPath);
+  add_list("--allow-code", allowed.code,
+           "Plugin, TorchScript model, Python file or module (with :NAME, "
+           "only that entry point), or directory of such files, that runs may "
+           "execute; repeatable [none]");
+  add("--scenario", allowed.scenario,
+      "Serve only runs of this scenario (TOML) [any]");
+}
+
 void declare_join(CLI::App& app, join_options& options) {
   app.add_option("head", options.head, "Address of the head: HOST[:PORT]");
   app
@@ -109,6 +136,7 @@ void declare_join(CLI::App& app, join_options& options) {
     .add_option("--threads", options.threads,
                 "Compute threads per run [one per core]")
     ->check(CLI::Range(1, 1024));
+  add_policy_options(app, options);
   add_scheduler_options(app, options);
   app.add_flag_callback(
     "--kubernetes", [&options] { options.kubernetes = 1; },

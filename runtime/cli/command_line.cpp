@@ -103,6 +103,10 @@ components command_line::load_components(const common_options& options) {
   auto result = built_in_components();
   for (const auto& file : options.plugins)
     result = with_plugin(result, file);
+  if (options.trust)
+    result.policy = trust_all;
+  else if (options.asks_before_code)
+    result.policy = ask_before_code();
   return result;
 }
 

@@ -30,6 +30,7 @@ void declare_view(CLI::App& app, viewer_options& options) {
   app.add_option("--time-limit", options.time_limit,
                  "Time limit per command [1min]");
   add_consent_options(app, options);
+  options.asks_before_code = false; // the user is in the browser
   app
     .add_option("--threads", options.threads,
                 "Compute threads for re-execution in the viewer [one per core]")

@@ -54,7 +54,6 @@ void add_override_options(CLI::App& app, run_options& options) {
     ->check(CLI::IsMember({"off", "metrics", "events", "payloads"}));
   add_settings_option(app, options.settings,
                       "Override a scenario key (key=value); repeatable");
-  add_plugin_option(app, options);
   add_placement_options(app, options);
   add_threads_option(app, options);
   app.callback([&options] { reject_conflicting_shorthands(options); });
@@ -76,6 +75,7 @@ void declare_run(CLI::App& app, candidate_options& options) {
     ->type_name("PATH");
   add_force_option(app, options.force);
   add_override_options(app, options);
+  add_plugin_option(app, options);
   app
     .add_option("--rendezvous", options.rendezvous,
                 "With --hosts: be one of several head candidates, elected in "
@@ -103,6 +103,7 @@ void declare_check(CLI::App& app, run_options& options) {
     ->required()
     ->type_name("PATH");
   add_override_options(app, options);
+  add_consent_options(app, options);
   add_json_option(app, options);
 }
 

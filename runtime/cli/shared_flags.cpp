@@ -58,8 +58,9 @@ void add_plugin_option(CLI::App& app, common_options& options) {
 
 void add_consent_options(CLI::App& app, common_options& options) {
   add_plugin_option(app, options);
+  options.asks_before_code = true;
   app.add_flag("--trust", options.trust,
-               "Run the recording's plugins and Python code without asking");
+               "Run the scenario's plugins and Python code without asking");
 }
 
 void add_scheduler_options(CLI::App& app, scheduler_options& options) {

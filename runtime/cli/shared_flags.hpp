@@ -35,7 +35,8 @@ void add_json_option(CLI::App& app, common_options& options);
 /// Adds `--plugin`, for commands that look up components by name.
 void add_plugin_option(CLI::App& app, common_options& options);
 
-/// Adds `--plugin` and `--trust`, for commands that re-execute a recording.
+/// Adds `--plugin` and `--trust`, for commands that open a scenario or run
+/// that may be somebody else's.
 void add_consent_options(CLI::App& app, common_options& options);
 
 /// Adds `--slurm`, `--mpi`, `--cluster` and `--port`.

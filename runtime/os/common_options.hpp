@@ -19,8 +19,11 @@ struct common_options {
   bool json = false;
   /// The plugins that the caller loads into the component registries.
   std::vector<std::filesystem::path> plugins;
-  /// Load the plugins named in a recording without asking.
+  /// Whether the caller's policy runs the code that a scenario or recording
+  /// names without asking.
   bool trust = false;
+  /// Whether that policy asks the user otherwise.
+  bool asks_before_code = false;
 
   /// Returns `threads`, or the number of cores by default.
   size_t thread_count() const {

@@ -3,6 +3,7 @@ caps_library(scenario OPTIMIZE -Og
   LINK caps::actors caps::os tomlplusplus::tomlplusplus)
 
 caps_sources(scenario GROUP scenario
+  access_policy.cpp
   aliases.cpp
   documentation.cpp
   network_options.cpp

@@ -31,9 +31,9 @@ double parse_edge_bandwidth(std::string_view text) {
 class scenario_reader final : public scenario_visitor {
 public:
   scenario_reader(const toml::table& source, std::string origin,
-                  source_map& places)
-    : source_(source), places_(places), top_(source, "", origin, places),
-      origin_(std::move(origin)) {}
+                  source_map& places, const access_policy& policy)
+    : source_(source), places_(places), policy_(policy),
+      top_(source, "", origin, places, policy), origin_(std::move(origin)) {}
 
   void table(std::string_view name, std::string_view,
              const body& options) override {
@@ -91,7 +91,7 @@ public:
 private:
   void read(const toml::table& content, const std::string& path,
             const std::string& place, const body& options) {
-    table_reader reader{content, path, place, places_};
+    table_reader reader{content, path, place, places_, policy_};
     if (path == "link" || path.starts_with("edge["))
       reader.accept_unit("bandwidth", parse_edge_bandwidth);
     options(reader);
@@ -100,6 +100,7 @@ private:
 
   const toml::table& source_;
   source_map& places_;
+  access_policy policy_;
   table_reader top_;
   std::string origin_;
 };
@@ -156,7 +157,8 @@ void erase_stale_digests(toml::table& base, const toml::table& layer) {
 /// The number of files is bounded: they may include each other.
 std::vector<toml::table> with_includes(toml::table content,
                                        const std::filesystem::path& file,
-                                       source_map& places) {
+                                       source_map& places,
+                                       const access_policy& policy) {
   constexpr size_t files_max = 16;
   places.add_file(file.string());
   auto key = content.get("include");
@@ -166,6 +168,9 @@ std::vector<toml::table> with_includes(toml::table content,
     return result;
   }
   auto place = location_of(key->source());
+  if (places.recorded())
+    throw data_error(fmt::format(
+      "{}: a recorded scenario must not include other files", place));
   auto name = key->value_exact<std::string>();
   if (!name)
     throw input_error(fmt::format("{}: include: expected a string, found {}",
@@ -175,32 +180,71 @@ std::vector<toml::table> with_includes(toml::table content,
       "{}: include: more than {} nested files; check for an include cycle",
       place, files_max));
   auto base = file.parent_path() / *name;
+  policy({resource::kind::file, "include",
+          std::filesystem::absolute(base).string(), place});
   auto result = with_includes(
     parse_toml(read_toml_text(base, "scenario", place + ": include: "),
                base.string()),
-    base, places);
+    base, places, policy);
   content.erase("include");
   result.push_back(std::move(content));
   return result;
 }
 
+/// Removes a table that selects a component which is not in `known`.
+template <class Factory>
+void drop_if_unknown(toml::table& source, const std::string& table,
+                     std::string_view selector, const registry<Factory>& known,
+                     source_map& places) {
+  auto name = source[table][selector].value<std::string>();
+  if (!name || std::ranges::count(known.names(), *name) > 0)
+    return;
+  source.erase(table);
+  places.mark_unread(table);
+}
+
 /// Loads a scenario's plugins, which must happen before its other keys are
 /// read. A malformed list is reported later by the reader.
-components load_plugins(const toml::table& source, components known) {
+components load_plugins(toml::table& source, components known,
+                        source_map& places) {
   auto files = source["plugins"]["load"].as_array();
   if (files == nullptr)
     return known;
+  auto has_skipped = false;
   for (const auto& file : *files) {
     auto name = file.value_exact<std::string>();
     if (!name)
       continue;
+    auto path = resolve_toml_path(file, *name);
+    auto place = location_of(file.source());
+    std::error_code missing;
+    if (std::ranges::count(known.plugins,
+                           std::filesystem::canonical(path, missing).string()))
+      continue;
+    if (!known.policy({resource::kind::code, "plugins.load",
+                       std::filesystem::absolute(path, missing).string(),
+                       place})) {
+      has_skipped = true;
+      continue;
+    }
     try {
-      known = with_plugin(known, resolve_toml_path(file, *name));
+      known = with_plugin(known, path);
     } catch (const input_error& e) {
-      throw input_error(fmt::format("{}: plugins.load: {}",
-                                    location_of(file.source()), e.what()));
+      throw input_error(fmt::format("{}: plugins.load: {}", place, e.what()));
     }
   }
+  if (!has_skipped)
+    return known;
+  drop_if_unknown(source, "topology", "kind", *known.topologies, places);
+  drop_if_unknown(source, "communication", "kind", *known.exchange_schedules,
+                  places);
+  drop_if_unknown(source, "data", "name", *known.datasets, places);
+  drop_if_unknown(source, "partition", "kind", *known.partitions, places);
+  drop_if_unknown(source, "model", "name", *known.models, places);
+  drop_if_unknown(source, "optimizer", "name", *known.optimizers, places);
+  drop_if_unknown(source, "lr_schedule", "kind", *known.schedules, places);
+  if (!source["protocol"]["python"])
+    drop_if_unknown(source, "protocol", "name", *known.protocols, places);
   return known;
 }
 
@@ -241,16 +285,21 @@ void select_python_protocol(toml::table& base, toml::table& layer) {
 }
 
 /// Loads a scenario's Python protocol, which declares the keys of [protocol].
-components load_python_protocol(const toml::table& source, components known) {
+components load_python_protocol(toml::table& source, components known,
+                                source_map& places) {
   auto python = source["protocol"]["python"].node();
   if (python == nullptr)
     return known;
   auto place = location_of(python->source());
   source_map unused;
-  table_reader reader{*source["protocol"].as_table(), "protocol", place,
-                      unused};
+  table_reader reader{*source["protocol"].as_table(), "protocol", place, unused,
+                      known.policy};
   python_protocol_source code;
   code.describe(reader);
+  if (reader.has_skipped_code()) {
+    drop_if_unknown(source, "protocol", "name", *known.protocols, places);
+    return known;
+  }
   try {
     return with_python_protocol(std::move(known), code);
   } catch (const error& e) {
@@ -309,8 +358,11 @@ void default_to_step_schedule(loaded_scenario& x) {
 
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             const std::vector<std::string>& settings,
-                            const components& known, source_map places) {
-  auto layers = with_includes(parse_toml(text, origin), origin, places);
+                            components known, source_map places) {
+  if (!known.policy)
+    known.policy = places.recorded() ? refuse_code : trust_all;
+  auto layers
+    = with_includes(parse_toml(text, origin), origin, places, known.policy);
   auto file_count = layers.size();
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
@@ -326,10 +378,11 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }
-  auto all = load_python_protocol(source, load_plugins(source, known));
+  auto all
+    = load_python_protocol(source, load_plugins(source, known, places), places);
   loaded_scenario result{scenario{all}, std::move(places)};
   result.places.add("", origin);
-  scenario_reader reader{source, origin, result.places};
+  scenario_reader reader{source, origin, result.places, known.policy};
   result.content.visit(reader);
   reader.finish();
   // Store absolute paths, because the scenario may be reloaded from another

@@ -77,6 +77,14 @@ public:
 
   void mark_recorded() noexcept { recorded_ = true; }
 
+  /// Records a table that was not read, because the policy has skipped code
+  /// that may declare its keys.
+  void mark_unread(std::string table) { unread_.push_back(std::move(table)); }
+
+  const std::vector<std::string>& unread_tables() const noexcept {
+    return unread_;
+  }
+
   /// Records a source file. A file must be added before those it includes.
   void add_file(std::string file) { files_.push_back(std::move(file)); }
 
@@ -98,6 +106,7 @@ private:
   std::vector<std::string> warnings_;
   std::vector<std::string> files_;
   std::vector<std::string> deprecations_;
+  std::vector<std::string> unread_;
   bool recorded_ = false;
 };
 
@@ -108,7 +117,8 @@ struct loaded_scenario {
 
 /// Loads a scenario file and applies `key=value` overrides from the command
 /// line. A top-level `include = "file"`, relative to the including file,
-/// supplies values for keys that are not set.
+/// supplies values for keys that are not set. Paths and code must pass
+/// `known.policy`.
 /// @throws input_error with file, line, column, key, and the found and expected
 ///   value
 loaded_scenario load_scenario(const std::filesystem::path& file,
@@ -123,6 +133,7 @@ loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
 /// As `parse_scenario`, for the scenario of a recording or run folder.
 /// Deprecated spellings in `text`, and keys that did not exist yet, keep the
 /// behavior they had in that run.
+/// @throws data_error if it includes other files
 loaded_scenario
 parse_recorded_scenario(std::string_view text, const std::string& origin,
                         const std::vector<std::string>& settings,

@@ -43,10 +43,11 @@ std::string range_text(const interval<T>& range) {
 /// Parses the options of one TOML table and tracks which keys are valid.
 class table_reader final : public option_visitor {
 public:
+  /// @param policy checks each path and all code that the table sets
   table_reader(const toml::table& source, std::string path, std::string place,
-               source_map& places)
+               source_map& places, access_policy policy = trust_all)
     : source_(source), path_(std::move(path)), place_(std::move(place)),
-      places_(places) {}
+      places_(places), policy_(std::move(policy)) {}
 
   void boolean(std::string_view name, bool& value, std::string_view) override {
     if (auto x = find(name))
@@ -74,23 +75,21 @@ public:
 
   void file(std::string_view name, std::string& value,
             std::string_view) override {
-    if (auto x = find(name)) {
-      auto path = expect<std::string>(*x, name, "a string");
-      if (!path.empty())
-        path = std::filesystem::absolute(resolve_toml_path(*x, path))
-                 .lexically_normal()
-                 .string();
-      put(name, value, std::move(path));
-    }
+    if (auto x = find(name))
+      put_resource(*x, name, value, resource::kind::file, true);
+  }
+
+  void code_file(std::string_view name, std::string& value,
+                 std::string_view) override {
+    if (auto x = find(name))
+      put_resource(*x, name, value, resource::kind::code, true);
   }
 
   void entry_point(std::string_view name, std::string& value,
-                   std::string_view doc) override {
-    text(name, value, doc);
-    if (entry_point_file(value).empty())
-      return;
-    known_.erase(std::string{name});
-    file(name, value, doc);
+                   std::string_view) override {
+    if (auto x = find(name))
+      put_resource(*x, name, value, resource::kind::code,
+                   !entry_point_file(x->value_or(std::string{})).empty());
   }
 
   void inline_table(std::string_view name, std::string& value,
@@ -101,6 +100,7 @@ public:
     if (!x->is_table())
       fail(*x, fmt::format("{}: expected a table, found {}", full(name),
                            found(*x)));
+    check_arguments(*x, full(name));
     auto copy = *x->as_table();
     copy.is_inline(true);
     std::ostringstream out;
@@ -175,6 +175,9 @@ public:
     });
   }
 
+  /// Whether the policy has skipped code that this table names.
+  bool has_skipped_code() const noexcept { return has_skipped_code_; }
+
   /// Accepts a key that another reader handles.
   void allow(std::string_view name) { known_.emplace(name); }
 
@@ -210,6 +213,34 @@ public:
   }
 
 private:
+  void put_resource(const toml::node& x, std::string_view name,
+                    std::string& value, resource::kind type, bool is_path) {
+    auto text = expect<std::string>(x, name, "a string");
+    // The system would use only the part before it.
+    if (text.find('\0') != text.npos)
+      fail(x, full(name) + ": contains a null character");
+    if (!text.empty() && is_path)
+      text = std::filesystem::absolute(resolve_toml_path(x, text))
+               .lexically_normal()
+               .string();
+    if (!text.empty()
+        && !policy_({type, full(name), text, location_of(x.source())}))
+      has_skipped_code_ = true;
+    put(name, value, std::move(text));
+  }
+
+  /// Passes every string in a table without declarations to the policy.
+  void check_arguments(const toml::node& x, const std::string& key) const {
+    if (auto table = x.as_table())
+      for (const auto& [name, item] : *table)
+        check_arguments(item, fmt::format("{}.{}", key, name.str()));
+    else if (auto items = x.as_array())
+      for (const auto& item : *items)
+        check_arguments(item, key);
+    else if (auto text = x.value_or(std::string{}); !text.empty())
+      policy_({resource::kind::argument, key, text, location_of(x.source())});
+  }
+
   bool is_overruled(const toml::key& key) const {
     if (path_.empty() || key.source().path == nullptr)
       return false;
@@ -313,6 +344,8 @@ private:
   std::string path_;
   std::string place_;
   source_map& places_;
+  access_policy policy_;
+  bool has_skipped_code_ = false;
   std::set<std::string> known_;
   std::map<std::string, unit_parser> unit_parsers_;
 };

@@ -31,6 +31,19 @@ struct network_spec {
   uint16_t head_port = 0;
 };
 
+/// The limits that a host sets for the runs of a head; see host_policy.hpp.
+struct host_policy {
+  /// False if the head acts for the host's own user.
+  bool is_enforced = false;
+  /// Resolved paths that a run may read, except for `secrets`.
+  std::vector<std::string> readable{};
+  std::vector<std::string> secrets{};
+  /// See `host_permissions::code`.
+  std::vector<std::string> code{};
+  /// The resolved text of the approved scenario; empty for any.
+  std::string scenario{};
+};
+
 /// The configuration that a launcher passes to a worker process, in an
 /// inherited anonymous file that other processes cannot read.
 struct launch_spec {
@@ -55,7 +68,14 @@ struct launch_spec {
   std::string states = {};
   /// If the run resumed from a snapshot: its elapsed time in nanoseconds.
   std::optional<int64_t> resume_time = std::nullopt;
+  /// Set by the host's agent, whatever the head has sent.
+  host_policy policy{};
 };
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, host_policy& x) {
+  return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario);
+}
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, network_spec& x) {
@@ -82,7 +102,7 @@ typename Inspector::result_type inspect(Inspector& f, launch_spec& x) {
   };
   return f(x.process, nodes, processes, x.sockets, has_network, network,
            x.incarnation, x.streams, x.part, x.run, x.states, resume_time,
-           caf::meta::load_callback(load));
+           x.policy, caf::meta::load_callback(load));
 }
 
 /// The file, next to the scenario, in which a worker of a multi-host run leaves

@@ -1,13 +1,14 @@
 #include "runtime/cluster/control/process_group.hpp"
 
-#include "models/base/file_text.hpp"
 #include "models/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/resumed_run.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -108,7 +109,10 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
     delegate_(std::make_unique<local_delegate>(*this, plan.environment->nodes)),
     plane_(settings_.network.has_value()) {
   request_.name = plan.content.name;
-  request_.scenario = text_of_file(settings_.scenario_file);
+  // Hosts with private data need no permission for the head's test set.
+  auto for_hosts = plan.content;
+  omit_test_set(for_hosts);
+  request_.scenario = to_toml(for_hosts);
   request_.failure_timeout = failure_timeout_of(plan.membership.get());
   request_.spec.network = settings_.network;
   request_.spec.run = shards_.run;

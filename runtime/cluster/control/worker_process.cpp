@@ -3,6 +3,7 @@
 #include "models/base/exception_message.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
@@ -147,6 +148,8 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
     result.route = std::bind_front(&peer_connections::handle, peers);
   }
   result.head = head;
+  if (order.policy.is_enforced)
+    result.outgoing = withhold_text;
   result.limits = limits_of(plan, order.where, order.process);
   result.authorize
     = [where = order.where](size_t process, node_id from, node_id to,

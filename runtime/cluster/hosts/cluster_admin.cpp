@@ -63,10 +63,22 @@ void serve_head(const join_options& options, host_service_settings settings) {
   settings.identity = identity_or_default(options.identity);
   settings.threads = options.thread_count();
   std::optional<leader_watch> election;
-  if (options.rendezvous.empty())
+  std::vector secrets{settings.identity};
+  if (options.token_file != "-")
+    secrets.push_back(options.token_file);
+  // A head candidate also has the cluster directory.
+  if (std::error_code unknown;
+      fs::exists(options.cluster_folder / "authority.key", unknown))
+    secrets.push_back(options.cluster_folder);
+  if (options.rendezvous.empty()) {
     settings.head = parse_endpoint(options.head, "head", head_port);
-  else
-    settings.election = &election.emplace(parse_etcd_url(options.rendezvous));
+  } else {
+    auto url = parse_etcd_url(options.rendezvous);
+    secrets.push_back(url.key);
+    settings.election = &election.emplace(std::move(url));
+  }
+  if (!options.trust)
+    settings.policy = make_host_policy(options.permissions, secrets);
   if (!options.token_file.empty()) {
     auto token = read_host_token(options.token_file);
     if (election) {
@@ -161,6 +173,9 @@ exit_code join_cluster(const join_options& options) {
       throw input_error("--token-file and --identity cannot be used in a "
                         "scheduler job, where hosts "
                         "create their identity from --cluster");
+    if (!options.permissions.empty())
+      settings.policy
+        = make_host_policy(options.permissions, {options.cluster_folder});
     serve_job(*where, options, settings);
   } else {
     serve_head(options, settings);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "models/base/errors.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/hosts/scheduler_options.hpp"
 
 #include <filesystem>
@@ -48,6 +49,9 @@ struct join_options : scheduler_options {
   bool once = false;
   /// Directory for recording shards until the head collects them.
   std::filesystem::path recordings = ".";
+  /// Apply unless `trust` is set. Under a scheduler, the head acts for the same
+  /// user and is trusted unless a permission is given.
+  host_permissions permissions;
 };
 
 /// Connects to a head and serves its runs as a worker host.

@@ -79,6 +79,7 @@ public:
     network.identity = fs::absolute(settings_.identity);
     network.listener = listener_;
     network.head_address = settings_.head.host;
+    spec.policy = settings_.policy;
     spec.states = state_file_prefix(fs::absolute(settings_.recordings),
                                     checked_run_id(network.run));
     spec.part = shard_ = shard_path(spec.run, spec.process);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 
 #include <atomic>
@@ -23,6 +24,7 @@ struct host_service_settings {
   endpoint listen{"::", 0};
   /// Directory for recording shards until the head collects them.
   std::filesystem::path recordings = ".";
+  host_policy policy{};
   /// Compute threads per run.
   size_t threads = 1;
   /// Exit after the first run or, with `election`, once the run has finished.

@@ -20,8 +20,9 @@ std::vector<std::string> ssh_command(const hosts_file& hosts,
                                      const host_entry& host) {
   auto result = hosts.ssh;
   result.push_back(host.address.empty() ? host.name : host.address);
-  auto there = fmt::format("{} join {} --once --token-file - --keep-identity",
-                           quoted(hosts.program), quoted(hosts.listen.text()));
+  auto there
+    = fmt::format("{} join {} --trust --once --token-file - --keep-identity",
+                  quoted(hosts.program), quoted(hosts.listen.text()));
   if (host.threads > 0)
     there += fmt::format(" --threads {}", host.threads);
   if (!hosts.remote_identity.empty())

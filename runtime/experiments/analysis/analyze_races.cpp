@@ -106,8 +106,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user
-  auto plan
-    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  auto plan = plan_of(file, known, &setup);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))
     throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",
                                   options.node, file.path().string(),
@@ -133,7 +132,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   if (left > 0 && plan.content.clock == "real") {
     scratch_directory times;
     plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
-                                consent_of(options, options.recording), &setup);
+                                &setup);
   }
   setup.begin("simulating reordered events");
   for (auto i = all.rbegin(); i != all.rend() && left > 0; ++i)

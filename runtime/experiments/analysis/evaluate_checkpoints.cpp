@@ -93,10 +93,10 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                              const evaluate_options& options,
                              const components& known, setup_phase& setup) {
   setup.begin(""); // loading plugins may prompt the user
-  auto loaded = options.scenario.empty()
-                  ? load_recorded(text_of_file(scenario), scenario.string(),
-                                  known, consent_of(options, scenario))
-                  : load_scenario(scenario, {}, known);
+  auto loaded
+    = options.scenario.empty()
+        ? load_recorded(text_of_file(scenario), scenario.string(), known)
+        : load_scenario(scenario, {}, known);
   loaded.content.compute_on_cpu();
   // The files of one command share a process, and thus its kernels.
   loaded.content.cpu_kernels = "native";

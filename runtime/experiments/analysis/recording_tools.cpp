@@ -91,8 +91,7 @@ exit_code verify_replay(const replay_options& options,
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user
-  auto plan
-    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  auto plan = plan_of(file, known, &setup);
   setup.end();
   stopwatch all;
   auto report
@@ -121,9 +120,8 @@ exit_code replay_recording(const replay_options& options,
   debugger.set_exact_provider([&] {
     if (differs)
       print_diagnostic("warning: {}\n", *differs);
-    return std::make_unique<states_on_demand>(
-      file, plan_of(file, known, consent_of(options, options.recording)),
-      options.thread_count());
+    return std::make_unique<states_on_demand>(file, plan_of(file, known),
+                                              options.thread_count());
   });
   if (!options.time_limit.empty())
     debugger.limit(parse_duration(options.time_limit));

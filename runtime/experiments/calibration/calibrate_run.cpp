@@ -144,10 +144,6 @@ loaded_scenario scenario_to_calibrate(recording_file& file,
   if (!text)
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
-  // This also checks that the untrusted scenario is safe to parse.
-  auto recorded = load_recorded(*text, path, known, consent_of(options, path));
-  if (options.settings.empty())
-    return recorded;
   return parse_recorded_scenario(*text, path + " (scenario)", options.settings,
                                  known);
 }

@@ -96,13 +96,11 @@ scenario with_traces(scenario run, const run_timings& measured,
 
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
-                              const components& known,
-                              const plugin_consent& may_load,
-                              setup_phase* setup) {
+                              const components& known, setup_phase* setup) {
   auto calibrated
     = with_traces(std::move(original.content), measure_run(file), times);
-  auto loaded = load_recorded(to_toml(calibrated), "the calibrated scenario",
-                              known, may_load);
+  auto loaded
+    = load_recorded(to_toml(calibrated), "the calibrated scenario", known);
   auto result = make_plan(std::move(loaded), setup);
   result.warnings = std::move(original.warnings);
   return result;

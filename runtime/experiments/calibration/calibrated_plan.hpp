@@ -12,8 +12,6 @@ namespace caps {
 /// @param times the directory to write the timing traces to
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
-                              const components& known,
-                              const plugin_consent& may_load,
-                              setup_phase* setup);
+                              const components& known, setup_phase* setup);
 
 } // namespace caps

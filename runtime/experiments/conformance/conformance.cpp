@@ -356,7 +356,8 @@ private:
       pass(check, finding);
     else
       fail(check, finding,
-           "caps_runtime check " + x.scenario.string() + " && " + x.command);
+           "caps_runtime check --trust " + x.scenario.string() + " && "
+             + x.command);
   }
 
   void check_processes() const {

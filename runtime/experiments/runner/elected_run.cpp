@@ -175,11 +175,12 @@ exit_code resume_term(const std::filesystem::path& previous,
   static_cast<placement_options&>(resume) = options;
   resume.recording = options.out;
   // This process was told to load the same scenario, with the same plugins.
-  resume.trust = true;
+  auto trusting = known;
+  trusting.policy = trust_all;
   resume.log_level = options.log_level;
   resume.metrics_port = options.metrics_port;
   resume.extra_observer = options.extra_observer;
-  return resume_run(resume, known);
+  return resume_run(resume, trusting);
 }
 
 /// Starts or resumes the run, and commits its outcome if it finishes.

@@ -1,7 +1,9 @@
 #include "runtime/experiments/runner/execution.hpp"
 
+#include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/tensor/threads.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
@@ -123,9 +125,15 @@ std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
 
 void write_exit_reason(const launch_spec& order,
                        const std::filesystem::path& scenario_file,
-                       const std::string& text) {
+                       const error& reason) {
+  // These two name only paths that the head has sent.
+  auto is_public
+    = !order.policy.is_enforced
+      || dynamic_cast<const policy_refusal*>(&reason) != nullptr
+      || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
   if (order.network)
-    std::ofstream{scenario_file.parent_path() / exit_reason_file} << text;
+    std::ofstream{scenario_file.parent_path() / exit_reason_file}
+      << (is_public ? reason.what() : withheld_text);
 }
 
 exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
@@ -144,7 +152,7 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
     recording->notify(end);
   if (!end.text.empty()) {
     print_diagnostic("process {}: error: {}\n", order.process, end.text);
-    write_exit_reason(order, scenario_file, end.text);
+    write_exit_reason(order, scenario_file, error{end.text});
   }
   return end.code;
 }

@@ -53,10 +53,10 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
                               const std::filesystem::path& scenario_file);
 
 /// Writes a worker's error to a file that the host service forwards to the
-/// head.
+/// head. Under a host policy, withholds any text that could quote a file.
 void write_exit_reason(const launch_spec& order,
                        const std::filesystem::path& scenario_file,
-                       const std::string& text);
+                       const error& reason);
 
 /// Serves one run as a worker host of a scheduler job.
 exit_code join_head(const job& where, const scheduler_options& options);

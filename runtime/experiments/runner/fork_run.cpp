@@ -59,8 +59,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user
-  auto plan
-    = plan_of(file, known, consent_of(options, options.recording), &setup);
+  auto plan = plan_of(file, known, &setup);
   setup.begin("preparing the fork");
   check_fork(file, options.at);
   auto latest
@@ -83,8 +82,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto uses_traces = plan.content.clock == "real";
   if (uses_traces) {
     auto times = fork_trace_directory(reports.out, options.force);
-    plan = make_calibrated_plan(std::move(plan), file, times, known,
-                                consent_of(options, options.recording), &setup);
+    plan = make_calibrated_plan(std::move(plan), file, times, known, &setup);
     reports.origin += fmt::format("; real clock up to the fork, then virtual "
                                   "clock with the timing traces in {}",
                                   times.string());

@@ -3,6 +3,7 @@
 #include "actors/node/initial_weights.hpp"
 #include "models/io/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/client_data.hpp"
 #include "runtime/engine/data_metadata.hpp"
@@ -329,8 +330,13 @@ std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
     print_diagnostic(
       "process {}: error: recording stopped: {}; the run continues\n", i, why);
   };
+  auto metadata = recording_metadata_of(plan);
+  if (order.policy.is_enforced) {
+    keep.replacement_text = withheld_text;
+    metadata.meta.erase(preprocessing_key); // lists the values of text columns
+  }
   auto result
-    = std::make_unique<recorder>(std::move(keep), recording_metadata_of(plan));
+    = std::make_unique<recorder>(std::move(keep), std::move(metadata));
   plan.environment->events = result.get();
   return result;
 }

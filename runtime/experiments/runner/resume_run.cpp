@@ -197,8 +197,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
       intact.corruption, std::min(intact.rows.events, file.last()));
   file.end_at(intact.rows);
   setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_without_events_of(
-    file, known, consent_of(options, options.recording), &setup);
+  auto plan = plan_without_events_of(file, known, &setup);
   check_placement(options, plan);
   setup.begin("finding the resume point");
   auto has_failed

@@ -24,6 +24,8 @@ std::vector<std::string> run_options::all_settings() const {
 loaded_scenario load_run(const run_options& options, const components& known) {
   auto result = load_scenario(options.scenario, options.all_settings(), known);
   auto& x = result.content;
+  if (!result.places.unread_tables().empty())
+    return result; // the other checks would see defaults in their place
   reject_overridden_keys(result);
   select_kernels_for(x);
   if (options.processes == 1 && !options.on_hosts())

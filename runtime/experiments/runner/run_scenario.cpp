@@ -1,5 +1,6 @@
 #include "runtime/experiments/runner/run_scenario.hpp"
 
+#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/node_data.hpp"
@@ -42,7 +43,8 @@ exit_code run_with_launch_spec(const run_options& options,
   settings.setup = &setup;
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, where);
-  auto loaded = load_run(options, known);
+  auto loaded = load_run(options, with_host_policy(known, order));
+  check_host_scenario(loaded.content, order, known);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)
     ::close(options.launch_spec_fd);
@@ -104,7 +106,7 @@ exit_code run_scenario(const run_options& options, const components& known) {
   try {
     return run_with_launch_spec(options, known, where, order);
   } catch (const error& e) {
-    write_exit_reason(order, options.scenario, e.what());
+    write_exit_reason(order, options.scenario, e);
     throw;
   }
 }

@@ -4,7 +4,10 @@
 #include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/experiments/runner/resource_estimate.hpp"
@@ -288,6 +291,7 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     {"test_samples", samples.test},
     {"shards", shards},
     {"warnings", plan.warnings},
+    {"skipped", json_object::array()},
     {"estimate",
      {{"memory_bytes", costs.memory_bytes},
       {"recording_bytes", costs.recording_bytes},
@@ -303,6 +307,72 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
   return result;
 }
 
+/// Returns a policy that adds the code that `policy` refuses to `skipped`.
+access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
+  return [policy = std::move(policy), &skipped](const resource& x) {
+    try {
+      return !policy || policy(x);
+    } catch (const input_error&) {
+      if (x.type != resource::kind::code)
+        throw;
+      skipped.push_back(x);
+      return false;
+    }
+  };
+}
+
+/// Runs the steps of `make_plan` that do not depend on the skipped code, and
+/// prints what is left.
+void validate_without_code(loaded_scenario loaded,
+                           const std::vector<resource>& code,
+                           const run_options& options) {
+  auto& x = loaded.content;
+  const auto& places = loaded.places;
+  std::vector<std::string> skipped;
+  for (const auto& y : code) {
+    auto file = entry_point_file(y.name);
+    std::error_code unknown;
+    if (y.name.starts_with('/')
+        && !std::filesystem::is_regular_file(file.empty() ? y.name : file,
+                                             unknown))
+      throw input_error(fmt::format("{}: {}: {}: is not a regular file",
+                                    y.where, y.key,
+                                    file.empty() ? y.name : file));
+    skipped.push_back(
+      fmt::format("the code in {} = {}", y.key, toml_string(y.name)));
+  }
+  for (const auto& table : places.unread_tables())
+    skipped.push_back(fmt::format("the keys of [{}]", table));
+  auto has_read = [&](std::initializer_list<std::string> tables) {
+    return std::ranges::find_first_of(places.unread_tables(), tables)
+           == places.unread_tables().end();
+  };
+  if (!uses_python(x) && has_read({"data", "model"}))
+    load_task(x, places);
+  else
+    skipped.emplace_back("the data and the model");
+  if (has_read({"topology", "communication", "protocol"})) {
+    plan_communication(x, places);
+    plan_network(x.network, x.nodes + x.protocol.factory()->servers().servers,
+                 places);
+  } else {
+    skipped.emplace_back("the topology and the network");
+  }
+  skipped.emplace_back("the remaining checks across tables, and the estimate");
+  if (options.json)
+    return print_json({{"file", options.scenario.string()},
+                       {"warnings", places.warnings()},
+                       {"skipped", skipped}});
+  print("# {} was checked in part, without running its code; pass --trust if "
+        "you trust its source\n",
+        options.scenario.string());
+  for (const auto& text : places.warnings())
+    print("# warning: {}\n", text);
+  for (const auto& text : skipped)
+    print("# skipped: {}\n", text);
+  flush_standard_output();
+}
+
 } // namespace
 
 exit_code validate_scenario(const run_options& options,
@@ -310,7 +380,16 @@ exit_code validate_scenario(const run_options& options,
   setup_phase setup{{}};
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
-  auto plan = make_plan(load_run(options, known), &setup);
+  std::vector<resource> skipped;
+  auto cautious = known;
+  cautious.policy = skipping(known.policy, skipped);
+  auto loaded = load_run(options, cautious);
+  if (!skipped.empty()) {
+    setup.end();
+    validate_without_code(std::move(loaded), skipped, options);
+    return exit_code::success;
+  }
+  auto plan = make_plan(std::move(loaded), &setup);
   check_primary_metric(plan);
   auto classes = count_classes(plan);
   pin_data_schema(plan);

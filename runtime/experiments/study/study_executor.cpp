@@ -9,6 +9,7 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -156,8 +157,12 @@ exit_code study_executor::run_or_resume(study_run& run, int64_t until) {
       options.quiet = true;
       options.extra_observer = extra_observer.get();
       options.recording = run.out;
-      options.trust = true; // recorded from the study's own scenario
-      return resume_run(options, known_);
+      // The directory may be somebody else's; only the study's code is trusted.
+      auto known = known_;
+      known.policy = [own = run.scenario](const resource& x) {
+        return own.find(toml_string(x.name)) != own.npos || refuse_code(x);
+      };
+      return resume_run(options, known);
     } catch (const error& e) {
       if (e.code() == exit_code::interrupted)
         return e.code();

@@ -19,6 +19,7 @@ class _Option:
     min: float | None
     max: float | None
     choices: Sequence[str]
+    path: bool
 
 
 def option(
@@ -28,6 +29,7 @@ def option(
     min: float | None = None,
     max: float | None = None,
     choices: Sequence[str] = (),
+    path: bool = False,
 ) -> _T:
     """Declare a key of ``[protocol]``, as a class attribute of the same name.
 
@@ -37,8 +39,10 @@ def option(
         min: The smallest valid number.
         max: The largest valid number.
         choices: The valid strings; by default, any.
+        path: The string names a file or directory to read. It is resolved against the scenario
+            file, and checked against the policy of each host.
     """
-    return _Option(default, doc, min, max, tuple(choices))  # type: ignore[return-value]
+    return _Option(default, doc, min, max, tuple(choices), path)  # type: ignore[return-value]
 
 
 @dataclass(frozen=True)

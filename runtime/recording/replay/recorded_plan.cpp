@@ -5,72 +5,14 @@
 #include "runtime/engine/node_data.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
-#include "runtime/scenario/aliases.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <toml++/toml.h>
-
-#include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 #include <string>
 
 namespace caps {
-
-namespace {
-
-/// Rejects a scenario that includes other files or would run code without
-/// consent, because recordings are untrusted.
-void check_files(const std::string& scenario, const std::string& path,
-                 const components& known, const plugin_consent& may_load) {
-  toml::table table;
-  try {
-    table = parse_recorded_toml(scenario, "scenario");
-  } catch (const input_error&) {
-    return; // `parse_scenario` reports the error
-  }
-  if (table.contains("include"))
-    throw data_error(fmt::format(
-      "{}: a recorded scenario must not include other files", path));
-  for (auto key : {"task.python", "protocol.python", "model.file"}) {
-    auto code = table.at_path(key).value_or(std::string{});
-    if (!code.empty() && !(may_load && may_load(code)))
-      throw input_error(fmt::format("{}: loading {} would execute its code; "
-                                    "pass --trust if you trust its source",
-                                    path, code));
-  }
-  auto plugins = table["plugins"]["load"].as_array();
-  if (plugins == nullptr)
-    return;
-  for (const auto& x : *plugins) {
-    auto plugin = x.value_or(std::string{});
-    if (!std::ranges::count(known.plugins, plugin)
-        && !(may_load && may_load(plugin)))
-      throw input_error(
-        fmt::format("{0}: loading the required plugin {1} would execute its "
-                    "code; if you trust its source, pass --plugin {1}, or "
-                    "--trust to load everything the recording names",
-                    path, plugin));
-  }
-}
-
-/// Prompts on /dev/tty, because standard input may carry debugger commands.
-bool ask_to_load(const std::string& recording, const std::string& plugin) {
-  if (isatty(STDIN_FILENO) == 0)
-    return false;
-  std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
-  if (!terminal)
-    return false;
-  terminal << recording << " was recorded with " << plugin
-           << ".\nLoading it executes its code. Load it? [y/N] " << std::flush;
-  std::string answer;
-  std::getline(terminal, answer);
-  return answer == "y" || answer == "Y" || answer == "yes";
-}
-
-} // namespace
 
 std::vector<scenario_change> changes_of(recording_file& file) {
   auto text = file.meta("changes");
@@ -87,33 +29,31 @@ make_changes(recording_file& file, const std::vector<scenario_change>& changes,
 }
 
 loaded_scenario load_recorded(const std::string& scenario,
-                              const std::string& path, const components& known,
-                              const plugin_consent& may_load) {
-  check_files(scenario, path, known, may_load);
+                              const std::string& path,
+                              const components& known) {
   return parse_recorded_scenario(scenario, path + " (scenario)", {}, known);
 }
 
 run_plan plan_of(recording_file& file, const components& known,
-                 const plugin_consent& may_load, setup_phase* setup) {
+                 setup_phase* setup) {
   if (file.events() == 0)
     throw input_error(
       fmt::format("{}: cannot replay a recording without events (level "
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
-  auto plan = plan_without_events_of(file, known, may_load, setup);
+  auto plan = plan_without_events_of(file, known, setup);
   load_all_node_data(plan);
   return plan;
 }
 
 run_plan plan_without_events_of(recording_file& file, const components& known,
-                                const plugin_consent& may_load,
                                 setup_phase* setup) {
   auto path = file.path().string();
   auto text = file.meta("scenario");
   if (!text)
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
-  auto loaded = load_recorded(*text, path, known, may_load);
+  auto loaded = load_recorded(*text, path, known);
   // The scenario may resolve differently on this host. Check the node count
   // first, so that a crafted file cannot trigger planning for nodes that never
   // existed.
@@ -190,15 +130,6 @@ parameter_layout layout_of(const run_plan& plan, node_id node) {
   const auto& part = plan.nodes.at(static_cast<size_t>(node)).part;
   const auto& whole = plan.model->layout();
   return part.numel == 0 ? whole : part_of(whole, part.offset, part.numel);
-}
-
-plugin_consent consent_of(const common_options& options,
-                          const std::filesystem::path& source) {
-  if (options.trust)
-    return [](const std::string&) { return true; };
-  return [recording = source.string()](const std::string& plugin) {
-    return ask_to_load(recording, plugin);
-  };
 }
 
 } // namespace caps

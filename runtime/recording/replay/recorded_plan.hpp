@@ -7,7 +7,6 @@
 #include "runtime/recording/replay/rerun.hpp"
 
 #include <filesystem>
-#include <functional>
 #include <string>
 
 // Rebuilds a `run_plan` from the scenario in a recording, for re-execution and
@@ -24,31 +23,24 @@ std::shared_ptr<const change_schedule>
 make_changes(recording_file& file, const std::vector<scenario_change>& changes,
              const components& known);
 
-/// Decides whether a plugin named by a recording may be loaded, which runs its
-/// code in this process.
-using plugin_consent = std::function<bool(const std::string& plugin)>;
-
 /// Parses a scenario stored with a run, treating it as untrusted input.
 /// @param path the scenario's origin, for error messages
-/// @throws input_error if the scenario is invalid, or names a plugin or model
-///   file that is neither already loaded nor approved by `may_load`
+/// @throws input_error if the scenario is invalid, or names code that is
+///   neither already loaded nor allowed by `known.policy`
 /// @throws data_error if the scenario includes other files
 loaded_scenario load_recorded(const std::string& scenario,
-                              const std::string& path, const components& known,
-                              const plugin_consent& may_load);
+                              const std::string& path, const components& known);
 
 /// Rebuilds the plan of a recorded run from the scenario stored in the
-/// recording. Plugins must be in `known` or approved by `may_load`.
-/// @throws input_error if a plugin is not approved, the recording has no
+/// recording. Its code must be in `known` or allowed by `known.policy`.
+/// @throws input_error if code is not allowed, the recording has no
 ///   events, the scenario is invalid, or its node count or model layout differs
 ///   from the recording's
 run_plan plan_of(recording_file& file, const components& known,
-                 const plugin_consent& may_load = {},
                  setup_phase* setup = nullptr);
 
 /// Like `plan_of`, but also accepts a recording without events.
 run_plan plan_without_events_of(recording_file& file, const components& known,
-                                const plugin_consent& may_load = {},
                                 setup_phase* setup = nullptr);
 
 /// Whether a link can drop or duplicate messages.
@@ -59,11 +51,5 @@ rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);
 
 /// Returns the layout of the parameters that `node` holds.
 parameter_layout layout_of(const run_plan& plan, node_id node);
-
-/// Returns the policy for loading the plugins named in `source`, a recording or
-/// a run's scenario. `options.trust` allows all of them; otherwise the user is
-/// prompted, and without a terminal none are loaded.
-plugin_consent consent_of(const common_options& options,
-                          const std::filesystem::path& source);
 
 } // namespace caps

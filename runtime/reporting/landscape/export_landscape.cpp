@@ -243,7 +243,6 @@ exit_code export_landscape(const landscape_options& options,
   what.whose = parse_trajectory_choice(options.trajectory);
   what.samples = options.split == "test" ? landscape_samples::test
                                          : landscape_samples::train;
-  what.may_load = consent_of(options, options.input_runs.front());
   select_kernels_for_run(options.input_runs.front());
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};

@@ -47,7 +47,7 @@ public:
     auto names = names_of(runs);
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& x = sources[i];
-      auto plan = x.rebuild_plan(known_, how_.may_load, how_.setup);
+      auto plan = x.rebuild_plan(known_, how_.setup);
       begin("reading the parameters");
       add(x, names[i], sources.size(), plan);
     }

@@ -24,8 +24,6 @@ enum class landscape_samples : uint8_t { train, test };
 struct landscape_input_settings {
   trajectory_choice whose;
   landscape_samples samples = landscape_samples::train;
-  /// Decides whether to load a run's plugins.
-  plugin_consent may_load;
   /// Receives progress; may be null.
   setup_phase* setup = nullptr;
 };

@@ -68,7 +68,6 @@ std::vector<run_report> read_runs(const report_export_options& options,
     report_settings how;
     how.classify = classified_models_of(options);
     how.threads = options.thread_count();
-    how.may_load = consent_of(options, run);
     how.setup = &setup;
     result.push_back(make_report(run, known, how));
   }

@@ -78,7 +78,7 @@ private:
   /// trusted.
   void make_plan_of_run(const components& known) {
     try {
-      own_plan_ = reader_->rebuild_plan(known, how_.may_load, how_.setup);
+      own_plan_ = reader_->rebuild_plan(known, how_.setup);
       plan_ = &*own_plan_;
     } catch (const error& e) {
       result_.remarks.push_back(fmt::format(

@@ -26,8 +26,6 @@ struct report_settings {
   /// `nullopt` chooses by `classified_nodes_max`.
   std::optional<classified> classify;
   size_t threads = 1;
-  /// Decides whether to load the run's plugins.
-  plugin_consent may_load;
   /// Receives progress; may be null.
   setup_phase* setup = nullptr;
 };

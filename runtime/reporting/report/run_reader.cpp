@@ -413,12 +413,10 @@ run_reader run_reader::without_recording(const fs::path& folder) {
 }
 
 run_plan run_reader::rebuild_plan(const components& known,
-                                  const plugin_consent& may_load,
                                   setup_phase* setup) const {
   if (setup != nullptr)
     setup->begin(""); // loading plugins may prompt the user
-  auto loaded
-    = load_recorded(run_.scenario, run_.source.string(), known, may_load);
+  auto loaded = load_recorded(run_.scenario, run_.source.string(), known);
   if (recording_ != nullptr)
     check_nodes(loaded.content, *recording_);
   loaded.content.compute_on_cpu();

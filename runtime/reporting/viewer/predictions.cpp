@@ -159,7 +159,7 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
   auto known = subjects_.find(file.path().string());
   if (known != subjects_.end())
     return known->second;
-  auto plan = plan_without_events_of(file, known_, may_load_);
+  auto plan = plan_without_events_of(file, known_);
   auto test = test_samples(plan);
   if (test.data == nullptr || test.indices.empty())
     throw input_error("this run has no test samples");

@@ -20,8 +20,7 @@ namespace caps {
 /// probabilities and first-layer feature maps.
 class predictions {
 public:
-  predictions(const components& known, plugin_consent may_load)
-    : known_(known), may_load_(std::move(may_load)) {}
+  explicit predictions(const components& known) : known_(known) {}
 
   /// Evaluates the first test samples of a recorded run. See
   /// runtime/reporting/viewer/README.md for the fields.
@@ -44,7 +43,6 @@ private:
   const subject& subject_of(recording_file& file);
 
   const components& known_;
-  plugin_consent may_load_;
   /// Cache by recording path.
   std::map<std::string, subject> subjects_;
 };

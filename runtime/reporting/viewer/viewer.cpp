@@ -69,18 +69,6 @@ std::vector<std::string> plugin_arguments(const viewer_options& options) {
   return result;
 }
 
-/// Never prompts: the user is in the browser, and there may be no terminal.
-plugin_consent viewer_plugin_consent(const viewer_options& options) {
-  return [trusts = options.trust](const std::string& plugin) {
-    if (!trusts)
-      throw input_error(
-        fmt::format("the recording requires the code in {}; start `view` with "
-                    "--trust (or --plugin) to load it",
-                    plugin));
-    return true;
-  };
-}
-
 /// Resolves arguments to recordings. For the address of a head, records its
 /// status in a temporary recording.
 class recording_locator {
@@ -158,9 +146,9 @@ exit_code serve_viewer(const viewer_options& options, const components& known) {
     x.recordings.push_back(record_tour(runs));
   if (!options.time_limit.empty())
     x.time_limit = parse_duration(options.time_limit);
-  predictions nets{known, viewer_plugin_consent(options)};
+  predictions nets{known};
   x.helpers.exact_states = [&](recording_file& file) {
-    auto plan = plan_of(file, known, viewer_plugin_consent(options));
+    auto plan = plan_of(file, known);
     if (plan.content.intra_op_threads != intra_op_threads())
       throw input_error(fmt::format(
         "{}: has another intra_op_threads than the first run; to re-execute "

@@ -6,6 +6,7 @@
 #include "models/nets/net.hpp"
 #include "models/optim/optimizer.hpp"
 #include "models/optim/schedule.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/plugin/message_registry.hpp"
 #include "runtime/scenario/topology/graph.hpp"
 
@@ -29,6 +30,9 @@ struct components {
   message_registry messages;
   /// Absolute paths of the loaded plugins, in load order.
   std::vector<std::string> plugins;
+  /// Decides which files and further code a scenario may name. If empty, a
+  /// recorded scenario may name no code, and any other anything.
+  access_policy policy{};
 };
 
 /// Returns registries with only the built-in components.

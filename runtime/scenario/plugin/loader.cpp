@@ -156,11 +156,17 @@ auto copy(const std::shared_ptr<registry<Factory>>& x) {
 
 /// Deep-copies the registries.
 components copy(const components& x) {
-  return {copy(x.topologies), copy(x.exchange_schedules),
-          copy(x.datasets),   copy(x.partitions),
-          copy(x.models),     copy(x.optimizers),
-          copy(x.schedules),  copy(x.protocols),
-          x.messages,         x.plugins};
+  return {copy(x.topologies),
+          copy(x.exchange_schedules),
+          copy(x.datasets),
+          copy(x.partitions),
+          copy(x.models),
+          copy(x.optimizers),
+          copy(x.schedules),
+          copy(x.protocols),
+          x.messages,
+          x.plugins,
+          x.policy};
 }
 
 } // namespace

@@ -39,7 +39,9 @@ struct option_declarer {
 
   void operator()(std::string& x) const {
     auto choices = option.at("choices").get<std::vector<std::string>>();
-    if (choices.empty())
+    if (option.value("path", false))
+      visitor.file(name, x, doc);
+    else if (choices.empty())
       visitor.text(name, x, doc);
     else
       visitor.choice(name, x, {choices.begin(), choices.end()}, doc);

@@ -103,6 +103,8 @@ def _check_option(name: str, x: Any) -> None:
         problem = f"an integer needs integer bounds; for a real number, write {x.default}.0"
     elif x.choices and (x.default not in x.choices or {*map(type, x.choices)} != {str}):
         problem = "choices must be strings that include the default"
+    elif x.path and (x.default != "" or x.choices):
+        problem = 'a path must have the default "" and no choices'
     elif (x.min is not None and x.default < x.min) or (x.max is not None and x.default > x.max):
         problem = "the default is out of range"
     else:

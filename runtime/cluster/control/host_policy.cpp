@@ -1,0 +1,291 @@
+#include "runtime/cluster/control/host_policy.hpp"
+
+#include "messages/error_code.hpp"
+#include "messages/membership.hpp"
+#include "messages/types.hpp"
+#include "models/data/private_data.hpp"
+#include "models/data/published_data.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/node_data.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Resolves all links and "..". Returns an empty path if that fails.
+fs::path resolved_path(const fs::path& path) {
+  std::error_code problem;
+  auto result = fs::weakly_canonical(fs::absolute(path, problem), problem);
+  // A link that remains is dangling, or follows a missing directory and "..".
+  for (auto x = result; x.has_relative_path(); x = x.parent_path())
+    if (fs::is_symlink(x, problem))
+      return {};
+  return result.has_filename() ? result : result.parent_path();
+}
+
+/// Returns the rest of `path` if it is in `root`. Both are resolved.
+std::optional<fs::path> path_below(const fs::path& root, const fs::path& path) {
+  auto rest = path.lexically_relative(root);
+  if (root.empty() || rest.empty() || *rest.begin() == "..")
+    return std::nullopt;
+  return rest;
+}
+
+/// A hidden entry, such as ".ssh" in a home directory, is readable only if the
+/// owner names it.
+bool is_readable_below(const fs::path& root, const fs::path& path) {
+  auto rest = path_below(root, path);
+  return rest && std::ranges::none_of(*rest, [](const fs::path& part) {
+           return part != "." && part.native().starts_with('.');
+         });
+}
+
+/// The policy for one process.
+class host_access {
+public:
+  host_access(host_policy policy, std::vector<node_id> nodes)
+    : policy_(std::move(policy)), nodes_(std::move(nodes)) {}
+
+  bool operator()(const resource& x) const {
+    if (x.key == "include")
+      throw policy_refusal("include: a head must send a resolved scenario");
+    if (x.type == resource::kind::code) {
+      check_code(x);
+    } else if (x.type == resource::kind::argument) {
+      check_argument(x);
+    } else if (path_of_node(x.name, 0) == x.name) {
+      check_path(x, x.name);
+      if (std::error_code unknown; !fs::exists(x.name, unknown))
+        refuse(x, "does not exist on this host");
+    } else {
+      // Servers have no data, and the reader reports the missing data of
+      // others.
+      std::vector paths{x.name};
+      for (auto id : nodes_)
+        paths.push_back(path_of_node(x.name, id));
+      for (const auto& path : paths)
+        if (std::error_code unknown; fs::exists(path, unknown))
+          check_path(x, path);
+    }
+    return true;
+  }
+
+private:
+  [[noreturn]] static void refuse(const resource& x, const std::string& why) {
+    throw policy_refusal(fmt::format("{}: {} {}", x.key, x.name, why));
+  }
+
+  /// Treats a string as a path if it has a directory or names a file.
+  void check_argument(const resource& x) const {
+    std::error_code unknown;
+    const auto* home = std::getenv("HOME");
+    if (x.name.starts_with('~')) // as expanded by `os.path.expanduser`
+      check_path(x, home != nullptr && x.name.starts_with("~/")
+                      ? home + x.name.substr(1)
+                      : "/" + x.name);
+    else if (x.name.find('/') != x.name.npos || fs::exists(x.name, unknown))
+      check_path(x, x.name);
+  }
+
+  void check_code(const resource& x) const {
+    // Only a Python module has no absolute path.
+    auto is_module = !x.name.starts_with('/');
+    auto [source, symbol] = split_symbol(x.name);
+    auto is_named = [&](const std::string& entry) {
+      auto [allowed, allowed_symbol] = split_symbol(entry);
+      return (allowed_symbol.empty() || allowed_symbol == symbol)
+             && (is_module
+                   ? allowed == source
+                   : path_below(resolved_path(allowed), resolved_path(source))
+                       .has_value());
+    };
+    if (std::ranges::none_of(policy_.code, is_named))
+      refuse(x, "is code that this host does not allow; its owner can start "
+                "`join` with --allow-code "
+                  + x.name);
+  }
+
+  /// Splits "file.py:name" or "module:name"; any other file has no name.
+  static std::pair<std::string, std::string>
+  split_symbol(const std::string& code) {
+    auto colon = code.rfind(':');
+    std::error_code unknown;
+    if (colon == code.npos
+        || (code.starts_with('/') && fs::exists(code, unknown)))
+      return {code, ""};
+    return {code.substr(0, colon), code.substr(colon + 1)};
+  }
+
+  /// Checks a path and, in a directory, every link that a reader could follow.
+  void check_path(const resource& x, const fs::path& start) const {
+    std::set<fs::path> visited;
+    for (std::vector pending{start}; !pending.empty();) {
+      auto path = std::move(pending.back());
+      pending.pop_back();
+      auto target = resolved_path(path);
+      if (auto why = obstacle_to_reading(target); !why.empty()) {
+        if (target != x.name && !target.empty())
+          print_diagnostic("note: {}: {} is {}\n", x.key, path.string(),
+                           target.string());
+        refuse(x, path == start ? why : "contains a link that " + why);
+      }
+      std::error_code problem;
+      if (!fs::is_directory(target, problem) || !visited.insert(target).second)
+        continue;
+      for (fs::recursive_directory_iterator i{target, problem}, end;
+           !problem && i != end; i.increment(problem))
+        if (i->is_symlink())
+          pending.push_back(i->path());
+      if (problem)
+        refuse(x, "contains a directory that cannot be listed");
+    }
+  }
+
+  /// Returns an empty string if a run may read the resolved path `target`.
+  std::string obstacle_to_reading(const fs::path& target) const {
+    if (std::ranges::none_of(policy_.readable, [&](const std::string& root) {
+          return is_readable_below(root, target);
+        }))
+      return "leads outside the directories that this host allows, or to a "
+             "hidden entry; its owner can start `join` with --allow-read PATH";
+    for (const auto& secret : policy_.secrets)
+      if (path_below(secret, target) || path_below(target, secret))
+        return "is or contains a credential of this host; its owner can move "
+               "that elsewhere (--identity, --token-file)";
+    return {};
+  }
+
+  host_policy policy_;
+  std::vector<node_id> nodes_;
+};
+
+/// Resolves a scenario as the head of a cluster run does.
+std::string resolve_approved_scenario(const fs::path& file,
+                                      const host_policy& policy) {
+  auto known = built_in_components();
+  // The file can name a test set that only the head reads.
+  known.policy = [access = host_access{policy, {}}](const resource& x) {
+    return x.type != resource::kind::code || access(x);
+  };
+  auto loaded = load_scenario(file, {}, known);
+  loaded.content.clock = "real";
+  default_to_elastic_membership(loaded);
+  normalize_scenario(loaded);
+  return to_toml(loaded.content);
+}
+
+/// Returns the first key of `received` that differs, or an empty string. Both
+/// are results of `to_toml`.
+std::string first_differing_key(const std::string& received,
+                                const std::string& approved) {
+  std::istringstream first{received + "[end]\n"};
+  std::istringstream second{approved + "[end]\n"};
+  std::string table;
+  for (std::string line, expected; std::getline(first, line);) {
+    std::getline(second, expected);
+    if (line != expected)
+      return line.empty() || line.starts_with('[')
+               ? "the list of tables"
+               : table + line.substr(0, line.find(' '));
+    if (line.starts_with('[')) {
+      std::erase_if(line, [](char c) { return c == '[' || c == ']'; });
+      table = line + ".";
+    }
+  }
+  return {};
+}
+
+/// Withholds the text of `content` if it has type `T`.
+/// @param summary returns what may be said about a `T`
+template <class T, class F>
+void withhold_text_of(caf::message& content, F summary) {
+  if (!content.match_elements<T>())
+    return;
+  auto x = content.get_as<T>(0);
+  print_diagnostic("{}: {}\n", summary(x), x.text);
+  x.text
+    = fmt::format("node {}: {}; {}", x.stamp.source, summary(x), withheld_text);
+  content = caf::make_message(std::move(x));
+}
+
+} // namespace
+
+host_policy make_host_policy(const host_permissions& permissions,
+                             const std::vector<fs::path>& secrets) {
+  host_policy result{.is_enforced = true, .code = permissions.code};
+  std::vector<fs::path> readable{permissions.readable.begin(),
+                                 permissions.readable.end()};
+  // Services and containers start in the root directory.
+  if (fs::current_path().has_relative_path())
+    readable.push_back(fs::current_path());
+  readable.emplace_back(system_data_folder);
+  for (const auto& [name, dataset] : published_datasets())
+    readable.push_back(data_folder() / name);
+  for (const auto& path : readable)
+    result.readable.push_back(resolved_path(path));
+  for (const auto& path : secrets)
+    if (auto secret = resolved_path(path); !path.empty() && !secret.empty())
+      result.secrets.push_back(secret);
+  if (!permissions.scenario.empty())
+    result.scenario = resolve_approved_scenario(permissions.scenario, result);
+  return result;
+}
+
+components with_host_policy(components known, const launch_spec& spec) {
+  if (spec.policy.is_enforced)
+    known.policy = host_access{spec.policy, spec.where.nodes_of(spec.process)};
+  return known;
+}
+
+void check_host_scenario(scenario& received, const launch_spec& spec,
+                         const components& known) {
+  if (!spec.policy.is_enforced)
+    return;
+  if (reads_node_files(received) && received.node_sizes.empty())
+    throw policy_refusal("data.node_sizes: a head must send this key");
+  if (spec.policy.scenario.empty())
+    return;
+  auto approved
+    = parse_scenario(spec.policy.scenario, "--scenario", {}, known).content;
+  // The head determines these unless the scenario does.
+  approved.name = received.name;
+  if (reads_node_files(approved) && approved.data_schema.empty())
+    approved.data_schema = received.data_schema;
+  if (reads_node_files(approved) && approved.node_sizes.empty())
+    approved.node_sizes = received.node_sizes;
+  omit_test_set(approved);
+  if (auto key = first_differing_key(to_toml(received), to_toml(approved));
+      !key.empty())
+    throw policy_refusal(
+      key
+      + ": differs from the scenario that this host has approved; its owner "
+        "can start `join` with another --scenario");
+}
+
+caf::message withhold_text(caf::message content) {
+  withhold_text_of<node_failed>(content, [](const node_failed& x) {
+    return to_string(static_cast<error_code>(x.code));
+  });
+  withhold_text_of<node_event>(content, [](const node_event& x) {
+    return x.severity == event_severity::info ? "note" : "warning";
+  });
+  withhold_text_of<update_rejected>(
+    content, [](const update_rejected&) { return "non-finite update"; });
+  return content;
+}
+
+} // namespace caps

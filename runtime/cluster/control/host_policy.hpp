@@ -1,0 +1,64 @@
+#pragma once
+
+#include "models/base/errors.hpp"
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/scenario/reader.hpp"
+
+#include <caf/message.hpp>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+// Protects a host from the head: limits what a run may read and execute, and
+// keeps the texts of errors and warnings, which can quote files, on the host.
+
+namespace caps {
+
+/// What the owner of a host allows, in addition to the working directory and
+/// the standard datasets.
+struct host_permissions {
+  /// Directories or files that a run may read.
+  std::vector<std::string> readable;
+  /// Files, directories and Python modules that a run may execute. With
+  /// ":name", only that function or class.
+  std::vector<std::string> code;
+  /// The only scenario that may run; empty for any.
+  std::filesystem::path scenario;
+
+  bool empty() const {
+    return readable.empty() && code.empty() && scenario.empty();
+  }
+};
+
+/// A refusal by the policy. It quotes only what the head has sent, so its text
+/// may leave the host.
+class policy_refusal : public input_error {
+public:
+  using input_error::input_error;
+};
+
+/// Resolves the permissions, and loads the approved scenario.
+/// @param secrets files and directories that no run may read
+/// @throws input_error if the scenario is invalid or needs other code
+host_policy make_host_policy(const host_permissions& permissions,
+                             const std::vector<std::filesystem::path>& secrets);
+
+/// Returns `known` with the policy of `spec`, if it has one. Parsing a scenario
+/// then throws `policy_refusal`.
+components with_host_policy(components known, const launch_spec& spec);
+
+/// Applies the rules that concern the whole scenario.
+/// @throws policy_refusal if it is not the approved one, or would read the data
+///   of other hosts' nodes
+void check_host_scenario(scenario& received, const launch_spec& spec,
+                         const components& known);
+
+/// Replaces the text of an error or warning that leaves a host with a policy.
+inline constexpr auto withheld_text = "the details are in the host's own log";
+
+/// Prints the text of a node's message to standard error, and returns the
+/// message without it.
+caf::message withhold_text(caf::message content);
+
+} // namespace caps

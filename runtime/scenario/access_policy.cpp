@@ -1,0 +1,56 @@
+#include "runtime/scenario/access_policy.hpp"
+
+#include "models/base/errors.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <map>
+#include <memory>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Prompts on /dev/tty, because standard input may carry debugger commands.
+bool user_agrees_to_load(const resource& x) {
+  if (isatty(STDIN_FILENO) == 0)
+    return false;
+  std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
+  // Quoting escapes control characters, which could rewrite the question.
+  terminal << x.where << ": " << x.key << " is " << toml_string(x.name)
+           << ".\nLoading it executes its code. Load it? [y/N] " << std::flush;
+  std::string answer;
+  std::getline(terminal, answer);
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+} // namespace
+
+bool trust_all(const resource&) {
+  return true;
+}
+
+bool refuse_code(const resource& x) {
+  if (x.type == resource::kind::code)
+    throw input_error(fmt::format("{}: {}: loading {} would execute its code; "
+                                  "pass --trust if you trust its source",
+                                  x.where, x.key, x.name));
+  return true;
+}
+
+access_policy ask_before_code() {
+  auto answers = std::make_shared<std::map<std::string, bool>>();
+  return [answers](const resource& x) {
+    if (x.type != resource::kind::code)
+      return true;
+    if (!answers->contains(x.name))
+      answers->emplace(x.name, user_agrees_to_load(x));
+    return answers->at(x.name) || refuse_code(x);
+  };
+}
+
+} // namespace caps
