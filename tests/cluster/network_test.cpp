@@ -153,7 +153,6 @@ TEST_CASE("TCP resets do not change the result of a run", "[network]") {
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK_THAT(hosts.cluster.output_of("d"), contains("host head: reconnected"));
-  // The worker that started later has dialed the other.
   CHECK_THAT(hosts.cluster.output_of("c") + hosts.cluster.output_of("d"),
              contains("host c: reconnected")
                || contains("host d: reconnected"));

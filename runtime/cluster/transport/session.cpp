@@ -113,7 +113,7 @@ public:
         relay_ ? relayed_redial_interval_max : redial_interval_max,
         reconnector::events{
           .needed = [this] { return !connection_ || stalled(); },
-          .connected = [this](auto x) { resume(std::move(x)); },
+          .connected = [this](auto x) { use(std::move(x), true); },
           .port_closed = [this] { suspect_peer_exit(); },
           .rejected =
             [this] {
@@ -245,19 +245,15 @@ private:
   /// The other end of a session with a relay waits for its next tick.
   bool dials_first() const { return !relay_ || settings_.relay->dials_first; }
 
-  void resume(std::unique_ptr<byte_stream> connection) {
-    if (!connection_ && connected_at_)
-      log("note", fmt::format("reconnected after {} ms",
-                              (clock::now() - lost_at_) / 1ms));
-    use(std::move(connection), true);
-  }
-
   void use(std::unique_ptr<byte_stream> connection, bool is_dialed_here) {
     if (ended)
       return;
     auto is_preferred = !relay_ || is_dialed_here == dials_first();
     if (connection_ && is_preferred_ && !is_preferred && !stalled())
       return reset_on_close(connection->handle());
+    if (reconnector_ && !connection_ && connected_at_)
+      log("note", fmt::format("reconnected after {} ms",
+                              (clock::now() - lost_at_) / 1ms));
     drop_connection();
     is_preferred_ = is_preferred;
     if (!connected_at_)
