@@ -1,9 +1,11 @@
 # Tests on hosts in network namespaces; see README.md.
 
-# caps_system_test(name python): runs test_<name>.py as cluster.<name>.
+# caps_system_test(name python [arguments...]): runs test_<name>.py, without a
+# suffix "_long", as cluster.<name>. The arguments are for pytest.
 function(caps_system_test name python)
+  string(REGEX REPLACE "_long$" "" file ${name})
   add_test(NAME cluster.${name}
-    COMMAND ${python} -m pytest -rsxP ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+    COMMAND ${python} -m pytest -rsxP ${CMAKE_CURRENT_SOURCE_DIR}/test_${file}.py ${ARGN})
   set_tests_properties(cluster.${name} PROPERTIES
     LABELS "cluster;long" SKIP_REGULAR_EXPRESSION "SKIPPED .* namespaces")
   caps_test_timeout(cluster.${name} 1800)
@@ -12,11 +14,15 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults fencing routes schedulers schedules)
+foreach(name checks faults fencing routes schedulers)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
-# The only one in `./bootstrap test`.
-set_tests_properties(cluster.schedules PROPERTIES LABELS cluster RUN_SERIAL ON)
+# `./bootstrap test` runs only the cases with "default" in their name.
+foreach(name cuts schedules)
+  caps_system_test(${name} ${CAPS_TEST_PYTHON} -k default)
+  caps_system_test(${name}_long ${CAPS_TEST_PYTHON} -k "not default")
+  set_tests_properties(cluster.${name} PROPERTIES LABELS cluster RUN_SERIAL ON)
+endforeach()
 
 set(venv ${caps_test_venv}-kubernetes)
 add_test(NAME cluster.kubernetes_venv

@@ -11,11 +11,13 @@ import subprocess
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
+from types import SimpleNamespace
 
 from network import Network, process_tree
 
 HEAD = "h0"
-HOSTS = [HEAD, "h1", "h2", "h3", "h4"]
+AGENTS = ["h1", "h2", "h3", "h4"]
+HOSTS = [HEAD, *AGENTS]
 HOSTS_FILE = "--hosts=hosts.toml"
 
 # Selects from a service's process tree. The service is the head or the `join` agent.
@@ -112,7 +114,7 @@ class Cluster:
         self._exited_heads = set()
         caps_runtime(network.directory, "cluster", "init", "cluster", "--name", HEAD)
         hosts_file = 'listen = "0.0.0.0:7470"\n'
-        for host in HOSTS[1:]:
+        for host in AGENTS:
             hosts_file += f'[[host]]\nname = "{host}"\n'
             self._add_agent(host)
         (network.directory / "hosts.toml").write_text(hosts_file)
@@ -206,6 +208,15 @@ def elections(directory):
     ]
 
 
+def route_changes(results):
+    """Returns the "cut" and "direct" events that the head has logged, by pair of hosts."""
+    changes = {}
+    pattern = r"hosts (\w+) and (\w+) (through the head|are connected directly)"
+    for first, second, text in re.findall(pattern, (results / "log.txt").read_text()):
+        changes.setdefault((first, second), []).append("cut" if "head" in text else "direct")
+    return changes
+
+
 def merge_leftover_shards(directory, results):
     """Does what the head asks for if a host was unreachable at the end of the run."""
     collected = sorted(results.glob("part-*.caps"))
@@ -225,6 +236,14 @@ def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
     actions = [(x.at, x.inject) for x in schedule] + [(x.at + x.duration, x.heal) for x in schedule]
     actions.sort(key=lambda x: x[0])
     with Network(layout.hosts, directory) as network, open(directory / "faults.log", "w", 1) as log:
+
+        def act(target, until):
+            while actions and actions[0][0] < until:
+                action = actions.pop(0)[1]
+                print(time.strftime("%T"), action.__name__, action.__self__, file=log)
+                action(target)
+
+        act(SimpleNamespace(network=network), 0)
         cluster = layout(network, settings)
         outcome = cluster.outcome
         cluster.wait_for_training()
@@ -232,10 +251,7 @@ def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
         seen = set()
         while not outcome.hung and not cluster.supervise():
             now = time.monotonic() - start
-            while actions and actions[0][0] <= now:
-                action = actions.pop(0)[1]
-                print(time.strftime("%T"), action.__name__, action.__self__, file=log)
-                action(cluster)
+            act(cluster, now)
             stall = now - outcome.seconds
             outcome.longest_stall = max(outcome.longest_stall, stall)
             outcome.hung = stall > stall_limit

@@ -13,7 +13,7 @@ from network import send_signal
 
 @dataclass
 class Fault:
-    at: float  # seconds since training started
+    at: float  # seconds since training started; negative: before the hosts start
     duration: float
 
     def heal(self, cluster):
@@ -40,6 +40,7 @@ class Partition(Fault):
     hosts: list
     others: list
     one_way: bool = False
+    verdict: str = "drop"
 
     def match(self):
         """Returns an nftables expression that selects the packets to drop."""
@@ -47,12 +48,13 @@ class Partition(Fault):
 
     def inject(self, cluster):
         network = cluster.network
+        action = f"{self.match()} {self.verdict}"
         for host, sources in self._receivers():
             addresses = ", ".join(network.addresses[x] for x in sources)
             rules = f"""
                 add table {self._table()}
                 add chain {self._table()} input {{ type filter hook input priority 0; }}
-                add rule {self._table()} input ip saddr {{ {addresses} }} {self.match()} drop
+                add rule {self._table()} input ip saddr {{ {addresses} }} {action}
             """
             network.run(host, "nft", "--file", "-", stdin=rules)
 
@@ -66,6 +68,10 @@ class Partition(Fault):
 
     def _table(self):
         return f"fault{id(self)}"
+
+
+# A firewall can be silent, or answer with an ICMP error or a TCP reset.
+VERDICTS = {"drop": "drop", "icmp": "reject", "reset": "meta l4proto tcp reject with tcp reset"}
 
 
 @dataclass
@@ -101,15 +107,17 @@ class Pause(Fault):
         send_signal(self._paused, signal.SIGCONT)
 
 
-KINDS = ("reset", "partition", "loss", "kill", "pause")
+KINDS = ("reset", "partition", "loss", "kill", "pause", "cut")
 
 
-def random_schedule(seed, hosts, targets, seconds, kinds=KINDS):
+def random_schedule(seed, hosts, agents, targets, seconds, kinds=KINDS):
     """Returns two to six faults that start within `seconds` and may overlap.
 
+    Every other schedule also has a lasting cut between two of the `agents`.
     `targets` lists the (host, role) pairs that can be killed or paused.
     """
     rng = random.Random(seed)
+    brief_kinds = [x for x in kinds if x != "cut"]
 
     def random_fault():
         # Durations span the failure timeout (1.5 s) and the session timeout (5 s).
@@ -125,6 +133,12 @@ def random_schedule(seed, hosts, targets, seconds, kinds=KINDS):
             "kill": Kill(*timing, *rng.choice(targets)),
             "pause": Pause(*timing, *rng.choice(targets)),
         }
-        return faults[rng.choice(kinds)]
+        return faults[rng.choice(brief_kinds)]
 
-    return sorted((random_fault() for _ in range(rng.randint(2, 6))), key=lambda x: x.at)
+    schedule = [random_fault() for _ in range(rng.randint(2, 6) if brief_kinds else 0)]
+    if "cut" in kinds and (seed % 2 == 1 or not brief_kinds):
+        timing = round(rng.uniform(-2, seconds / 2), 1), round(rng.uniform(5, 2 * seconds), 1)
+        first, second = rng.sample(agents, 2)
+        verdict = rng.choice(list(VERDICTS.values()))
+        schedule.append(Partition(*timing, [first], [second], rng.random() < 0.5, verdict))
+    return sorted(schedule, key=lambda x: x.at)

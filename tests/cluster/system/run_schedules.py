@@ -24,6 +24,9 @@ PROTOCOLS = {
     "push_sum": ["topology.kind=exponential", "topology.directed=true"],
     "sync_sgd": WITH_SERVER,
     "async_sgd": WITH_SERVER,
+    "allreduce_sgd": [],
+    "diloco": ["protocol.local_steps=20", "topology.kind=full"],
+    "fedavg": ["nodes.count=4", "training.batch_size=80"],
 }
 # As in scenario.toml.
 SAMPLES = 20 * 3200
@@ -67,7 +70,9 @@ def goodput(outcome):
 def run_seed(directory, seed, layout=cluster.Cluster, kinds=faults.KINDS):
     protocol = list(PROTOCOLS)[seed % len(PROTOCOLS)]
     settings = protocol_settings(protocol)
-    schedule = faults.random_schedule(seed, layout.hosts, layout.targets, SECONDS, kinds)
+    schedule = faults.random_schedule(
+        seed, layout.hosts, cluster.AGENTS, layout.targets, SECONDS, kinds
+    )
     undisturbed = cluster.simulate(directory, settings)
     outcome = cluster.run(directory, settings, schedule, layout=layout)
     report = Report(seed, protocol, outcome, checks.violations(outcome, undisturbed))

@@ -111,15 +111,15 @@ def mean_weights(results):
 
 
 @pytest.mark.parametrize(
-    ("partition", "max_missed"),
+    ("seconds", "max_missed", "failure_timeout"),
     [
-        pytest.param(Partition(0, 2, ["h2"], others("h2")), 3, id="brief"),
-        pytest.param(Partition(0, 5, ["h2"], ["h3"]), 1000, id="late_messages"),
-        pytest.param(Partition(0, 5, ["h2"], ["h3"]), 3, id="dropped_neighbor"),
-        pytest.param(Partition(0, 6, ["h2"], others("h2")), 3, id="eviction"),
+        pytest.param(2, 3, "4s", id="brief"),
+        pytest.param(5, 1000, "10s", id="late_messages"),
+        pytest.param(5, 3, "10s", id="dropped_neighbor"),
+        pytest.param(6, 3, "4s", id="eviction"),
     ],
 )
-def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
+def test_push_sum_conserves_mass(tmp_path, seconds, max_missed, failure_timeout):
     """Without learning, the nodes must converge to the mean of their initial weights."""
     settings = [
         *protocol_settings("push_sum"),
@@ -130,10 +130,10 @@ def test_push_sum_conserves_mass(tmp_path, partition, max_missed):
         "model.shared_init=false",
         "communication.timeout=1s",
         f"communication.max_missed={max_missed}",
-        "membership.failure_timeout=4s",
+        f"membership.failure_timeout={failure_timeout}",
         "training.epochs=20",
     ]
-    outcome = cluster.run(tmp_path, settings, [partition])
+    outcome = cluster.run(tmp_path, settings, [Partition(0, seconds, ["h2"], others("h2"))])
     expected = mean_weights(cluster.simulate(tmp_path, settings))
     shift = norm(mean_weights(outcome.results) - expected) / norm(expected)
     print(f"the mean shifted by {shift:.2%}", cluster.read_summary(outcome.results)["status"])

@@ -13,7 +13,7 @@ from faults import Fault, Kill
 pytestmark = pytest.mark.usefixtures("namespaces")
 
 # The failure timeout is one that a busy machine does not reach.
-RING = ["topology.kind=ring", "training.epochs=2", "membership.failure_timeout=8s"]
+RING = ["topology.kind=ring", "training.epochs=6", "membership.failure_timeout=8s"]
 
 
 def firewalled(verdicts):
@@ -50,8 +50,7 @@ class ListConnections(Fault):
 
 
 def relayed_pairs(results):
-    log = (results / "log.txt").read_text()
-    return sorted(re.findall(r"relaying between hosts (\w+) and (\w+)", log))
+    return sorted(cluster.route_changes(results))
 
 
 @pytest.mark.parametrize(
@@ -65,7 +64,7 @@ def relayed_pairs(results):
     ],
 )
 def test_ring_connects_along_its_edges(tmp_path, verdicts, relayed):
-    connections = ListConnections(0, 0)
+    connections = ListConnections(3, 0)
     outcome = cluster.run(tmp_path, RING, [connections], layout=firewalled(verdicts))
     undisturbed = cluster.simulate(tmp_path, RING)
     edges = [("h1", "h2"), ("h2", "h3"), ("h3", "h4")]
@@ -94,8 +93,9 @@ def test_relayed_host_rejoins(tmp_path, role):
     layout = firewalled({"h2": "drop", "h3": "reject with tcp reset"})
     outcome = cluster.run(tmp_path, settings, [Kill(1, 0, "h2", role)], layout=layout)
     assert not checks.violations(outcome, cluster.simulate(tmp_path, settings))
-    # While node 2 is down, a new edge between nodes 0 and 3 heals the chain.
-    assert relayed_pairs(outcome.results) == [("h0", "h3"), ("h2", "h3")]
+    # While node 2 is down, a new edge between nodes 0 and 3 heals the chain; h3 dials h0.
+    assert checks.query(outcome.results, "SELECT 1 FROM event WHERE source = 0 AND destination = 3")
+    assert relayed_pairs(outcome.results) == [("h2", "h3")]
     for edge in (1, 2), (2, 1), (2, 3), (3, 2):
         sql = "SELECT max(step) FROM event WHERE source = {} AND destination = {}".format(*edge)
         assert checks.query(outcome.results, sql)[0][0] > 190
