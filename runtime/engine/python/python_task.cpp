@@ -226,7 +226,7 @@ loaded_task start_python_task(const scenario& x) {
   config.settings["entry_point"] = x.task.python;
   config.settings["options"] = inline_table_to_json(x.task.arguments);
   config.settings["node_sizes"] = x.node_sizes;
-  auto first = std::make_unique<python_worker>(config);
+  auto first = start_python_worker(config);
   auto description = first->description();
   auto result = adopt_worker(x, std::move(first), std::move(config), {});
   std::function<node_data_summary(int64_t)> load_node;
@@ -269,7 +269,7 @@ loaded_task start_torchscript_task(const scenario& x,
   std::iota(trial.begin(), trial.end(), 0);
   config.trial_batch = tensors_of_batch(
     probe->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
-  auto first = std::make_unique<python_worker>(config);
+  auto first = start_python_worker(config);
   return adopt_worker(x, std::move(first), std::move(config), std::move(data));
 }
 

@@ -51,4 +51,12 @@ void python_worker::assign(const at::Tensor& weights,
     buffers_.copy_(buffers);
 }
 
+std::unique_ptr<python_worker>
+start_python_worker(const python_worker_config& config) {
+  std::unique_ptr<python_worker> result;
+  retry_on_worker_exit(
+    [&] { result = std::make_unique<python_worker>(config); });
+  return result;
+}
+
 } // namespace caps

@@ -5,6 +5,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
 
 namespace caps {
@@ -59,5 +60,9 @@ private:
   at::Tensor gradient_;
   at::Tensor buffers_;
 };
+
+/// Constructs a worker under `retry_on_worker_exit`.
+std::unique_ptr<python_worker>
+start_python_worker(const python_worker_config& config);
 
 } // namespace caps

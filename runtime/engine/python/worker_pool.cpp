@@ -32,9 +32,16 @@ void python_worker_pool::run(const std::string& kind,
                              const std::function<void(python_worker&)>& job) {
   auto worker = acquire(kind);
   try {
-    if (worker == nullptr)
-      worker = start_worker();
-    job(*worker);
+    retry_on_worker_exit([&] {
+      if (worker == nullptr)
+        worker = start_worker();
+      try {
+        job(*worker);
+      } catch (const worker_lost_error&) {
+        worker.reset();
+        throw;
+      }
+    });
   } catch (const worker_lost_error& e) {
     {
       std::lock_guard lock{mutex_};
@@ -50,7 +57,7 @@ void python_worker_pool::run(const std::string& kind,
 }
 
 std::unique_ptr<python_worker> python_worker_pool::start_worker() const {
-  auto result = std::make_unique<python_worker>(config_);
+  auto result = start_python_worker(config_);
   if (result->description().fields != description_)
     throw input_error(
       "task.python: two workers built different models or data; do not edit "

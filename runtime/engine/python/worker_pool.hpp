@@ -27,9 +27,13 @@ public:
   /// limit.
   void reserve(size_t count);
 
-  /// Calls `job` with exclusive use of a worker. Once a job has lost its
-  /// worker, later jobs of the same `kind` fail at once instead of hanging in
-  /// turn. Other kinds get a new worker, so that results can still be saved.
+  /// Calls `job` with exclusive use of a worker, under `retry_on_worker_exit`.
+  /// Each worker has its own shared memory, so `job` can be repeated if it
+  /// changes nothing else before it has the reply.
+  ///
+  /// Once a job has ended with `worker_lost_error`, later jobs of the same
+  /// `kind` fail at once instead of hanging in turn. Other kinds get a new
+  /// worker, so that results can still be saved.
   void run(const std::string& kind,
            const std::function<void(python_worker&)>& job);
 

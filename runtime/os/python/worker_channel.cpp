@@ -5,6 +5,7 @@
 #include "runtime/os/memory_file.hpp"
 #include "runtime/os/python/worker_archive.hpp"
 #include "runtime/os/socket_pair.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
@@ -44,6 +45,24 @@ const char* role_name(worker_role role) {
 at::Tensor worker_message::tensor(std::string_view name) const {
   auto i = std::ranges::find(tensors, name, &named_tensor::name);
   return i != tensors.end() ? i->value : at::Tensor{};
+}
+
+void retry_on_worker_exit(const std::function<void()>& attempt) {
+  constexpr int attempts_max = 4;
+  for (int count = 1;; ++count) {
+    try {
+      return attempt();
+    } catch (const worker_exit_error& e) {
+      if (count == attempts_max)
+        throw worker_lost_error(fmt::format(
+          "{}; giving up, because {} workers in a row ended during the same "
+          "request; check the Python code for a crash or an exit, and the "
+          "host for a lack of memory",
+          e.what(), count));
+      print_diagnostic("warning: {}; repeating the request in a new worker\n",
+                       e.what());
+    }
+  }
 }
 
 worker_channel::worker_channel(worker_role role, int memory)
@@ -155,7 +174,7 @@ void worker_channel::fail_with_timeout() {
 
 void worker_channel::fail_with_exit_status() {
   process_->wait(python_exit_grace);
-  throw worker_lost_error(fmt::format(
+  throw worker_exit_error(fmt::format(
     "the Python worker ({}) {}", interpreter_,
     process_->ended() ? process_->exit_text() : "closed its connection"));
 }

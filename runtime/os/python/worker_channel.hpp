@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,18 @@ public:
                              exit_code status = exit_code::lost)
     : error(what, status) {}
 };
+
+/// A Python worker has exited or was killed.
+class worker_exit_error : public worker_lost_error {
+public:
+  using worker_lost_error::worker_lost_error;
+};
+
+/// Calls `attempt` again, with a warning, whenever it throws
+/// `worker_exit_error`. A repeated attempt must start a new worker. Timeouts
+/// and exceptions of Python code are not repeated.
+/// @throws worker_lost_error if four attempts have lost their worker
+void retry_on_worker_exit(const std::function<void()>& attempt);
 
 /// The kind of user code that a worker runs.
 enum class worker_role : uint8_t { task, protocol };

@@ -76,12 +76,9 @@ void method_call::define(std::string name, function f) {
 
 // -- requests -----------------------------------------------------------------
 
-named_values method_call::run(worker_channel& channel, shared_arena& arena,
-                              nlohmann::json request,
-                              std::chrono::nanoseconds timeout,
-                              std::vector<std::string>& first_reads) {
-  using clock = std::chrono::steady_clock;
-  arena_ = &arena;
+void method_call::log_call(nlohmann::json request,
+                           const std::vector<std::string>& first_reads) {
+  log_.emplace_back();
   request["method"] = method_;
   request["arguments"] = std::move(arguments_);
   auto& lent = request["lent"] = nlohmann::json::object();
@@ -89,10 +86,39 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
     if (bindings_.contains(label))
       lent[label] = lend(label);
   request["free"] = free_;
-  auto reply = channel.call("call", {std::move(request)}, timeout).fields;
-  for (clock::duration spent{0}; reply.at("request") != "return";) {
+  log_.back().content.fields = std::move(request);
+}
+
+named_values method_call::run(worker_channel& channel, shared_arena& arena,
+                              const nlohmann::json& request,
+                              std::chrono::nanoseconds timeout,
+                              std::vector<std::string>& first_reads) {
+  using clock = std::chrono::steady_clock;
+  arena_ = &arena;
+  if (log_.empty())
+    log_call(request, first_reads);
+  size_t sent = 0;
+  auto send_next = [&](const char* kind) {
+    const auto& next = log_[sent++];
+    for (const auto& [offset, host] : next.tensors)
+      if (auto size = host.nbytes(); size > 0)
+        std::memcpy(arena.at(offset, size), host.data_ptr(), size);
+    return channel.call(kind, next.content, timeout).fields;
+  };
+  auto reply = send_next("call");
+  for (clock::duration spent{0};
+       sent < log_.size() || reply.at("request") != "return";) {
     auto start = clock::now();
-    reply = channel.call("answer", {answer(reply)}, timeout).fields;
+    auto hash = std::hash<nlohmann::json>{}(reply);
+    if (sent == log_.size()) {
+      log_.push_back({hash});
+      log_.back().content.fields = answer(reply);
+    } else if (log_[sent].request_hash != hash) {
+      throw worker_lost_error(
+        "its Python worker ended, and the method behaves differently in a new "
+        "one; make it depend only on its arguments and on seeded generators");
+    }
+    reply = send_next("answer");
     // Ends a loop that keeps making requests. The cap on each term excludes the
     // time for which this process is suspended.
     spent += std::min<clock::duration>(clock::now() - start,
@@ -139,8 +165,8 @@ nlohmann::json method_call::execute(const nlohmann::json& request) {
                             "the node",
                             name, method_));
   if (outcome.tensor.defined())
-    reply["tensor"] = describe_copy(
-      outcome.tensor, copy_to_arena(outcome.tensor.cpu().contiguous()));
+    reply["tensor"] = describe_copy(outcome.tensor,
+                                    attach(outcome.tensor.cpu().contiguous()));
   else
     reply["value"] = std::move(outcome.value);
   return reply;
@@ -162,15 +188,14 @@ nlohmann::json method_call::lend(const std::string& label) {
       return describe_copy(x.host, x.offset);
   auto value = bindings_.at(label).get();
   auto host = value.cpu().contiguous();
-  loans_.push_back({label, value, host, copy_to_arena(host)});
+  loans_.push_back({label, value, host, attach(host)});
   return describe_copy(host, loans_.back().offset);
 }
 
-size_t method_call::copy_to_arena(const at::Tensor& host) {
+size_t method_call::attach(const at::Tensor& host) {
   constexpr size_t alignment = 64;
   auto size = host.nbytes();
-  if (size > 0)
-    std::memcpy(arena_->at(free_, size), host.data_ptr(), size);
+  log_.back().tensors.emplace_back(free_, host);
   return std::exchange(free_, free_ + (size / alignment + 1) * alignment);
 }
 

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -22,6 +23,11 @@ namespace caps {
 /// Python gets a copy of a value when it first reads it, so it cannot corrupt a
 /// tensor that other nodes share. A change of that copy is assigned to the node
 /// before the next function runs, or is an error if the value is read-only.
+///
+/// A method changes its node while it runs, so a call that has lost its worker
+/// cannot simply start over. The call therefore logs what it sends. A new
+/// worker receives the logged answers, and the node is involved again only from
+/// the first new request.
 class method_call {
 public:
   enum class access : uint8_t { read_only, read_write };
@@ -64,10 +70,12 @@ public:
 
   /// Sends `request` and the arguments, and returns the method's result.
   /// Throws like `worker_channel::call`, or `error` for a refused change.
+  /// After `worker_exit_error`, it may be called again with a new worker.
   /// @param first_reads the labels that the method's previous call read before
   ///   it changed the node. Sending their values at once saves round trips.
   named_values run(worker_channel& channel, shared_arena& arena,
-                   nlohmann::json request, std::chrono::nanoseconds timeout,
+                   const nlohmann::json& request,
+                   std::chrono::nanoseconds timeout,
                    std::vector<std::string>& first_reads);
 
 private:
@@ -85,10 +93,21 @@ private:
     size_t offset = 0;
   };
 
+  /// The call itself, or the answer to one of the method's requests.
+  struct sent_message {
+    size_t request_hash = 0;
+    worker_message content{};
+    /// The contiguous CPU tensors that go with it, by offset in the arena.
+    std::vector<std::pair<size_t, at::Tensor>> tensors{};
+  };
+
+  void log_call(nlohmann::json request,
+                const std::vector<std::string>& first_reads);
   nlohmann::json answer(const nlohmann::json& request);
   nlohmann::json execute(const nlohmann::json& request);
   nlohmann::json lend(const std::string& label);
-  size_t copy_to_arena(const at::Tensor& host);
+  /// Adds a tensor to the last message of the log, and returns its offset.
+  size_t attach(const at::Tensor& host);
   at::Tensor copy_from_arena(at::ScalarType type, at::IntArrayRef shape,
                              size_t offset);
   named_values unpack(const nlohmann::json& values);
@@ -111,6 +130,7 @@ private:
   std::map<std::string, binding> bindings_;
   std::map<std::string, function> functions_;
   std::vector<loan> loans_;
+  std::vector<sent_message> log_;
   shared_arena* arena_ = nullptr;
   /// The offset of the arena's unused part.
   size_t free_ = 0;

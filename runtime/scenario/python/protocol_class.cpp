@@ -157,7 +157,7 @@ named_values protocol_class::invoke(method_call& call, uint64_t seed,
   request["returns"] = returns;
   named_values result;
   use_worker([&](worker_channel& channel, shared_arena& arena) {
-    result = call.run(channel, arena, std::move(request), source_.timeout,
+    result = call.run(channel, arena, request, source_.timeout,
                       first_reads_[call.method()]);
   });
   return result;

@@ -41,11 +41,13 @@ protocol_worker::~protocol_worker() {
 }
 
 nlohmann::json protocol_worker::start() {
-  auto started = std::make_unique<process>();
-  worker_message request;
+  worker_message request, reply;
   request.fields["entry_point"] = entry_point_;
-  auto reply = started->channel.call("load", request, load_timeout_);
-  process_ = std::move(started);
+  retry_on_worker_exit([&] {
+    auto started = std::make_unique<process>();
+    reply = started->channel.call("load", request, load_timeout_);
+    process_ = std::move(started);
+  });
   parent_ = ::getpid();
   return std::move(reply.fields);
 }
@@ -60,17 +62,19 @@ void protocol_worker::use(
   const std::function<void(worker_channel&, shared_arena&)>& job) {
   std::lock_guard lock{mutex_};
   abandon_if_inherited();
-  if (process_ == nullptr && start() != description_) {
-    process_.reset();
-    throw input_error("the code of protocol.python has changed since it was "
-                      "loaded; do not edit it during a run");
-  }
-  try {
-    job(process_->channel, process_->arena);
-  } catch (const worker_lost_error&) {
-    process_.reset();
-    throw;
-  }
+  retry_on_worker_exit([&] {
+    if (process_ == nullptr && start() != description_) {
+      process_.reset();
+      throw input_error("the code of protocol.python has changed since it was "
+                        "loaded; do not edit it during a run");
+    }
+    try {
+      job(process_->channel, process_->arena);
+    } catch (const worker_lost_error&) {
+      process_.reset();
+      throw;
+    }
+  });
 }
 
 } // namespace caps

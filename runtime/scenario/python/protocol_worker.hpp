@@ -28,7 +28,8 @@ public:
   /// The reply to "load"; see _worker/protocol_worker.py.
   const nlohmann::json& description() const noexcept { return description_; }
 
-  /// Calls `job` with exclusive use of a running process.
+  /// Calls `job` with exclusive use of a running process, under
+  /// `retry_on_worker_exit`.
   void use(const std::function<void(worker_channel&, shared_arena&)>& job);
 
 private:

@@ -21,17 +21,22 @@ def main(socket_fd: int, memory_fd: int, role: str) -> None:
     """
     faulthandler.enable()
     faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # libraries turn KeyboardInterrupt into errors
     signal.signal(signal.SIGTTOU, signal.SIG_IGN)  # print works from the background
     for stream in (sys.stdout, sys.stderr):
         stream.reconfigure(line_buffering=True, write_through=False)
     os.set_inheritable(socket_fd, False)
     channel = Channel(socket.socket(fileno=socket_fd))
-    worker = None
+    worker = reply = None
     while request := channel.receive():
         try:
             worker = worker or _make_worker(role, channel, memory_fd)
             reply = worker.handle(request)
         except (Exception, SystemExit) as error:
+            # While loading, sys.exit reports an error in a script, as argparse does.
+            if isinstance(error, SystemExit) and reply is not None:
+                print(format_error(error, role), file=sys.stderr)
+                raise
             channel.send_error(format_error(error, role), isinstance(error, CorruptModelError))
         else:
             channel.send(reply)
