@@ -45,8 +45,8 @@ struct recording_table {
 ///   the hosts' clocks)
 /// - in a fork: changes (a JSON array of {after, set}), told (the length of the
 ///   event prefix ordered by a real-clock recording)
-/// - after the run: ended ({code, text, status, warnings}), events (the count),
-///   chain (of the last event)
+/// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
+///   events (the count), chain (of the last event)
 ///
 /// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (the
 /// out-neighbors as a JSON array).

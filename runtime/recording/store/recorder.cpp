@@ -340,7 +340,8 @@ void recorder::finish(const run_end& outcome) {
      nlohmann::json{{"code", static_cast<int>(end.code)},
                     {"text", end.text},
                     {"status", run_status(end.code, end.degraded)},
-                    {"warnings", end.warnings}}
+                    {"warnings", end.warnings},
+                    {"excluded_nodes", end.excluded_nodes}}
        .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)},
     {"events", std::to_string(writer_->events())},
     {"chain", std::to_string(signed_bits(writer_->last_chain()))}};

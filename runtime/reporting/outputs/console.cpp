@@ -127,7 +127,7 @@ void console::finish(const run_end& end) {
   flush_rows();
   clear_bar();
   if (!last_.empty())
-    print_table();
+    print_table(end.excluded_nodes);
   if (availability_ != nullptr)
     if (auto costs = availability_->conclude(); costs.views > 0)
       print("\n" + to_text(costs) + "\n");
@@ -158,10 +158,9 @@ void console::draw_bar() {
                           0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
   auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
-  auto left = rate > 0
-                ? human_seconds(
-                    static_cast<double>(run_.steps_total - steps_done_) / rate)
-                : "?";
+  auto left = rate > 0 ? human_seconds(
+                static_cast<double>(run_.steps_total - steps_done_) / rate)
+                       : "?";
   auto speed = run_.unit == progress_unit::round
                  ? fmt::format("{:.2f} rounds/s", rate)
                  : fmt::format("{:.0f} steps/s", rate);
@@ -195,7 +194,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   draw_bar();
 }
 
-void console::print_table() {
+void console::print_table(const std::vector<node_id>& excluded) {
   metric_names names;
   for (const auto& [node, row] : last_)
     names.merge(row.test.names());
@@ -208,14 +207,23 @@ void console::print_table() {
     if (shown >= table_rows_max && node != run_.nodes)
       continue;
     ++shown;
+    auto remark = row.crashed                                  ? "  crashed"
+                  : std::ranges::binary_search(excluded, node) ? "  excluded"
+                                                               : "";
     print(fmt::format("{:>6} {:>7} {:>11}{} {:>12} {:>10}{}\n", node, row.step,
                       train_loss_text(row.train), test.row(row.test),
                       human_bytes(static_cast<double>(row.bytes_sent)),
-                      row.messages_sent, row.crashed ? "  crashed" : ""));
+                      row.messages_sent, remark));
   }
   if (shown < last_.size())
     print(fmt::format("... and {} more nodes: see metrics.csv\n",
                       last_.size() - shown));
+  // The last evaluation may have included nodes that the final metrics do not.
+  if (!excluded.empty())
+    print(fmt::format(
+      "\nfinal mean without {} lost or departed node{}:{}\n", excluded.size(),
+      excluded.size() > 1 ? "s" : "",
+      progress_metrics(final_aggregate(last_, excluded, run_.nodes))));
 }
 
 } // namespace caps

@@ -57,7 +57,7 @@ private:
   void clear_bar();
   void print_evaluation(const std::vector<metrics_row>& rows);
   void flush_rows();
-  void print_table();
+  void print_table(const std::vector<node_id>& excluded);
   void print_status(const run_end& end);
   void collect(const metrics_row& row);
 

@@ -12,6 +12,12 @@ namespace {
 constexpr std::array field_prefixes{"mean_train_", "mean_val_", "mean_test_",
                                     "worst_test_", "mean_model_test_"};
 
+void add_names_of(const metrics_row& row, metric_names& to) {
+  for (auto split : {&row.train, &row.validation, &row.test})
+    for (const auto& [name, value] : *split)
+      to.insert(name);
+}
+
 } // namespace
 
 void metric_statistics::add(const metric_set& metrics, double weight) {
@@ -50,9 +56,7 @@ void metric_aggregate::add(const metrics_row& row, bool trains) {
   test.add(row.test);
   if (!row.mean_model.empty())
     mean_model = row.mean_model;
-  for (auto split : {&row.train, &row.validation, &row.test})
-    for (const auto& [name, value] : *split)
-      names.insert(name);
+  add_names_of(row, names);
 }
 
 std::vector<std::pair<std::string, std::optional<double>>>
@@ -76,6 +80,18 @@ metric_aggregate::field(const std::string& key,
     if (name == key)
       return value;
   return std::nullopt;
+}
+
+metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
+                                 std::span<const node_id> excluded,
+                                 int64_t training_nodes) {
+  metric_aggregate result;
+  for (const auto& [node, row] : last)
+    if (std::ranges::binary_search(excluded, node))
+      add_names_of(row, result.names);
+    else
+      result.add(row, node < training_nodes);
+  return result;
 }
 
 double train_weight(const metrics_row& row) {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,6 +58,13 @@ struct metric_aggregate {
   std::optional<double> field(const std::string& key,
                               const metric_selection& selection) const;
 };
+
+/// Returns the final metrics of a run: those of each node's last row, except
+/// for the `excluded` nodes (see `run_end::excluded_nodes`).
+/// @param training_nodes parameter servers have higher ids
+metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
+                                 std::span<const node_id> excluded,
+                                 int64_t training_nodes);
 
 /// Weight of `row.train` in a mean over nodes: its sample count, or 1 if that
 /// was not recorded.

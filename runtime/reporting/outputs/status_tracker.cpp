@@ -81,11 +81,23 @@ std::optional<std::string> status_tracker::loss_warning() const {
                      *first_loss_, last_loss_);
 }
 
+std::vector<node_id> status_tracker::excluded_nodes() const {
+  auto result = lost_;
+  // A loss that ends the run is reported as a failure, but unlike other
+  // failures it leaves no final model.
+  for (auto [node, is_evaluated] : is_evaluated_)
+    if ((members_ && !members_->contains(node))
+        || (is_evaluated && !finished_.contains(node)))
+      result.insert(node);
+  return {result.begin(), result.end()};
+}
+
 run_end status_tracker::assess(run_end end) const {
   if (end.code == exit_code::success && !divergence_.empty())
     end = {exit_code::diverged, divergence_};
   end.degraded = degraded_;
   end.warnings = warnings_;
+  end.excluded_nodes = excluded_nodes();
   for (const auto& text : {loss_warning(), consensus_warning(),
                            stragglers_ ? stragglers_->warning() : std::nullopt})
     if (text) {
@@ -109,11 +121,13 @@ void status_tracker::notify(const run_event& event) {
     event,
     [&](const metrics_row& x) {
       time_ = std::max(time_, x.time);
+      is_evaluated_[x.node] = !x.test.empty() || !x.validation.empty();
       check_row(x);
       if (stragglers_)
         stragglers_->add(x);
     },
     [&](const view_row& view) {
+      members_.emplace(view.live_nodes.begin(), view.live_nodes.end());
       if (view.after_failure)
         record(event_severity::degraded,
                fmt::format("view {}: {}", view.number, view.cause));
@@ -122,10 +136,12 @@ void status_tracker::notify(const run_event& event) {
     [&](const edge_row& x) { check_edge(x); },
     [&](const node_event& x) { record(x.severity, x.text); },
     [&](const node_loss& x) {
+      lost_.insert(x.report.stamp.source);
       record(event_severity::degraded, x.report.text);
     },
     [&](const node_snapshot& snapshot) {
       if (snapshot.final) {
+        finished_.insert(snapshot.stamp.source);
         auto weights = to_tensor(snapshot.weights);
         final_norm_
           = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,8 +32,8 @@ public:
   /// Makes a `straggler_bias` among this many workers degrade the run.
   void watch_stragglers(node_id workers) { stragglers_.emplace(workers); }
 
-  /// Adds status and warnings to `end`. A successful run becomes a diverged one
-  /// if any evaluation loss was not finite.
+  /// Adds status, warnings and excluded nodes to `end`. A successful run
+  /// becomes a diverged one if any evaluation loss was not finite.
   run_end assess(run_end end) const;
 
   void notify(const run_event& event) override;
@@ -44,6 +45,7 @@ private:
   void record(event_severity severity, std::string text);
   std::optional<std::string> consensus_warning() const;
   std::optional<std::string> loss_warning() const;
+  std::vector<node_id> excluded_nodes() const;
 
   std::function<double()> initial_norm_;
   /// Describes the first non-finite evaluation loss; empty if there was none.
@@ -61,6 +63,13 @@ private:
   std::optional<straggler_bias> stragglers_;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
+  /// For each node with a row: whether the last one has an evaluated model.
+  std::map<node_id, bool> is_evaluated_;
+  /// The nodes that have delivered their final model.
+  std::set<node_id> finished_;
+  std::set<node_id> lost_;
+  /// The live nodes of the latest view, if there was one.
+  std::optional<std::set<node_id>> members_;
   bool messages_replaced_ = false;
   bool degraded_ = false;
   std::vector<std::string> warnings_;

@@ -154,18 +154,12 @@ void summary::add_row(const metrics_row& row) {
   count_steps(row.node, row.step);
 }
 
-metric_aggregate summary::aggregate() const {
-  metric_aggregate result;
-  result.names.insert(facts_.declared.begin(), facts_.declared.end());
-  for (const auto& [node, row] : last_)
-    result.add(row, node < facts_.training_nodes);
-  result.mean_model = mean_model_;
-  return result;
-}
-
 void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
-  auto metrics = aggregate();
+  auto metrics
+    = final_aggregate(last_, end.excluded_nodes, facts_.training_nodes);
+  metrics.names.insert(facts_.declared.begin(), facts_.declared.end());
+  metrics.mean_model = mean_model_;
   double virtual_seconds = 0;
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
@@ -207,6 +201,7 @@ void summary::finish(const run_end& end) {
   for (const auto& [key, value] : metrics.fields(facts_.selection))
     out[key] = to_json(value);
   out["nodes"] = nodes;
+  out["excluded_nodes"] = end.excluded_nodes;
   auto& lost = out["lost_nodes"] = json_object::array();
   for (const auto& x : lost_)
     lost.push_back(to_json(x, std::max(x.stamp.step, steps_[x.stamp.source])));

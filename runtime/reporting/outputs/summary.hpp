@@ -72,9 +72,6 @@ private:
   /// Steps of all nodes so far.
   int64_t steps() const;
 
-  /// Aggregates the last row of each node.
-  metric_aggregate aggregate() const;
-
   std::filesystem::path file_;
   summary_metadata facts_;
   memory_meter& memory_;

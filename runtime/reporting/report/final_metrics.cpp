@@ -11,8 +11,9 @@ namespace caps {
 
 final_metrics final_metrics_of(const finished_run& run) {
   final_metrics result;
-  for (const auto& x : last_rows(run)) {
-    result.metrics.add(x, !run.is_server(x.node));
+  auto last = last_rows(run);
+  result.metrics = final_aggregate(last, run.excluded_nodes, run.nodes);
+  for (const auto& [node, x] : last) {
     result.bytes_sent += x.bytes_sent;
     result.seconds = std::max(result.seconds, x.time);
     if (!run.is_server(x.node))
@@ -44,8 +45,9 @@ std::vector<metrics_row> cost_rows(const finished_run& run) {
   auto rows = run.rows;
   if (run.unit != progress_unit::round)
     return rows;
-  std::ranges::stable_sort(
-    rows, {}, [](const metrics_row& x) { return std::pair{x.time, x.node}; });
+  std::ranges::stable_sort(rows, {}, [](const metrics_row& x) {
+    return std::pair{x.time, x.node};
+  });
   std::map<node_id, uint64_t> sent;
   uint64_t total = 0;
   std::vector<metrics_row> result;
@@ -66,14 +68,11 @@ int64_t position_scale(const finished_run& run, progress_unit unit) {
   return result;
 }
 
-std::vector<metrics_row> last_rows(const finished_run& run) {
+std::map<node_id, metrics_row> last_rows(const finished_run& run) {
   std::map<node_id, metrics_row> last;
   for (const auto& x : run.rows)
     last[x.node] = x;
-  std::vector<metrics_row> result;
-  for (const auto& [node, x] : last)
-    result.push_back(x);
-  return result;
+  return last;
 }
 
 bool has_servers(const finished_run& run) {
@@ -166,7 +165,7 @@ report_table final_table(std::span<const finished_run> runs) {
 }
 
 report_table node_table(const finished_run& run) {
-  auto metrics = final_metrics_of(run).metrics;
+  auto metrics = final_aggregate(last_rows(run), {}, run.nodes);
   auto trained = metrics.train.mean().names();
   auto tested = metrics.test.mean().names();
   std::vector<report_column> columns{{"node", "node"}, {"steps", "steps"}};
@@ -181,8 +180,11 @@ report_table node_table(const finished_run& run) {
                                  {"sent", "bytes_sent"},
                                  {"training time", "virtual_seconds"}});
   report_table result{"nodes", "Final metrics by node", columns};
-  for (const auto& x : last_rows(run)) {
-    std::vector cells{cell_of(name_of(run, x.node)), cell_of(x.step)};
+  for (const auto& [node, x] : last_rows(run)) {
+    auto is_excluded = std::ranges::binary_search(run.excluded_nodes, node);
+    std::vector cells{
+      cell_of(name_of(run, node) + (is_excluded ? " (excluded)" : "")),
+      cell_of(x.step)};
     if (has_epochs)
       cells.insert(cells.begin() + 1, cell_of(x.position));
     for (const auto& name : trained)

@@ -5,6 +5,7 @@
 #include "runtime/reporting/report/report_table.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,7 +15,7 @@ namespace caps {
 
 /// The final metrics of a run, as in summary.json.
 struct final_metrics {
-  /// Over the last row of each node.
+  /// See `final_aggregate`.
   metric_aggregate metrics;
   metric_objective primary;
   /// From the last position at which it was measured.
@@ -30,8 +31,8 @@ struct final_metrics {
 
 final_metrics final_metrics_of(const finished_run& run);
 
-/// Returns each node's last metrics row, by ascending ID.
-std::vector<metrics_row> last_rows(const finished_run& run);
+/// Returns each node's last metrics row.
+std::map<node_id, metrics_row> last_rows(const finished_run& run);
 
 /// Whether the run has parameter servers.
 bool has_servers(const finished_run& run);

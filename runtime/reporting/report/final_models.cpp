@@ -50,14 +50,6 @@ void put(const recording_file& file, const at::Tensor& from, node_id node,
   to.copy_(from);
 }
 
-/// With elastic membership, only the nodes in the last view are averaged.
-bool counts_for_mean(const finished_run& run, node_id node) {
-  if (run.views.empty())
-    return true;
-  const auto& live_nodes = run.views.back().live_nodes;
-  return std::ranges::find(live_nodes, node) != live_nodes.end();
-}
-
 std::vector<final_model>
 models_from_checkpoints(const run_plan& plan,
                         const std::filesystem::path& folder) {
@@ -122,7 +114,7 @@ std::optional<final_model> mean_model(const run_plan& plan,
                                       const std::vector<final_model>& models) {
   std::vector<at::Tensor> weights, buffers;
   for (const auto& x : models)
-    if (counts_for_mean(run, x.node)) {
+    if (!std::ranges::binary_search(run.excluded_nodes, x.node)) {
       weights.push_back(x.weights);
       buffers.push_back(x.buffers);
     }

@@ -79,6 +79,10 @@ struct finished_run {
   /// Whether settings changed during the run, as in a fork.
   bool has_scenario_changes = false;
 
+  /// See `run_end::excluded_nodes`. For a run that has not ended: the nodes
+  /// outside its latest view.
+  std::vector<node_id> excluded_nodes;
+
   /// In measurement order.
   std::vector<metrics_row> rows;
   std::vector<edge_row> edges;

@@ -26,13 +26,13 @@ using weight_of = std::function<std::optional<double>(const directed_edge&)>;
 
 graph_figure::node
 to_graph_element(const finished_run& run, int64_t id,
-                 const std::map<int64_t, metrics_row>& last) {
+                 const std::map<node_id, metrics_row>& last) {
   graph_figure::node result;
   result.label = std::to_string(id);
   result.about = name_of(run, static_cast<node_id>(id));
   result.central = run.is_server(static_cast<node_id>(id));
   result.color = result.central ? 1 : 0;
-  if (auto i = last.find(id); i != last.end()) {
+  if (auto i = last.find(static_cast<node_id>(id)); i != last.end()) {
     const auto& x = i->second;
     if (run.unit == progress_unit::epoch)
       result.about += fmt::format(", {} epochs", x.position);
@@ -96,9 +96,7 @@ graph_figure draw(const finished_run& run, int64_t nodes,
                   const weight_of& weight) {
   graph_figure result;
   result.file = "graph";
-  std::map<int64_t, metrics_row> last;
-  for (const auto& x : last_rows(run))
-    last[x.node] = x;
+  auto last = last_rows(run);
   for (int64_t i = 0; i < nodes; ++i)
     result.nodes.push_back(to_graph_element(run, i, last));
   auto labeled = !common_weight(arcs, weight);

@@ -172,6 +172,7 @@ void set_outcome(const run_end& end, finished_run& to) {
   to.ended = true;
   to.status = run_status(end.code, end.degraded);
   to.warnings = end.warnings;
+  to.excluded_nodes = end.excluded_nodes;
   if (end.code != exit_code::success)
     to.problem = fmt::format("the run ended with code {}: {}",
                              static_cast<int>(end.code),
@@ -190,6 +191,15 @@ void read_summary(const fs::path& folder, finished_run& to) {
   to.arithmetic = x->arithmetic;
   to.wall_seconds = x->wall_seconds;
   to.processes = std::llround(x->number("processes").value_or(1));
+}
+
+void exclude_all_but(const std::vector<node_id>& members, finished_run& to) {
+  std::set<node_id> others;
+  for (const auto& x : to.rows)
+    others.insert(x.node);
+  for (auto node : members)
+    others.erase(node);
+  to.excluded_nodes.assign(others.begin(), others.end());
 }
 
 finished_run read_run_folder(const fs::path& folder) {
@@ -222,6 +232,8 @@ finished_run read_run_folder(const fs::path& folder) {
   read("rounds.csv", read_rounds);
   read("views.csv", read_views);
   read("protocol.csv", read_protocol_metrics);
+  if (!result.ended && !result.views.empty())
+    exclude_all_but(result.views.back().live_nodes, result);
   return result;
 }
 

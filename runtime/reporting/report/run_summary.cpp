@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
@@ -23,6 +25,8 @@ run_end parse_run_end(const nlohmann::json& x, const char* code_key,
                       ? x.at("status") == "degraded"
                       : !x.value("lost_nodes", nlohmann::json{}).empty();
   result.warnings = x.value("warnings", std::vector<std::string>{});
+  result.excluded_nodes = x.value("excluded_nodes", std::vector<node_id>{});
+  std::ranges::sort(result.excluded_nodes);
   return result;
 }
 
