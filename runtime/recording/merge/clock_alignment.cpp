@@ -61,10 +61,18 @@ class shard_hosts {
 public:
   explicit shard_hosts(const shard_list& parts) {
     std::map<std::string, size_t> numbers;
+    // Treat an unnamed clock as unique.
+    auto clock_of
+      = [](const auto& x) { return x->clock.empty() ? x->name() : x->clock; };
+    // Host 0 is the reference, so it must have events.
+    auto reference = std::ranges::find_if(
+      parts, [](const auto& x) { return x->file.events() > 0; });
+    if (reference != parts.end()) {
+      numbers[clock_of(*reference)] = 0;
+      names_.emplace_back();
+    }
     for (const auto& x : parts) {
-      // Treat an unnamed clock as unique.
-      auto name = x->clock.empty() ? x->name() : x->clock;
-      auto [found, is_new] = numbers.try_emplace(name, names_.size());
+      auto [found, is_new] = numbers.try_emplace(clock_of(x), names_.size());
       if (is_new)
         names_.emplace_back();
       host_of_shard_.push_back(found->second);

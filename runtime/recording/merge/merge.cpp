@@ -33,7 +33,7 @@ class merger {
 public:
   merger(const std::vector<std::filesystem::path>& files,
          const std::filesystem::path& to)
-    : shards_(open_shard_streams(files, report_.clocks)),
+    : shards_(open_shard_streams(files, report_)),
       writer_(to, merged_metadata(shards_), recording_durability::disposable) {
     for (auto& x : shards_) {
       shard_by_process_[x.part->process] = &x;
@@ -247,7 +247,7 @@ private:
     if (&from == head_)
       earlier_wall_ = std::max(earlier_wall_, x.wall);
     else if (!is_incomplete(x))
-      x.wall += earlier_wall_ + from.created() - shards_.front().created();
+      x.wall += earlier_wall_ + from.created() - *wall_origin_;
     if (x.cause) {
       auto home = shard_of_cause(from);
       has_lost_shard_ |= home == nullptr;
@@ -265,8 +265,11 @@ private:
 
   void add_events() {
     auto is_resumed = shards_.front().part->file.meta("resumed").has_value();
-    for (auto& x : shards_)
+    for (auto& x : shards_) {
       x.start();
+      if (x.next && !wall_origin_)
+        wall_origin_ = x.created();
+    }
     origin_ = is_resumed ? 0 : origin();
     for (const auto& x : shards_)
       if (x.part->file.meta("late"))
@@ -287,7 +290,8 @@ private:
     report_.events = std::ssize(times_);
     if (lost_causes_ > 0)
       report_.remarks.push_back(fmt::format(
-        "{} messages were sent by events that are missing from the shards",
+        "{} messages were sent by events that are missing from the shards; "
+        "copy a shard together with its -wal, -last0 and -last1 files",
         lost_causes_));
   }
 
@@ -341,7 +345,8 @@ private:
                     : shard_mapping::place{};
     };
     auto home = find_shard(shard_by_process_, process, x.elapsed);
-    if (home == nullptr) // only the cut relates the two clocks
+    // Without events, only the cut relates the two clocks.
+    if (home == nullptr || home->merged.empty())
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
               find};
     return {[this, &clock = home->clock](int64_t time) {
@@ -499,6 +504,8 @@ private:
   bool has_lost_shard_ = false;
   /// Wall time of the last event from before the run resumed.
   int64_t earlier_wall_ = 0;
+  /// The origin of `wall` in the first shard with events.
+  std::optional<int64_t> wall_origin_;
   /// Number of run snapshots that the merge has passed.
   size_t states_passed_ = 0;
   /// The value of `origin()` before merging began.

@@ -26,8 +26,8 @@ struct merge_report {
 /// and with every cause before its effects.
 ///
 /// All shards are verified before anything is written. Shards may be missing,
-/// or truncated because their process died; the report lists the resulting
-/// gaps.
+/// cut off, or truncated because their process died; the report lists the
+/// resulting gaps.
 ///
 /// Host clocks are aligned using message timestamps (`clock_alignment`). If a
 /// host lacks traffic in both directions, its first event is aligned with that

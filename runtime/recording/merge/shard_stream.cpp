@@ -32,11 +32,11 @@ int64_t clock_uncertainty(const shard_stream_list& parts) {
 
 shard_stream_list
 open_shard_streams(const std::vector<std::filesystem::path>& files,
-                   std::vector<std::string>& remarks) {
-  auto parts = open_shards(files);
+                   merge_report& report) {
+  auto parts = open_shards(files, report.remarks);
   auto clocks = parts.front()->file.meta("resumed")
                   ? std::vector<clock_offset>(parts.size())
-                  : shard_clock_offsets(parts, remarks);
+                  : shard_clock_offsets(parts, report.clocks);
   shard_stream_list result;
   for (size_t i = 0; i < parts.size(); ++i)
     result.emplace_back(std::move(parts[i]), clocks[i]);

@@ -2,6 +2,7 @@
 
 #include "runtime/recording/merge/async_io.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
+#include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "runtime/recording/store/rows.hpp"
@@ -46,11 +47,11 @@ struct shard_stream {
     return merged[static_cast<size_t>(sequence - 1)];
   }
 
-  /// Returns the origin of the shard's `wall` times on the first shard's clock.
+  /// Returns the origin of the shard's `wall` times on the reference clock.
   int64_t created() const { return clock.corrected(part->created); }
 
   std::unique_ptr<recording_shard> part;
-  /// Offset from the first shard's clock.
+  /// Offset from the reference clock: that of the first shard with events.
   clock_offset clock;
   std::optional<prefetcher> rows;
   std::optional<event_row> next;
@@ -63,11 +64,10 @@ struct shard_stream {
 using shard_stream_list = std::list<shard_stream>;
 
 /// Opens the shards of one run and aligns their clocks.
-/// @param remarks receives one line per remote host, describing its clock
-///   offset
+/// @param report receives the clock offsets, and remarks on skipped files
 shard_stream_list
 open_shard_streams(const std::vector<std::filesystem::path>& files,
-                   std::vector<std::string>& remarks);
+                   merge_report& report);
 
 /// Builds the metadata of the merged recording from the head's shard or, if
 /// that is missing, from another one; every shard describes the entire run.

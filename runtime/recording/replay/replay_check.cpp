@@ -4,6 +4,7 @@
 #include "models/base/errors.hpp"
 #include "models/base/options.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/replay/divergence.hpp"
@@ -16,8 +17,10 @@
 #include <ATen/ops/from_blob.h>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <memory>
+#include <set>
 
 namespace caps {
 
@@ -131,23 +134,114 @@ std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
                 : run_snapshot_before(file, file.last() + 1, *gap);
 }
 
+/// Returns "ended" from the metadata; not an object if it is absent.
+nlohmann::json recorded_end(recording_file& file) {
+  return nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+}
+
+/// Returns why a recording stops before the planned end of its run; empty if it
+/// does not, or if the scenario or the user ended the run.
+std::string early_end_of(recording_file& file) {
+  auto end = recorded_end(file);
+  if (!end.is_object())
+    return "the recording ends early: the run is in progress, was killed, or "
+           "could not write it";
+  if (end["status"] != "failed" || !end["text"].is_string())
+    return {};
+  auto text = end["text"].get<std::string>();
+  return "the recording ends early, because the run failed: "
+         + printable(text.substr(0, text.find('\n')));
+}
+
+/// Returns the events in which a node failed for a reason that a replay need
+/// not meet, such as a lost Python worker or a lack of memory.
+std::set<int64_t> failed_events_of(recording_file& file) {
+  std::set<int64_t> result;
+  if (auto end = recorded_end(file); end.is_object()
+                                     && end["status"] != "failed"
+                                     && end["status"] != "interrupted")
+    return result;
+  query rows{file, "SELECT sequence FROM note JOIN event USING (sequence, "
+                   "time) WHERE destination = node AND note.kind = 'failure' "
+                   "AND event.kind <> 'crash'"};
+  while (rows.next())
+    result.insert(rows.integer(0).value_or(0));
+  return result;
+}
+
+/// Tracks the nodes whose state depends on events that no shard holds.
+class undetermined_nodes {
+public:
+  explicit undetermined_nodes(recording_file& file)
+    : last_gap_(last_gap(file).value_or(0)) {}
+
+  /// Whether the state of the node that handles `x` is unknown.
+  bool precludes(const event_row& x) {
+    all_ |= x.kind == event_kind::gap;
+    // A restarted node may load a state that missing events have saved.
+    if (x.kind == event_kind::start && x.message != 0
+        && (x.sequence < last_gap_ || !nodes_.empty()))
+      nodes_.insert(x.destination);
+    return all_ || nodes_.contains(x.destination);
+  }
+
+  /// Whether `x` could not be delivered because the event that sent it is
+  /// missing or was skipped. If so, its receiver is now undetermined too.
+  bool explains(const divergence& x) {
+    const auto& event = x.recorded;
+    if (x.now || event.source == no_node || event.source == event.destination
+        || (event.cause && !nodes_.contains(event.source)))
+      return false;
+    nodes_.insert(event.destination);
+    return true;
+  }
+
+  /// Call after restoring a run snapshot.
+  void clear() {
+    all_ = false;
+    nodes_.clear();
+  }
+
+private:
+  int64_t last_gap_;
+  bool all_ = false;
+  std::set<node_id> nodes_;
+};
+
 replay_report check_in_recorded_order(recording_file& file,
                                       const run_plan& plan,
                                       const run_settings& settings,
                                       std::optional<int64_t> resume_at) {
   replay_report result;
   tensor_search search{file, plan};
-  auto inputs = load_rerun_inputs(file, plan);
-  auto from = snapshot_at_last_gap(file);
-  auto again
-    = from ? std::make_unique<rerun>(plan, settings.threads, std::move(inputs),
-                                     *from)
-           : std::make_unique<rerun>(plan, settings.threads, std::move(inputs));
-  result.skipped = again->position();
-  event_reader rows{file, result.skipped + 1};
+  auto failed = failed_events_of(file);
+  auto after_gap = snapshot_at_last_gap(file);
+  undetermined_nodes undetermined{file};
+  auto again = std::make_unique<rerun>(plan, settings.threads,
+                                       load_rerun_inputs(file, plan));
+  event_reader rows{file};
   for (event_row x; rows.next(x);) {
     throw_if_interrupted(settings.interrupted);
-    auto found = again->handle(x);
+    if (after_gap && x.sequence == after_gap->position + 1) {
+      again.reset();
+      again = std::make_unique<rerun>(
+        plan, settings.threads, load_rerun_inputs(file, plan), *after_gap);
+      undetermined.clear();
+    }
+    if (failed.contains(x.sequence))
+      x.wall = 0; // see `is_incomplete`
+    auto is_skipped = undetermined.precludes(x);
+    auto found = is_skipped ? std::nullopt : again->handle(x);
+    if (is_skipped || (found && undetermined.explains(*found))) {
+      if (result.first)
+        break;
+      if (result.skipped++ == 0)
+        result.remarks.push_back(fmt::format(
+          "the first skipped one is {}: a shard is missing or ends early, as "
+          "after a killed host, a full disk or an incomplete copy",
+          printable(event_text(x))));
+      continue;
+    }
     if (x.sequence == resume_at && !found)
       again = resumed(file, plan, settings.threads, std::move(again));
     if (!found && !result.first) {
@@ -181,19 +275,37 @@ bool is_simulation(recording_file& file, const run_plan& plan) {
   auto has_real_membership
     = plan.membership != nullptr && replay_prefix_length(file) > 0;
   return plan.content.clock == "virtual" && !has_real_membership
-         && !was_interrupted(file) && !last_gap(file);
+         && !was_interrupted(file) && !last_gap(file)
+         && failed_events_of(file).empty();
+}
+
+void reject_shard(recording_file& file) {
+  if (file.meta("part"))
+    throw input_error(
+      fmt::format("{}: is one shard of a recording; combine the shards with "
+                  "'merge', and replay the result",
+                  file.path().string()));
+}
+
+replay_report with_early_end(replay_report x, recording_file& file) {
+  if (auto text = early_end_of(file); !text.empty())
+    x.remarks.push_back(std::move(text));
+  return x;
 }
 
 } // namespace
 
 std::string replay_report::text() const {
-  auto result = skipped == 0 ? std::string{}
-                             : fmt::format("skipped the first {} events, where "
-                                           "a shard is missing; then ",
-                                           skipped);
-  if (!first)
-    return result + fmt::format("{} events, all as recorded\n", events);
-  result += fmt::format(
+  if (!first) {
+    auto lines = fmt::format("{} events, all as recorded", events);
+    if (skipped > 0)
+      lines
+        += fmt::format("; skipped {} that depend on missing events", skipped);
+    for (const auto& x : remarks)
+      lines += "\n" + x;
+    return lines + "\n";
+  }
+  auto result = fmt::format(
     "{} events as recorded, then {} at step {} differs (recorded, replayed):\n",
     events, event_text(first->recorded), first->recorded.node_step);
   for (const auto& x : first->differences)
@@ -214,9 +326,12 @@ std::string replay_report::text() const {
 
 replay_report check_replay(recording_file& file, run_plan& plan,
                            const run_settings& settings) {
-  if (is_simulation(file, plan))
-    return check_by_simulation(file, plan, settings);
-  return check_in_recorded_order(file, plan, settings, std::nullopt);
+  reject_shard(file);
+  return with_early_end(
+    is_simulation(file, plan)
+      ? check_by_simulation(file, plan, settings)
+      : check_in_recorded_order(file, plan, settings, std::nullopt),
+    file);
 }
 
 replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
@@ -224,7 +339,9 @@ replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
   if (at < 1 || at > file.last())
     throw input_error(fmt::format("--resume-at {}: {} has events 1 to {}", at,
                                   file.path().string(), file.last()));
-  return check_in_recorded_order(file, plan, settings, at);
+  reject_shard(file);
+  return with_early_end(check_in_recorded_order(file, plan, settings, at),
+                        file);
 }
 
 } // namespace caps

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace caps {
 
@@ -24,8 +25,10 @@ struct tensor_difference {
 struct replay_report {
   /// Number of events that matched in all columns.
   int64_t events = 0;
-  /// Number of initial events that were skipped because a shard is missing.
+  /// Number of events that depend on events which the recording lacks.
   int64_t skipped = 0;
+  /// Why events were skipped, and why the recording ends early; one line each.
+  std::vector<std::string> remarks;
   /// The first divergent event, if any.
   std::optional<divergence> first;
   /// `nullopt` if the node has no snapshot at or after the divergence.
@@ -41,8 +44,15 @@ struct replay_report {
 /// A virtual-clock run is simulated again from its scenario, which also checks
 /// event order and times. For a real-clock or interrupted run, messages are
 /// delivered in the recorded order (see `rerun`).
+///
+/// A recording that ends early is checked as far as it determines the run. The
+/// outcome of an event in which a node failed is not compared, because the
+/// cause may lie outside the run. If a shard lacks events, a node is skipped
+/// from the first message that depends on them until the run snapshot at the
+/// last gap.
 /// @param plan the plan of the recorded run
 /// @throws error with `exit_code::interrupted` if canceled
+/// @throws input_error if the file is a shard
 replay_report check_replay(recording_file& file, run_plan& plan,
                            const run_settings& settings);
 

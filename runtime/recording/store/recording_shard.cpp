@@ -9,9 +9,39 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
+#include <fstream>
 #include <future>
+#include <string_view>
 
 namespace caps {
+
+namespace {
+
+/// Whether `path` is only the beginning of an SQLite database: it lacks pages
+/// that its header counts, or has none for tables. See
+/// https://www.sqlite.org/fileformat.html, section 1.3.
+bool is_cut_off(const std::filesystem::path& path) {
+  std::error_code unknown;
+  auto size = std::filesystem::file_size(path, unknown);
+  if (unknown)
+    return false;
+  std::array<char, 32> header{};
+  std::ifstream{path, std::ios::binary}.read(header.data(), header.size());
+  if (!std::string_view{"SQLite format 3"}.starts_with(
+        {header.data(), std::min<size_t>(size, 15)}))
+    return false;
+  auto big_endian = [&](size_t offset, size_t bytes) {
+    uint64_t result = 0;
+    for (size_t i = offset; i < offset + bytes; ++i)
+      result = result << 8 | static_cast<unsigned char>(header[i]);
+    return result;
+  };
+  auto pages = big_endian(28, 4);
+  return pages <= 1 || size < pages * big_endian(16, 2);
+}
+
+} // namespace
 
 std::string shard_descriptor(const std::string& run, size_t process,
                              size_t processes,
@@ -54,9 +84,17 @@ std::string recording_shard::name() const {
 }
 
 std::vector<std::unique_ptr<recording_shard>>
-open_shards(const std::vector<std::filesystem::path>& files) {
-  for (const auto& x : files)
-    recover_recording(x);
+open_shards(const std::vector<std::filesystem::path>& files,
+            std::vector<std::string>& remarks) {
+  if (files.empty())
+    throw input_error("no shards to merge");
+  for (const auto& x : files) {
+    try {
+      recover_recording(x);
+    } catch (const data_error&) {
+      // Opening the shard reports the error.
+    }
+  }
   // Open the shards in parallel; verification dominates the cost.
   std::vector<std::future<std::unique_ptr<recording_shard>>> opened;
   for (const auto& x : files)
@@ -64,10 +102,23 @@ open_shards(const std::vector<std::filesystem::path>& files) {
       return std::make_unique<recording_shard>(x);
     }));
   std::vector<std::unique_ptr<recording_shard>> result;
-  for (auto& x : opened)
-    result.push_back(x.get());
+  for (size_t i = 0; i < files.size(); ++i) {
+    try {
+      result.push_back(opened[i].get());
+    } catch (const data_error& e) {
+      if (!is_cut_off(files[i]))
+        throw data_error(fmt::format(
+          "{}; the other shards can be used without this file", e.what()));
+      remarks.push_back(fmt::format("{}: skipped, because it is cut off or was "
+                                    "copied without its -wal file",
+                                    files[i].string()));
+    }
+  }
   if (result.empty())
-    throw input_error("no shards to merge");
+    throw data_error(
+      fmt::format("{}: all shards are cut off; copy them again, with their "
+                  "-wal files",
+                  files.front().string()));
   std::ranges::sort(result, {}, [](const auto& x) { return x->process; });
   for (size_t i = 1; i < result.size(); ++i) {
     const auto& first = *result[0];

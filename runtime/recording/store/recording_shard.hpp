@@ -62,10 +62,12 @@ struct recording_shard {
 bool shard_exists(const std::filesystem::path& file);
 
 /// Recovers and opens the shards of one run, and returns them in process order.
+/// Skips a file that is cut off, and adds a line to `remarks` for it.
 /// @throws input_error if `files` is empty, a file is not a shard, or shards
 ///   belong to different runs or to the same process
-/// @throws data_error if a shard is corrupt
+/// @throws data_error if a shard is corrupt, or all are cut off
 std::vector<std::unique_ptr<recording_shard>>
-open_shards(const std::vector<std::filesystem::path>& files);
+open_shards(const std::vector<std::filesystem::path>& files,
+            std::vector<std::string>& remarks);
 
 } // namespace caps

@@ -71,6 +71,9 @@ recording_writer::recording_writer(std::filesystem::path file,
       fmt::format("PRAGMA application_id = {}", recording_application_id));
     database_->exec(fmt::format("PRAGMA user_version = {}", recording_version));
     create_tables();
+    // The file is then a recording even if it is copied without SQLite's WAL.
+    if (uses_wal_)
+      database_->tryExec("PRAGMA wal_checkpoint(PASSIVE)");
   });
 }
 
