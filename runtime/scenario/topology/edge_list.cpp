@@ -7,7 +7,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include <limits>
 #include <map>
+#include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -18,30 +21,57 @@ namespace {
 constexpr auto relabel_advice
   = "relabel the graph with networkx.convert_node_labels_to_integers";
 
-/// Builds a graph and rejects edges that are listed twice.
-class edge_collector {
-public:
-  /// @param unit the name of a position in the list, such as "line"
-  edge_collector(graph empty, std::string_view unit)
-    : result(std::move(empty)), unit_(unit) {}
-
-  void add(int64_t from, int64_t to, size_t position) {
-    add_edge(result, from, to);
-    auto edge = result.directed ? std::pair{from, to} : std::minmax({from, to});
-    if (auto [known, is_new] = positions_.emplace(edge, position); !is_new)
-      throw input_error(fmt::format(
-        "edges: edge {0} - {1} is given twice, as {2} {3} and {2} {4}{5}", from,
-        to, unit_, known->second, position,
-        result.directed ? ""
-                        : "; edges are undirected unless directed is set"));
-  }
-
-  graph result;
-
-private:
-  std::string_view unit_;
-  std::map<std::pair<int64_t, int64_t>, size_t> positions_;
+struct listed_edge {
+  int64_t from = 0;
+  int64_t to = 0;
+  /// The line in a file, or the number in `topology.edges`; from 1.
+  size_t position = 0;
 };
+
+/// Builds the graph of a list. It is undirected if every edge is listed in both
+/// directions.
+/// @param file empty for `topology.edges`
+graph graph_of_list(const std::vector<listed_edge>& edges, int64_t nodes,
+                    bool directed, const std::string& file) {
+  auto unit = file.empty() ? "number" : "line";
+  auto fail = [&](const listed_edge& x, std::string_view what) {
+    auto place = file.empty() ? "" : fmt::format("{}:{}: ", file, x.position);
+    throw input_error(fmt::format("{}{}", place, what));
+  };
+  std::map<std::pair<int64_t, int64_t>, size_t> positions;
+  auto given_twice = [&](const listed_edge& x, size_t earlier) {
+    return fmt::format(
+      "edges: edge {0} - {1} is given twice, as {2} {3} and {2} {4}", x.from,
+      x.to, unit, earlier, x.position);
+  };
+  const listed_edge* reversed = nullptr;
+  for (const auto& x : edges) {
+    if (x.from == x.to)
+      fail(x, fmt::format("edge {0} - {0} is a self-loop; remove it, because a "
+                          "node always keeps its own parameters",
+                          x.from));
+    auto [known, is_new]
+      = positions.emplace(std::pair{x.from, x.to}, x.position);
+    if (!is_new)
+      fail(x, given_twice(x, known->second) + "; remove one");
+    if (reversed == nullptr && positions.contains({x.to, x.from}))
+      reversed = &x;
+  }
+  auto one_way = std::ranges::find_if(edges, [&](const listed_edge& x) {
+    return !positions.contains({x.to, x.from});
+  });
+  if (!directed && reversed != nullptr && one_way != edges.end())
+    fail(*reversed,
+         fmt::format(
+           "{}; edges are undirected unless topology.directed is set, so "
+           "list all once or all in both directions ({} - {} has no reverse)",
+           given_twice(*reversed, positions.at({reversed->to, reversed->from})),
+           one_way->from, one_way->to));
+  auto result = empty_graph(nodes, directed && one_way != edges.end());
+  for (const auto& x : edges)
+    add_edge(result, x.from, x.to);
+  return result;
+}
 
 /// Removes the first field from `line` and returns it; empty if there is none.
 std::string_view take_field(std::string_view& line) {
@@ -52,32 +82,55 @@ std::string_view take_field(std::string_view& line) {
   return result;
 }
 
-int64_t parse_endpoint(std::string_view label, int64_t nodes) {
+/// @param is_first whether no line with data precedes the label's
+int64_t parse_endpoint(std::string_view label, bool is_first) {
   if (label.empty())
-    throw input_error("expected two node ids, found one");
+    throw input_error("expected two node ids, found one; list one edge per "
+                      "line, after an optional line with the node count");
   int64_t result = 0;
   auto last = label.data() + label.size();
   auto [end, failure] = std::from_chars(label.data(), last, result);
-  if (failure != std::errc{} || end != last || result < 0)
-    throw input_error(fmt::format("expected a node id, found {:?}; {}",
-                                  label.substr(0, 40), relabel_advice));
-  if (result >= nodes)
-    throw input_error(
-      fmt::format("there is no node {}, nodes are 0 to {}; raise nodes.count, "
-                  "or {}",
-                  result, nodes - 1, relabel_advice));
-  return result;
+  if (failure == std::errc{} && end == last && result >= 0
+      && result <= std::numeric_limits<int32_t>::max())
+    return result;
+  auto rest = label.substr(static_cast<size_t>(end - label.data()));
+  throw input_error(
+    fmt::format("expected a node id, found {:?}; {}{}", label.substr(0, 40),
+                rest.starts_with('.')   ? "write ids as integers"
+                : rest.starts_with(';') ? "separate ids with spaces or commas"
+                                        : relabel_advice,
+                is_first ? ", or start a header line with #" : ""));
 }
 
-/// An edge list cannot express isolated nodes, so they indicate a wrong node
-/// count or numbering.
-void reject_isolated_nodes(const graph& g, const std::string& file) {
-  auto in = g.in();
-  for (size_t i = 0; i < in.size() && in.size() > 1; ++i)
-    if (in[i].empty() && g.out[i].empty())
-      throw input_error(fmt::format(
-        "{}: node {} has no edge; add one, lower nodes.count, or {}", file, i,
-        relabel_advice));
+/// Checks that the ids in a file are exactly 0 to `nodes` - 1. An edge list
+/// cannot express isolated nodes, so they indicate a wrong count or numbering.
+/// @param is_declared whether the file itself has `nodes` as its node count
+void check_node_ids(const std::vector<listed_edge>& edges, int64_t nodes,
+                    bool is_declared, const std::string& file) {
+  std::set<int64_t> ids;
+  for (const auto& x : edges)
+    ids.insert({x.from, x.to});
+  auto is_consecutive = !ids.empty() && *ids.rbegin() == std::ssize(ids) - 1;
+  auto advice
+    = !is_consecutive ? std::string{relabel_advice}
+      : is_declared   ? fmt::format(
+            "set the count in the file and nodes.count to {}", ids.size())
+                    : fmt::format("set nodes.count = {}", ids.size());
+  auto is_beyond
+    = [nodes](const listed_edge& x) { return std::max(x.from, x.to) >= nodes; };
+  if (auto x = std::ranges::find_if(edges, is_beyond); x != edges.end()) {
+    if (x == edges.begin() && x->from == nodes
+        && std::ranges::count_if(edges, is_beyond) == 1
+        && x->to == std::ssize(edges) - 1)
+      advice = "if this line has the node and edge counts, start it with #";
+    throw input_error(
+      fmt::format("{}:{}: there is no node {}, nodes are 0 to {}; {}", file,
+                  x->position, std::max(x->from, x->to), nodes - 1, advice));
+  }
+  for (int64_t i = 0; i < nodes && nodes > 1; ++i)
+    if (!ids.contains(i))
+      throw input_error(fmt::format("{}: node {} has no edge; add one{}", file,
+                                    i, ids.empty() ? "" : ", or " + advice));
 }
 
 class listed_edges final : public topology_factory {
@@ -112,10 +165,10 @@ private:
       throw input_error(
         fmt::format("edges must list pairs of endpoints, but has {} entries",
                     edges_.size()));
-    edge_collector edges{empty_graph(nodes, directed_), "number"};
+    std::vector<listed_edge> edges;
     for (size_t i = 0; i < edges_.size(); i += 2)
-      edges.add(edges_[i], edges_[i + 1], i / 2 + 1);
-    return std::move(edges.result);
+      edges.push_back({edges_[i], edges_[i + 1], i / 2 + 1});
+    return graph_of_list(edges, nodes, directed_, "");
   }
 
   graph from_file(int64_t nodes) const {
@@ -125,29 +178,41 @@ private:
         "{}: contains NUL bytes; expected uncompressed UTF-8 text", file_));
     if (text.starts_with("\xEF\xBB\xBF")) // a byte order mark
       text.erase(0, 3);
-    edge_collector edges{empty_graph(nodes, directed_), "line"};
+    std::vector<listed_edge> edges;
+    std::optional<int64_t> count;
     std::istringstream lines{std::move(text)};
     std::string line;
     for (size_t number = 1; std::getline(lines, line); ++number) {
       try {
-        add_line(line, number, edges);
+        read_line(line, number, edges, count);
       } catch (const input_error& e) {
         throw input_error(fmt::format("{}:{}: {}", file_, number, e.what()));
       }
     }
-    reject_isolated_nodes(edges.result, file_);
-    return std::move(edges.result);
+    if (count && count != nodes)
+      throw input_error(
+        fmt::format("{0}: the file starts with the node count {1}, but the "
+                    "scenario has {2} nodes; set nodes.count = {1}",
+                    file_, *count, nodes));
+    check_node_ids(edges, nodes, count.has_value(), file_);
+    return graph_of_list(edges, nodes, directed_, file_);
   }
 
-  void add_line(std::string_view line, size_t number,
-                edge_collector& edges) const {
+  void read_line(std::string_view line, size_t number,
+                 std::vector<listed_edge>& edges,
+                 std::optional<int64_t>& count) const {
     line = line.substr(0, line.find('#'));
     auto first = take_field(line);
     if (first.empty())
       return;
-    auto from = parse_endpoint(first, edges.result.nodes());
-    auto to = parse_endpoint(take_field(line), edges.result.nodes());
-    edges.add(from, to, number);
+    auto is_first = edges.empty() && !count;
+    auto from = parse_endpoint(first, is_first);
+    auto second = take_field(line);
+    if (is_first && second.empty()) {
+      count = from;
+      return;
+    }
+    edges.push_back({from, parse_endpoint(second, is_first), number});
     auto attributes = take_field(line);
     if (attributes == "{}")
       attributes = take_field(line);
@@ -155,7 +220,8 @@ private:
       throw input_error(
         "weights and other edge attributes are not used; set "
         "topology.ignore_attributes = true, and choose mixing weights with "
-        "topology.mixing or edge.weight");
+        "topology.mixing or edge.weight; convert an adjacency list or matrix "
+        "to one edge per line");
   }
 
   std::vector<int64_t> edges_;
