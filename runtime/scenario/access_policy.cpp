@@ -8,6 +8,7 @@
 #include <fstream>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include <unistd.h>
 
@@ -40,6 +41,12 @@ bool refuse_code(const resource& x) {
                                   "pass --trust if you trust its source",
                                   x.where, x.key, x.name));
   return true;
+}
+
+access_policy trust_code_in(std::string resolved) {
+  return [text = std::move(resolved)](const resource& x) {
+    return text.find(toml_string(x.name)) != text.npos || refuse_code(x);
+  };
 }
 
 access_policy ask_before_code() {

@@ -39,6 +39,10 @@ bool trust_all(const resource& x);
 /// @throws input_error for code
 bool refuse_code(const resource& x);
 
+/// Like `refuse_code`, but allows the code in the user's own scenario.
+/// @param resolved the result of `to_toml`
+access_policy trust_code_in(std::string resolved);
+
 /// Returns a policy that asks on the terminal, once for each piece of code.
 /// Without a yes or without a terminal, it acts as `refuse_code`.
 access_policy ask_before_code();

@@ -10,6 +10,7 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_level.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -174,9 +175,10 @@ exit_code resume_term(const std::filesystem::path& previous,
   resume_options resume;
   static_cast<placement_options&>(resume) = options;
   resume.recording = options.out;
-  // This process was told to load the same scenario, with the same plugins.
+  // Another candidate wrote the recording, so it may name other code.
+  auto own = load_run(options, known);
   auto trusting = known;
-  trusting.policy = trust_all;
+  trusting.policy = trust_code_in(to_toml(own.content));
   resume.log_level = options.log_level;
   resume.metrics_port = options.metrics_port;
   resume.extra_observer = options.extra_observer;

@@ -9,7 +9,6 @@
 #include "runtime/os/interrupt.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -159,9 +158,7 @@ exit_code study_executor::run_or_resume(study_run& run, int64_t until) {
       options.recording = run.out;
       // The directory may be somebody else's; only the study's code is trusted.
       auto known = known_;
-      known.policy = [own = run.scenario](const resource& x) {
-        return own.find(toml_string(x.name)) != own.npos || refuse_code(x);
-      };
+      known.policy = trust_code_in(run.scenario);
       return resume_run(options, known);
     } catch (const error& e) {
       if (e.code() == exit_code::interrupted)
