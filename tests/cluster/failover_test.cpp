@@ -33,7 +33,7 @@ public:
 
   process& start_agent(const std::string& name) {
     caps::create_host_identity(sandbox / "cluster", name, sandbox / name);
-    return start(name, {"join", "--identity", name, "--once"});
+    return start(name, {"join", "--trust", "--identity", name, "--once"});
   }
 
   /// Returns once the candidate is in the queue, behind all earlier ones.

@@ -174,7 +174,7 @@ has_program() {
 # Checks that the program and scenarios of a skipped command exist and are
 # valid.
 check_command() {
-  local words=() settings=() word previous="" check=(build/caps_runtime check)
+  local words=() settings=() word previous="" check=(build/caps_runtime check --trust)
   eval "words=($1
   )"
   ((${#words[@]})) || return 0

@@ -142,13 +142,13 @@ TEST_CASE("plugin paths are relative to the scenario file", "[loading]") {
   CHECK_THAT(resolved,
              contains("[plugins]\nload = [\"" + absolute.string() + "\"]"));
   write_text(sandbox / "base/scenario.toml", resolved);
-  CHECK(sandbox.caps({"check", "base/scenario.toml"}).code == 0);
+  CHECK(sandbox.caps({"check", "--trust", "base/scenario.toml"}).code == 0);
   // On the command line it is relative to the working directory.
   write_text(sandbox / "scenario.toml", tiny_scenario + use);
   CHECK(sandbox.caps({"check", "scenario.toml"}).code == 2);
   for (const std::string option : {"--plugin=base/lib/twin.so",
                                    "--set=plugins.load=['base/lib/twin.so']"}) {
-    auto checked = sandbox.caps({"check", "scenario.toml", option});
+    auto checked = sandbox.caps({"check", "--trust", "scenario.toml", option});
     CHECK(checked.err == "");
     CHECK_THAT(checked.out, contains(absolute.string()));
   }
@@ -165,7 +165,8 @@ TEST_CASE("plugin paths are relative to the scenario file", "[loading]") {
 TEST_CASE("errors in [plugins] include their location", "[loading]") {
   auto check = [](const std::string& list, const std::string& expected) {
     cli_sandbox sandbox{"[plugins]\nload = " + list + "\n"};
-    check_rejected(sandbox.caps({"check", "scenario.toml"}), expected);
+    check_rejected(sandbox.caps({"check", "--trust", "scenario.toml"}),
+                   expected);
   };
   check("[\"none.so\"]", "scenario.toml:2:9: plugins.load: plugin none.so "
                          "cannot be read: No such file or directory");
@@ -187,9 +188,8 @@ TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
   for (auto command : commands) {
     check_rejected(
       sandbox.caps(command),
-      recording + ": loading the required plugin " + file
-        + " would execute its code; if you trust its source, pass --plugin "
-        + file + ", or --trust to load everything the recording names");
+      recording + " (scenario):7:9: plugins.load: loading " + file
+        + " would execute its code; pass --trust if you trust its source");
     command.insert(command.end(), {"--plugin", file});
     CHECK(sandbox.caps(command).code == 0);
     command.resize(command.size() - 2);
@@ -202,7 +202,7 @@ TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
     command.insert(command.end(), more.begin(), more.end());
     return sandbox.caps(command);
   };
-  CHECK_THAT(replay({}).err, contains("or --trust"));
+  CHECK_THAT(replay({}).err, contains("pass --trust"));
   CHECK(replay({"--trust"}).code == 0);
   // Commands that do not execute plugin code need no consent.
   CHECK(sandbox.caps({"replay", recording, "--command", "step 5"}).code == 0);

@@ -106,7 +106,7 @@ class Testbed(contextlib.AbstractContextManager):
             token.touch(0o600)
             add = [program(), "cluster", "add", host, "--identity=cluster"]
             token.write_text(self.network.run(self.head, *add))
-            join = [program(), "join", f"{self.head}:{PORT}", "--threads=1"]
+            join = [program(), "join", f"{self.head}:{PORT}", "--threads=1", "--trust"]
             join += [f"--identity={host}/identity", f"--recordings={host}", f"--token-file={token}"]
             self.network.start(host, *join, log=f"{host}.log")
         (directory / "hosts.toml").write_text(hosts_file)

@@ -130,7 +130,7 @@ class Cluster:
         token = self.network.run(HEAD, program(), "cluster", "add", host, "--identity=cluster")
         (home / "token").touch(0o600)
         (home / "token").write_text(token)
-        join = [program(), "join", self.head_argument, "--threads=1"]
+        join = [program(), "join", self.head_argument, "--threads=1", "--trust"]
         join += [f"--identity={host}/identity", f"--recordings={host}"]
         first = [*join, f"--token-file={host}/token"]
         self.services[host] = Service(self.network, host, first, join)

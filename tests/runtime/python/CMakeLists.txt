@@ -73,7 +73,11 @@ set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICAT
   CAPS_RELAY_SGD=set:$<TARGET_FILE:relay_sgd>)
 caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
-set_property(TEST python.peer_algorithm APPEND PROPERTY ENVIRONMENT_MODIFICATION
+caps_pytest(policy ${bin}/python ${here}/test_policy.py REQUIRES python.pip_install)
+caps_pytest(policy_variants ${bin}/python ${here}/test_policy_variants.py
+  LABELS long REQUIRES python.pip_install)
+set_property(TEST python.peer_algorithm python.policy python.policy_variants
+  APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.federated APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)

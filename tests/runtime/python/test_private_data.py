@@ -92,19 +92,20 @@ class Silos:
             (host.path / "token").chmod(0o600)
 
     @contextlib.contextmanager
-    def joined(self):
+    def joined(self, trust=False):
         with contextlib.ExitStack() as stack:
             agents = {}
             for name, host in self.hosts.items():
                 token = [] if (host.path / "identity").exists() else ["--token-file=token"]
                 join = ["join", self.address, "--identity=identity", "--threads=1", *token]
+                join.append("--trust" if trust else f"--allow-code={self.head.path}/silo.py")
                 host.environment["HOME"] = str(host.path)
                 agents[name] = stack.enter_context(host.start(*join))
                 stack.callback(agents[name].terminate)
             yield agents
 
-    def train(self, scenario, *settings, code=0):
-        with self.joined():
+    def train(self, scenario, *settings, code=0, trust=False):
+        with self.joined(trust):
             flags = ["--hosts=hosts.toml", "--clock=real"]
             return self.head.train(scenario, *settings, flags=flags, code=code)
 
@@ -190,7 +191,7 @@ def test_head_needs_no_data_if_the_scenario_has_the_schema(everything, silos):
 
 def test_resume_on_hosts_refuses_changed_data_and_keeps_the_bits(everything, silos):
     everything.train("files", *SLOW)
-    with silos.joined():
+    with silos.joined(trust=True):
         with silos.running(*SLOW) as run:
             wait_for_snapshots(silos.head, run, 3)
             run.send_signal(signal.SIGINT)
@@ -218,9 +219,9 @@ def test_restarted_process_reloads_its_own_data(silos):
     assert views.read_text().count("lost") == 1
 
 
-def test_error_on_a_host_reaches_the_head(silos):
+def test_error_on_a_host_reaches_a_trusted_head(silos):
     write_table(silos.hosts["c"].path / "train-1.csv", *node_samples(1), header="a,b,d,y")
-    output = silos.train("files", code=5)
+    output = silos.train("files", code=5, trust=True)
     assert "host c exited" in output
     assert 'has the columns "a", "b", "d", expected the columns "a", "b", "c"' in output
 

@@ -189,4 +189,4 @@ def test_an_invalid_scenario_is_refused(sandbox, settings, text):
 
 @pytest.mark.parametrize("scenario", sorted(x.name for x in EXAMPLES.glob("*.toml")))
 def test_the_examples_are_valid(sandbox, scenario):
-    assert "warning" not in sandbox.command("check", str(EXAMPLES / scenario))
+    assert "warning" not in sandbox.command("check", "--trust", str(EXAMPLES / scenario))

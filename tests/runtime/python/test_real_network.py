@@ -81,7 +81,7 @@ def second_host(box, nodes):
         address = stack.enter_context(reserved_address())
         hosts = f'listen = "{address}"\nhost = [{{ name = "b", nodes = {nodes} }}]\n'
         (box.path / "hosts.toml").write_text(hosts)
-        join = ["join", address, "--identity=b", "--token-file=token", "--threads=1"]
+        join = ["join", address, "--trust", "--identity=b", "--token-file=token", "--threads=1"]
         agent = stack.enter_context(box.start(*join))
         stack.callback(agent.terminate)
         yield agent

@@ -73,7 +73,7 @@ def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, auto
 def test_options_reach_the_task_and_labels_the_partitioner(sandbox):
     options = "{a=0.1, b=[1, 'é\"', {c=true}], 'd e'={f=-inf}}"
     settings = [f"task.options={options}", "task.options.g.h=2.0", "partition.kind=shards"]
-    output = sandbox.command("check", "ring.toml", *(f"--set={x}" for x in settings))
+    output = sandbox.command("check", "ring.toml", "--trust", *(f"--set={x}" for x in settings))
     expected = {"a": 0.1, "b": [1, 'é"', {"c": True}], "d e": {"f": -math.inf}, "g": {"h": 2.0}}
     assert f"options: {expected}" in output
 

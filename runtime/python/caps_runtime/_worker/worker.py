@@ -86,7 +86,9 @@ class Worker(RequestHandler):
                 {
                     "name": x.name,
                     "shape": x.shape,
-                    "role": _kind(x, embeddings).replace("weight", "matrix").replace("norm_matrix", "norm_weight"),
+                    "role": _kind(x, embeddings)
+                    .replace("weight", "matrix")
+                    .replace("norm_matrix", "norm_weight"),
                     "aliases": x.aliases,
                 }
                 for x in parameters
