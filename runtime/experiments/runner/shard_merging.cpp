@@ -52,7 +52,7 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
       log.warn("recording: {}", x);
       print_diagnostic("warning: recording: {}\n", x);
     }
-    if (files.size() == processes + 1) {
+    if (files.size() == processes + 1 && report.parts == processes) {
       for (const auto& x : shard_file_names(parts, processes))
         std::filesystem::remove(parts.folder / x);
     } else {
