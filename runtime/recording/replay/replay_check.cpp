@@ -189,7 +189,7 @@ public:
   /// missing or was skipped. If so, its receiver is now undetermined too.
   bool explains(const divergence& x) {
     const auto& event = x.recorded;
-    if (x.now || event.source == no_node || event.source == event.destination
+    if (x.now || event.source == no_node
         || (event.cause && !nodes_.contains(event.source)))
       return false;
     nodes_.insert(event.destination);
