@@ -41,6 +41,7 @@ set(names
   availability
   download
   edge_list
+  losses
   robust
   federated
   allreduce

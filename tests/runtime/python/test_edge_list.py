@@ -41,6 +41,39 @@ def test_directed_graph(sandbox):
     assert used_edges(sandbox, graph, *settings) == set(graph.edges)
 
 
+@pytest.mark.parametrize(("count", "directed"), [("5\n", "false"), ("", "false"), ("", "true")])
+def test_edges_in_both_directions_are_undirected(sandbox, count, directed):
+    """With the count, this is the layout of decentralizepy."""
+    graph = nx.lollipop_graph(3, 2)
+    file = sandbox.path / "graph.edges"
+    nx.write_edgelist(graph, file)
+    used_edges(sandbox, graph)
+    expected = (sandbox.path / "out/0.safetensors").read_bytes()
+    file.write_text(count + "".join(f"{a} {b}\n" for a, b in graph.to_directed().edges))
+    settings = *EDGES, "nodes.count=5", "training.steps=3", f"topology.directed={directed}"
+    sandbox.train("protocols", *settings, out="both")
+    assert (sandbox.path / "both/0.safetensors").read_bytes() == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "remedy"),
+    [
+        ("3\n0 1\n1 2", "node count 3, but the scenario has 4 nodes; set nodes.count = 3"),
+        ("0 1\n1 2\n2 3\n3 4\n4 5", "nodes are 0 to 3; set nodes.count = 6"),
+        ("0 1\n1 2", "add one, or set nodes.count = 3"),
+        ("4\n1 2\n2 3\n3 4", "nodes are 0 to 3; relabel"),
+        ("4 3\n0 1\n1 2\n2 3", "edge counts, start it with #"),
+        ("source,target\n0,1", "start a header line with #"),
+        ("0.0 1.0", "write ids as integers"),
+        ("0 1\n1 0\n1 2\n2 3", "all in both directions (1 - 2 has no reverse)"),
+        ("0 1\n1 2\n2 3\n0 1", "as line 1 and line 4; remove one"),
+    ],
+)
+def test_errors_name_the_remedy(sandbox, text, remedy):
+    (sandbox.path / "graph.edges").write_text(text)
+    assert remedy in check(sandbox, *EDGES, code=2)
+
+
 @pytest.mark.parametrize("write", [nx.write_edgelist, nx.write_weighted_edgelist])
 def test_weights_are_ignored_only_on_request(sandbox, write):
     graph = nx.karate_club_graph()
@@ -65,8 +98,8 @@ def test_comments_and_line_endings(sandbox):
         (nx.path_graph("abcd"), ':1: expected a node id, found "a"; relabel'),
         (nx.path_graph([1, 2, 3, 4]), ":3: there is no node 4, nodes are 0 to 3"),
         (nx.path_graph(3), ": node 3 has no edge"),
-        (nx.Graph([(0, 1), (1, 1)]), ":2: edge 1 - 1 is a self-loop"),
-        (nx.MultiGraph([(0, 1), (0, 1)]), ":2: edges: edge 0 - 1 is given twice"),
+        (nx.Graph([(0, 1), (1, 1), (2, 3)]), ":2: edge 1 - 1 is a self-loop"),
+        (nx.MultiGraph([(0, 1), (0, 1), (2, 3)]), ":2: edges: edge 0 - 1 is given twice"),
     ],
 )
 def test_unusable_graphs(sandbox, graph, message):

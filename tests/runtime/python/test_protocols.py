@@ -145,7 +145,7 @@ def sending(expression):
         (code("w = node.weights; node.average_weights(); w += 1"), 1, "an earlier value of"),
         (code("w = node.weights + 1; node.weights = w; w += 1"), 1, "after it was assigned"),
         (code("node.weights.data = node.weights + 1"), 1, "storage of node.weights"),
-        (code("os._exit(7)"), 5, "exit code 7"),
+        (code("os._exit(7)"), 5, "exit code 7; giving up"),
         ([*code("time.sleep(60)"), "protocol.python_timeout=1s"], 5, "protocol.python_timeout"),
         ([*code("while 1: node.shared_seed('')"), "protocol.python_timeout=1s"], 5, "within 1s"),
         (sending("{'weights': node.weights.add_(1)}"), 1, "node.weights is read-only in message"),

@@ -12,7 +12,7 @@ def failing(how):
     [
         ("exception", 1, ['small.py", line', "ValueError: bad batch"]),
         ("constant", 1, ["Task(state=['3.table'])"]),
-        ("crash", 5, ["killed by signal 11", "in fail"]),
+        ("crash", 5, ["killed by signal 11; giving up", "in fail"]),
         ("hang", 5, ["did not respond within 3s", "in fail"]),
     ],
 )

@@ -1,0 +1,54 @@
+"""A task and a protocol whose workers end once at each place that has a file `die-<place>`."""
+
+import os
+import signal
+import sys
+from pathlib import Path
+
+from peers import Noisy
+from small import make_task
+
+
+def is_due(place):
+    try:
+        os.remove(f"die-{place}")
+    except FileNotFoundError:
+        return False
+    return True
+
+
+def die(place, how=signal.SIGKILL):
+    if is_due(place):
+        os.kill(os.getpid(), how)
+
+
+def task():
+    die("load")
+    Path("task.pid").write_text(str(os.getpid()))
+    result = make_task()
+
+    def loss(model, batch):
+        value = model(batch[0]).square().mean()  # updates the buffers in shared memory
+        if model[1].num_batches_tracked == 4 and model.training:
+            die("gradient")
+            if Path("always").exists():
+                os.abort()
+        if model[1].num_batches_tracked >= 4 and not model.training and is_due("evaluate"):
+            sys.exit(0)
+        return value
+
+    result.loss = loss
+    return result
+
+
+class Protocol(Noisy):
+    def update(self, node):
+        super().update(node)
+        node.weights *= 0.9  # in shared memory, but not yet in the node
+        if node.step == 1:
+            die("update", signal.SIGINT)
+        node.optimizer_step(node.gradient)
+        if node.step == 1:
+            die("later")
+        if node.step == 2 and is_due("idle"):
+            os.kill(int(Path("task.pid").read_text()), signal.SIGKILL)
