@@ -17,10 +17,16 @@ namespace caps {
 
 namespace {
 
-/// Splits a layout into matrices, merging adjacent uncompressed segments.
-std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
-                                        int64_t rank) {
+/// The matrices of a layout, with adjacent uncompressed segments merged.
+struct powersgd_segments {
+  std::vector<matrix_factors> matrices;
+  /// The parameter in which each matrix starts, with its index in a stack.
+  std::vector<std::string> names;
+};
+
+powersgd_segments segments_of(const parameter_layout& layout, int64_t rank) {
   std::vector<matrix_factors> result;
+  std::vector<std::string> names;
   for (const auto& x : layout.entries()) {
     auto [count, rows, columns] = x.matrices();
     matrix_factors thin{rows, columns, std::min({rank, rows, columns})};
@@ -30,8 +36,10 @@ std::vector<matrix_factors> matrices_of(const parameter_layout& layout,
       result.back().columns += x.numel;
     else
       result.push_back({1, x.numel, 0});
+    for (size_t i = 0; names.size() < result.size(); ++i)
+      names.push_back(x.name + ' ' + std::to_string(i));
   }
-  return result;
+  return {std::move(result), std::move(names)};
 }
 
 /// Orthonormalizes the rows of `x` by Gram-Schmidt. Linearly dependent rows
@@ -57,8 +65,9 @@ void orthonormalize(const at::Tensor& x) {
 
 class powersgd_compressor final : public stream_compressor {
 public:
-  explicit powersgd_compressor(std::vector<matrix_factors> matrices)
-    : matrices_(std::move(matrices)), shapes_(pack_shapes(matrices_)),
+  explicit powersgd_compressor(powersgd_segments segments)
+    : matrices_(std::move(segments.matrices)),
+      names_(std::move(segments.names)), shapes_(pack_shapes(matrices_)),
       second_(matrices_.size()) {
     for (const auto& x : matrices_)
       values_numel_ += x.factors_numel();
@@ -73,26 +82,26 @@ public:
 
 private:
   compressed_vector compress_gradient(const gradient_to_send& x,
-                                      random_stream& stream) override {
+                                      random_stream&) override {
     if (unsent_.defined())
       fused_pass(into(unsent_), from(unsent_, x.values),
                  [](auto kept, auto fresh) { return kept + fresh; });
     else
       unsent_ = at::clone(x.values);
-    auto result = compress(unsent_, stream);
+    auto result = compress(unsent_);
     add_decompressed(result, -1, unsent_);
     return result;
   }
 
   compressed_vector compress_parameters(const at::Tensor& weights,
-                                        random_stream& stream) override {
+                                        random_stream&) override {
     difference(weights, copy_, difference_);
-    auto result = compress(difference_, stream);
+    auto result = compress(difference_);
     add_decompressed(result, 1, copy_);
     return result;
   }
 
-  compressed_vector compress(const at::Tensor& x, random_stream& stream) {
+  compressed_vector compress(const at::Tensor& x) {
     auto here = host_vector(x);
     auto values = at::empty({values_numel_}, here.options());
     int64_t from = 0, to = 0;
@@ -105,6 +114,8 @@ private:
       } else {
         if (!second_[i].defined())
           second_[i] = at::zeros({shape.rank, shape.columns}, here.options());
+        // Keyed by message and matrix, so that sharding does not change it.
+        random_stream stream{record().bytes / x.nbytes(), -1, names_[i]};
         fill_empty_rows(second_[i], stream);
         factorize(shape, all.view({shape.rows, shape.columns}), second_[i],
                   sent);
@@ -152,6 +163,7 @@ private:
   }
 
   std::vector<matrix_factors> matrices_;
+  std::vector<std::string> names_;
   at::Tensor shapes_;
   int64_t values_numel_ = 0;
   /// Second factor of each matrix, for warm starts; initially undefined.
@@ -170,7 +182,7 @@ public:
 
   std::unique_ptr<stream_compressor> make(const parameter_layout& layout,
                                           random_stream&) const override {
-    return std::make_unique<powersgd_compressor>(matrices_of(layout, rank_));
+    return std::make_unique<powersgd_compressor>(segments_of(layout, rank_));
   }
 
 private:

@@ -12,8 +12,9 @@ namespace caps {
 ///
 /// M - M' is the new residual. For parameters, M is the delta against the
 /// receiver's replica. Convolution kernels are reshaped to one row per output
-/// channel. Biases and matrices that would not shrink are sent uncompressed.
-/// Options: rank.
+/// channel, and each matrix of a stack is approximated separately. Biases and
+/// matrices that would not shrink are sent uncompressed. All senders start from
+/// the same random Q. Options: rank.
 std::unique_ptr<stream_compressor_factory> powersgd();
 
 } // namespace caps

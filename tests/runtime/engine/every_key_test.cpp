@@ -67,6 +67,7 @@ std::string times_file() {
 const std::map<std::string, words> other_values{
   {"model.hidden", {"[5]", "[]"}},
   {"optimizer.adamw_parameters", {"[\"fc1.*\"]"}},
+  {"model.parameter_roles", {"{\"fc.weight\"=\"other\"}"}},
   {"data.format", {"\"bytes\""}},
   {"partition.min_samples", {"30", "50"}},
   {"partition.shift", {"1", "3"}},
@@ -102,6 +103,8 @@ const std::map<std::string, words> prerequisites{
   {"optimizer.dampening", {"optimizer.momentum=0.9"}},
   {"optimizer.nesterov", {"optimizer.momentum=0.9"}},
   {"optimizer.decay_weights_only", {"optimizer.weight_decay=0.5"}},
+  {"model.parameter_roles",
+   {"optimizer.weight_decay=0.5", "optimizer.decay_weights_only=true"}},
   {"link.reorder", {"link.reorder_delay=15ms"}},
   {"link.reorder_delay", {"link.reorder=0.5"}},
   {"protocol.final_sync", {"protocol.local_steps=4"}},

@@ -221,6 +221,8 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
 )
 @pytest.mark.parametrize("rule", RULES)
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
+    if rule == "centered_clipping":  # needs the norm of a whole update
+        settings = [x.replace("servers=2", "servers=1") for x in settings]
     result = train(
         blobs, *settings, f"protocol.aggregation={rule}", ATTACKER, "model.batch_norm=true"
     )
