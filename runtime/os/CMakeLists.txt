@@ -36,8 +36,8 @@ set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
 set(worker_files
   __init__.py checkpoint.py data.py declarations.py errors.py generators.py
   hidden_state.py inventory.py loading.py node_link.py objective.py
-  protocol_worker.py reproducibility.py slots.py tensors.py torchscript.py
-  vectors.py wire.py worker.py)
+  protocol_worker.py reproducibility.py roles.py slots.py tensors.py
+  torchscript.py vectors.py wire.py worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
 list(APPEND worker_files nodes.py protocol.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)

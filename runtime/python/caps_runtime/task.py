@@ -17,7 +17,8 @@ class Task:
 
     Attributes:
         model: Any module. Parameters with ``requires_grad`` are trained. Submodules in eval
-            mode stay in it, unless the model itself is in eval mode.
+            mode stay in it, unless the model itself, or a Hugging Face model that is being
+            trained, is in eval mode.
         train: A map-style dataset or a list, which ``[partition]`` divides among the nodes,
             or a function from a node id to that node's dataset.
         test: Like ``train``. Every node is evaluated on the concatenation of per-node sets,
@@ -29,9 +30,10 @@ class Task:
             during evaluation. ``"accuracy"`` is a fraction.
         collate: Turns a list of samples into a batch; ``default_collate`` by default.
         labels: The class of each training sample, for label-based partitions.
-        count: ``count(batch)`` returns the number of terms in the means, such as unmasked
-            tokens, which weights the batch in metrics and gradient accumulation. By default, it
-            is the number of samples, or of labels other than -100 with the default loss.
+        count: ``count(batch)`` returns the denominator of the means, such as the number of
+            unmasked tokens or a sum of class weights, which weights the batch in metrics and
+            gradient accumulation. By default, it is the number of samples, or of labels other
+            than -100 with the default loss.
         perplexity: Whether to report ``exp(loss)``.
         device: Where the model and batches are moved; by default, where the model is.
         state: Names of buffers, frozen parameters or numeric attributes that each node needs
@@ -48,7 +50,7 @@ class Task:
     metrics: Callable[[Any, Any], Mapping[str, Any]] | None = None
     collate: Callable[[list[Any]], Any] | None = None
     labels: Sequence[Any] | torch.Tensor | None = None
-    count: Callable[[Any], int | torch.Tensor] | None = None
+    count: Callable[[Any], float | torch.Tensor] | None = None
     perplexity: bool = False
     device: torch.device | str | None = None
     state: Sequence[str] = ()

@@ -43,6 +43,7 @@ set(names
   edge_list
   losses
   robust
+  per_tensor
   federated
   allreduce
   dsgd

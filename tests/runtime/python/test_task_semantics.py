@@ -93,6 +93,29 @@ def test_accumulation_weights_batches_by_their_count(sandbox):
     assert_close(sandbox.weights()["weight"], task.model.weight)
 
 
+@pytest.mark.parametrize("scale", [0.001, 4])
+def test_a_count_may_be_fractional(sandbox, scale):
+    sandbox.train(
+        "single",
+        f"task={{python='small.py:class_weighted', options={{scale={scale}}}}}",
+        "training={batch_size=4, accumulation_steps=8}",
+        "evaluation.batch_size=5",
+        "optimizer.lr=0.5",
+    )
+    torch.manual_seed(5)
+    task = small.class_weighted(scale)
+    batch = default_collate(task.train)
+    optimizer = torch.optim.SGD(task.model.parameters(), lr=0.5)
+    for row in sandbox.metrics():
+        optimizer.zero_grad()
+        loss = task.loss(task.model, batch)
+        loss.backward()
+        optimizer.step()
+        expected = loss.item(), task.loss(task.model, batch).item()
+        assert (float(row["train_loss"]), float(row["test_loss"])) == pytest.approx(expected, 1e-5)
+    assert_close(sandbox.weights(), task.model.state_dict())
+
+
 def test_extra_state_survives_checkpoints(sandbox):
     task = "task.python=small.py:ragged"
     sandbox.train("single", task, out="first")

@@ -1,7 +1,10 @@
 """The worker without the program: a reply must not depend on the requests before it."""
 
+import copy
+import math
 import os
 import random
+import re
 import subprocess
 import sys
 from types import SimpleNamespace
@@ -9,12 +12,13 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 import torch
+import torch.utils.checkpoint
 from torch import nn
 from torch.testing import assert_close
 from torch.utils.data import Subset, TensorDataset
 
 from caps_runtime import Task
-from caps_runtime._worker import loading, worker
+from caps_runtime._worker import checkpoint, loading, worker
 from caps_runtime._worker.errors import TaskError
 
 GLOBAL_GENERATOR = np.random.default_rng()
@@ -292,6 +296,166 @@ def test_the_default_loss_counts_labels():
     client.step()
     assert client.reply["count"] == 5
     assert not client.step([2]).any()
+
+
+@pytest.mark.parametrize("count", [-1, math.nan, math.inf, None, torch.ones(2)])
+def test_an_invalid_count_is_refused(count):
+    with pytest.raises(TaskError, match=r"Task\.count returned .*, expected a number"):
+        Client(Task(nn.Linear(3, 1), Rows(), loss=loss, count=lambda _: count)).step()
+
+
+class Pretrained(nn.Sequential):
+    """Is in eval mode, like the result of Hugging Face's from_pretrained."""
+
+    save_pretrained = None
+
+    def __init__(self):
+        super().__init__(nn.Linear(3, 3), nn.Dropout())
+        self.eval()
+
+
+class Peft(nn.Sequential):
+    save_pretrained = None
+
+    def get_base_model(self):
+        return self[0]
+
+
+@pytest.mark.parametrize(
+    ("wrapper", "base", "is_training", "warns"),
+    [
+        (Peft, Pretrained(), True, False),
+        (Peft, Pretrained().requires_grad_(False), True, False),
+        (nn.Sequential, Pretrained(), True, False),
+        (nn.Sequential, Pretrained().requires_grad_(False), False, True),
+        (nn.Sequential, nn.Sequential(*Pretrained()).eval(), False, True),
+        (nn.Sequential, nn.Sequential(*Pretrained()).eval().requires_grad_(False), False, False),
+        (nn.Sequential, nn.BatchNorm1d(3).eval(), False, False),
+    ],
+)
+def test_eval_mode_is_kept_unless_it_comes_from_loading(wrapper, base, is_training, warns):
+    client = Client(Task(wrapper(base, nn.Linear(3, 1)), Rows(), loss=loss))
+    client.worker.evaluate({}, 0, 1, "train", range(4))
+    assert {x.training for x in base.modules()} == {is_training}
+    assert ("'0' is in eval mode" in client.warnings) == warns
+
+
+def test_a_model_for_opacus_is_refused():
+    wrapped = type("GradSampleModule", (nn.Sequential,), {})(nn.Linear(3, 1))
+    hooked = nn.Linear(3, 1)
+    hooked.weight.grad_sample = None
+    for model in wrapped, nn.Sequential(wrapped), hooked:
+        with pytest.raises(TaskError, match="NOT be differentially private"):
+            loading._check(Task(model, Rows()), "make_task")
+
+
+@pytest.mark.parametrize("share_data", [False, True])
+def test_a_file_must_agree_on_tied_tensors(share_data):
+    model = nn.Sequential(nn.Embedding(4, 2), nn.Linear(2, 4, bias=False))
+    model[1].weight = nn.Parameter(model[0].weight.data) if share_data else model[0].weight
+    ones = torch.ones(4, 2)
+    with pytest.raises(TaskError, match=r"different values for '0\.weight' and '1\.weight'"):
+        checkpoint.load_state_dict(model, {"0.weight": ones, "1.weight": 2 * ones}, "file")
+    for given in {"0.weight": ones, "1.weight": ones.half()}, {"1.weight": 3 * ones}:
+        checkpoint.load_state_dict(model, given, "file")
+        assert torch.equal(model[0].weight, given["1.weight"].float())
+
+
+def test_per_channel_quantization_works_after_the_advised_call():
+    from torch.ao import quantization
+
+    def prepared():
+        model = nn.Sequential(quantization.QuantStub(), nn.Linear(3, 2))
+        model.qconfig = quantization.get_default_qat_qconfig("fbgemm")
+        return quantization.prepare_qat(model)
+
+    data = torch.randn(4, 3)
+    with pytest.raises(TaskError, match=r"resizes '1\.weight_fake_quant.*call the model once"):
+        Client(Task(prepared(), data, loss=loss))
+    model = prepared()
+    model(data)
+    reference = copy.deepcopy(model)
+    expected = torch.autograd.grad(loss(reference, data), list(reference.parameters()))
+    assert_close(
+        Client(Task(model, data, loss=loss)).step(), nn.utils.parameters_to_vector(expected)
+    )
+
+
+def test_no_part_of_a_zero_gradient_looks_missing():
+    task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, _: (model.weight * -0.0).sum())
+    assert Client(task).step().signbit().tolist() == [False, False, False, True]
+
+
+def test_a_cache_may_be_resized_in_place():
+    def forward(self, x):
+        return x * self.cache.resize_(len(x), 1).fill_(2)
+
+    model = Stateful(forward)
+    model.register_buffer("cache", torch.zeros(1, 1), persistent=False)
+    assert Client(Task(model, Rows(), loss=loss)).step(range(8)).any()
+
+
+class Roles(nn.Module):
+    """Each parameter's name starts with its role. Neither shape nor order reveals it."""
+
+    def __init__(self):
+        super().__init__()
+        self.output_first = nn.Linear(4, 2, bias=False)
+        self.output_second = nn.Conv1d(4, 2, 1, bias=False)
+        self.embedding_table = nn.Embedding(2, 4)
+        self.embedding_positions = nn.Parameter(torch.randn(1, 3, 4))
+        self.embedding_rows = nn.Parameter(torch.randn(2, 4))
+        self.other_scale = nn.Parameter(torch.randn(1, 1, 4))
+        self.norm_weight = nn.LayerNorm([3, 4])
+        self.norm_weight.bias.requires_grad_(False)
+        self.convolution_layer = nn.Conv1d(3, 3, 1, bias=False)
+        self.convolution_kernel = nn.Parameter(torch.randn(3, 3, 1))
+        self.matrix_stack = nn.Parameter(torch.randn(3, 4, 4))
+        self.bias_stack = nn.Parameter(torch.randn(3, 4))
+        self.matrix_free = nn.Parameter(torch.randn(4, 4))
+        self.matrix_unused = nn.Linear(4, 4, bias=False)
+        self.matrix_adapter = nn.Linear(4, 4, bias=False)
+        self.frozen = nn.Linear(4, 4).requires_grad_(False)
+
+    def forward(self, batch):
+        tokens = (batch > 0).long()
+        x = self.embedding_table(tokens) + self.embedding_rows[tokens] + self.embedding_positions
+        x = self.convolution_layer(self.norm_weight(x * self.other_scale))
+        x = nn.functional.conv1d(x, self.convolution_kernel)
+        x = torch.einsum("bei,eio->beo", [x, self.matrix_stack]) + self.bias_stack
+        x = x @ self.matrix_free.t()
+        a, b = self.output_first(x), self.output_second(x.transpose(1, 2))
+        return (a @ b).sum() + self.frozen(self.matrix_adapter(x))
+
+
+def roles_of(model):
+    parameters = Client(Task(model, Rows(), loss=loss)).description["parameters"]
+    return {x["name"]: x["role"] for x in parameters}
+
+
+@pytest.mark.parametrize(
+    "convert",
+    [lambda x: x, torch.jit.script, lambda x: torch.jit.trace(x, torch.randn(4, 3))],
+    ids=["eager", "script", "trace"],
+)
+def test_roles_follow_from_modules_and_their_use(convert):
+    pattern = "matrix_stack|norm_weight|[a-z]+"
+    expected = {
+        name: re.match(pattern, name)[0]
+        for name, x in Roles().named_parameters()
+        if x.requires_grad
+    }
+    assert roles_of(convert(Roles())) == expected
+
+
+def test_roles_survive_parametrizations_and_checkpoints():
+    class Checkpointed(nn.Sequential):
+        def forward(self, x):
+            return torch.utils.checkpoint.checkpoint(super().forward, x, use_reentrant=True)
+
+    first = nn.utils.parametrizations.spectral_norm(nn.Linear(3, 3, bias=False))
+    last = Checkpointed(nn.Linear(3, 3, bias=False), nn.Linear(3, 2, bias=False))
+    assert [*roles_of(nn.Sequential(first, last)).values()] == ["matrix", "matrix", "output"]
 
 
 ENTRY_POINTS = """

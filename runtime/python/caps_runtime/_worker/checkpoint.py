@@ -55,12 +55,19 @@ def read_state_dict(path: str) -> Mapping[str, Any]:
 def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: str) -> None:
     """Loads strictly, except for entries that safetensors files commonly lack."""
     own = model.state_dict(keep_vars=True)
-    tied = {id(value): given[name] for name, value in own.items() if name in given}
+    source = {}  # for each tensor of the model, its first name in the file
+    for name in (x for x in own if is_storable(own[x]) and torch.is_tensor(given.get(x))):
+        first = source.setdefault(_identity(own[name]), name)
+        if first != name and not have_same_bits(*(given[x].to(own[x]) for x in (first, name))):
+            raise TaskError(
+                f"{origin} has different values for '{first}' and '{name}', which the model ties; "
+                "remove one of them, or untie them in the model"
+            )
     for name, value in list(own.items()):
         if not is_storable(value) or name.endswith("num_batches_tracked"):
             continue
-        if id(value) in tied:
-            own[name] = tied[id(value)]
+        if _identity(value) in source:
+            own[name] = given[source[_identity(value)]]
         else:
             del own[name]
     own.update(given)
@@ -70,6 +77,11 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
         raise TaskError(
             f"{origin} does not match the model: {' '.join(str(error).split())}"
         ) from None
+
+
+def _identity(tensor: torch.Tensor) -> tuple:
+    """Is equal for tied tensors, including those that only share their ``data``."""
+    return tensor.data_ptr() or id(tensor), tensor.shape, tensor.stride()
 
 
 def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str) -> None:

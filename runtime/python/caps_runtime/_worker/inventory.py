@@ -52,14 +52,19 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
     registered = [x for x in parameters if not x.value.requires_grad] + buffer_slots(model)
     attributes = attribute_slots(model)
     shapes = _state_dict_shapes(model)
+
+    def checked_pass(batch: int) -> torch.Tensor:
+        loss = trial_pass(batch)
+        if resized := shapes.items() ^ _state_dict_shapes(model).items():
+            raise TaskError(
+                f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
+                "call the model once before returning the task"
+            )
+        return loss
+
     trial = _Trial(trainable, registered, attributes)
     trial.changed.update(_named(registered + attributes, objective.task.state))
-    warnings = trial.run(trial_pass, objective)
-    if resized := shapes.items() ^ _state_dict_shapes(model).items():
-        raise TaskError(
-            f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
-            "call the model once before returning the task"
-        )
+    warnings = trial.run(checked_pass, objective)
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
     result = Inventory(trainable, [], [], set(shapes), set(views.values()), warnings)

@@ -132,6 +132,12 @@ def _check(task: Any, function: str) -> None:
     check_version(version, Task.protocol_version)
     if not isinstance(task.model, torch.nn.Module):
         raise TaskError(f"Task.model is {type(task.model).__name__}, expected a torch.nn.Module")
+    if _records_per_sample_gradients(task.model):
+        raise TaskError(
+            "Task.model is prepared for Opacus, which clips and adds noise in its optimizer; the "
+            "runtime uses its own optimizers, so training would NOT be differentially private. "
+            "DP-SGD is not supported; to train without privacy, pass the model without make_private"
+        )
     for field in ("loss", "metrics", "collate", "count"):
         value = getattr(task, field)
         if value is not None and not callable(value):
@@ -141,6 +147,14 @@ def _check(task: Any, function: str) -> None:
             "Task.loss is called as loss(model, batch); wrap the criterion, as in "
             "lambda model, batch: criterion(model(batch[0]), batch[1])"
         )
+
+
+def _records_per_sample_gradients(model: torch.nn.Module) -> bool:
+    """Opacus wraps the model, or only adds hooks and marks the parameters."""
+    classes = {x.__name__ for module in model.modules() for x in type(module).__mro__}
+    return any("GradSampleModule" in x for x in classes) or any(
+        hasattr(x, "grad_sample") for x in model.parameters()
+    )
 
 
 def source_code(module: ModuleType, root: str) -> list[bytes]:

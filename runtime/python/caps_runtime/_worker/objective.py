@@ -34,16 +34,28 @@ class Objective:
         self.model = task.model if task.device is None else task.model.to(task.device)
         self.device = next(self.model.parameters(), torch.empty(0)).device
         self._autocast = autocast
-        # A model that is itself in eval mode, as from_pretrained leaves it, freezes nothing.
-        self._in_eval = [x for x in self.model.modules() if self.model.training and not x.training]
+        self._in_eval = _kept_in_eval(self.model)
+        self.model.train()
+        # A module that overrides train() to stay in eval mode leaves no doubt.
+        self._doubtful = [
+            name
+            for name, x in self.model.named_modules()
+            if x in self._in_eval and x.training and _may_be_in_eval_by_accident(x)
+        ]
         self._train()
 
-    def count(self, batch: Any, samples: int) -> int:
-        """Returns the number of terms in the means over a batch."""
+    def warnings(self) -> list[str]:
+        return [
+            f"'{name}' is in eval mode and stays in it, so its dropout, batch statistics and "
+            "gradient checkpointing are off; call model.train() before returning the task, or "
+            "override train() if that is intended"
+            for name in self._doubtful[:1]
+        ]
+
+    def count(self, batch: Any, samples: int) -> float:
+        """Returns the denominator of the means over a batch."""
         if self.task.count is not None:
-            if (result := int(self.task.count(batch))) < 0:
-                raise TaskError(f"Task.count returned {result}, expected at least 0")
-            return result
+            return _checked_count(self.task.count(batch))
         return samples if self.task.loss is not None else _count_labels(batch[1])
 
     def training_scores(self, batch: Any) -> Scores:
@@ -84,14 +96,9 @@ class Objective:
         return Scores(loss, _checked_metrics(metrics))
 
 
-def foreign_parameters(loss: torch.Tensor, model: torch.nn.Module) -> set[torch.Tensor]:
-    """Returns the parameters outside the model for which the loss has a gradient."""
-    pending, seen = [loss.grad_fn], {None}
-    while pending:
-        if (node := pending.pop()) not in seen:
-            seen.add(node)
-            pending += [x for x, _ in node.next_functions]
-    leaves = (getattr(x, "variable", None) for x in seen)
+def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.Tensor]:
+    """Returns the parameters in an autograd graph that are outside the model."""
+    leaves = (getattr(x, "variable", None) for x in nodes)
     return {x for x in leaves if isinstance(x, torch.nn.Parameter)} - set(model.parameters())
 
 
@@ -99,6 +106,37 @@ def describe_value(value: Any) -> str:
     if torch.is_tensor(value):
         return f"a tensor of shape {list(value.shape)}"
     return type(value).__name__
+
+
+def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
+    """Returns the modules in eval mode, except those that ``from_pretrained`` has left in it."""
+    loaded = [model]
+    for x in model.modules():
+        if hasattr(x, "save_pretrained") and _is_trainable(x):
+            # With prompt tuning, the base of a PEFT model has no trainable parameter.
+            loaded += [x, x.get_base_model()] if hasattr(type(x), "get_base_model") else [x]
+    released = {x for root in loaded if not root.training for x in root.modules()}
+    return {x for x in model.modules() if not x.training} - released
+
+
+def _may_be_in_eval_by_accident(module: torch.nn.Module) -> bool:
+    """Single layers and frozen networks are commonly put in eval mode on purpose."""
+    is_network = next(module.children(), None) is not None
+    return hasattr(module, "save_pretrained") or (is_network and _is_trainable(module))
+
+
+def _is_trainable(module: torch.nn.Module) -> bool:
+    return any(x.requires_grad for x in module.parameters())
+
+
+def _checked_count(count: Any) -> float:
+    try:
+        result = float(count.detach() if torch.is_tensor(count) else count)
+    except (TypeError, ValueError, RuntimeError):
+        raise TaskError(f"Task.count returned {describe_value(count)}, expected a number") from None
+    if not 0 <= result <= 2**40:  # sums of counts are 64-bit integers
+        raise TaskError(f"Task.count returned {result:g}, expected a number from 0 to 2^40")
+    return result
 
 
 def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tensor, dict]:

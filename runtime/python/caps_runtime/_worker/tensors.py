@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import json
+from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -35,10 +37,27 @@ def is_storable(value: Any) -> bool:
 
 
 def as_array(tensor: torch.Tensor) -> np.ndarray:
-    """Returns a NumPy view of a CPU tensor's bits."""
-    return (
-        tensor.data.view(torch.int16) if tensor.dtype == torch.bfloat16 else tensor.data
-    ).numpy()
+    """Returns a NumPy view of a CPU tensor's bits, valid until the tensor is resized.
+
+    ``Tensor.numpy`` would make every later ``resize_`` in the user's code fail.
+    """
+    data = tensor.data.view(torch.int16) if tensor.dtype == torch.bfloat16 else tensor.data
+    if type(data) is not torch.Tensor or not data.is_cpu or not data.data_ptr():
+        return data.numpy()
+    dtype = _numpy_dtype(data.dtype)
+    interface = {
+        "version": 3,
+        "data": (data.data_ptr(), False),
+        "typestr": dtype.str,
+        "shape": tuple(data.shape),
+        "strides": tuple(x * dtype.itemsize for x in data.stride()),
+    }
+    return np.asarray(SimpleNamespace(__array_interface__=interface, owner=data))
+
+
+@functools.cache
+def _numpy_dtype(dtype: torch.dtype) -> np.dtype:
+    return torch.empty(0, dtype=dtype, device="cpu").numpy().dtype
 
 
 def raw_bytes(tensor: torch.Tensor) -> np.ndarray:

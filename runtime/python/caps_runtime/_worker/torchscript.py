@@ -49,7 +49,7 @@ class ScriptObjective(Objective):
     def warnings(self) -> list[str]:
         graph = str(self.model.inlined_graph)
         if 'name="training"' in graph or not re.search(r"aten::(batch_norm|\w*dropout)", graph):
-            return []
+            return super().warnings()
         return [
             f"{self._file}: dropout and batch normalization act the same in training and "
             "evaluation; if the model was traced, use torch.jit.script or a Python task"

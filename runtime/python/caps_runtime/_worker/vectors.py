@@ -112,7 +112,7 @@ class _SharedParameter:
             self._gradient_elements.fill(-0.0)
         else:
             self._gradient.copy_(gradient.to_dense() if gradient.is_sparse else gradient)
-            self._gradient_elements[0] += 0.0  # turns -0.0 into 0.0
+            self._gradient_elements += 0.0  # turns -0.0 into 0.0, in every server's shard
 
 
 class ConstantGuard:

@@ -18,7 +18,7 @@ from .inventory import take_inventory
 from .loading import Settings, load_task
 from .objective import Objective, Scores, foreign_parameters
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
-from .slots import Slot
+from .roles import ParameterUses, autograd_nodes, parameter_roles
 from .tensors import Reply, RequestHandler, Tensors
 from .torchscript import ScriptObjective
 from .vectors import ConstantGuard, SharedVectors
@@ -37,6 +37,8 @@ class Worker(RequestHandler):
         self._warnings: list[str] = []
         #: Parameters outside the model that the latest trial pass used.
         self._foreign: set[torch.Tensor] = set()
+        #: From the first trial pass; TorchScript fuses operations in later ones.
+        self._uses: ParameterUses | None = None
 
     def load(self, _: Tensors, **fields: Any) -> Reply:
         """Builds the model and the datasets."""
@@ -46,7 +48,6 @@ class Worker(RequestHandler):
             self._objective = ScriptObjective(
                 settings.autocast, settings.dtype, **settings.torchscript
             )
-            self._warnings += self._objective.warnings()
         else:
             task, self._source_code = load_task(settings)
             self._objective = Objective(task, settings.autocast)
@@ -57,6 +58,7 @@ class Worker(RequestHandler):
             )
             if task.test is not None:
                 self._splits["test"] = Split("test", task.test, settings.nodes)
+        self._warnings += self._objective.warnings()
         self._task, self._model = self._objective.task, self._objective.model
         use_deterministic_kernels(self._objective.device)
         return {}, {}
@@ -75,23 +77,15 @@ class Worker(RequestHandler):
         self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
         self._guard = ConstantGuard(self._inventory)
         fields, tensors = self._describe_data() if self._splits else ({}, {})
-        tables = (torch.nn.Embedding, torch.nn.EmbeddingBag)
-        embeddings = {x.weight for x in self._model.modules() if isinstance(x, tables)}
+        roles = parameter_roles(self._model, parameters, self._uses)
         fields.update(
             dtype=dtype,
             numel=len(self._vectors.weights),
             buffer_numel=len(self._vectors.buffers),
             local_buffer_numel=sum(x.shape.numel() for x in self._inventory.state if x.is_local()),
             parameters=[
-                {
-                    "name": x.name,
-                    "shape": x.shape,
-                    "role": _kind(x, embeddings)
-                    .replace("weight", "matrix")
-                    .replace("norm_matrix", "norm_weight"),
-                    "aliases": x.aliases,
-                }
-                for x in parameters
+                {"name": x.name, "shape": x.shape, "role": role, "aliases": x.aliases}
+                for x, role in zip(parameters, roles)
             ],
             buffers=[{"name": x.name, "shape": x.shape} for x in self._inventory.state],
             warnings=list(dict.fromkeys(self._warnings)),
@@ -166,7 +160,7 @@ class Worker(RequestHandler):
 
     def _batch(
         self, tensors: Tensors, seed: int, split: str, samples: Sequence[int]
-    ) -> tuple[Any, int]:
+    ) -> tuple[Any, float]:
         """Seeds the generators, and returns a batch and its weight in means."""
         if isinstance(source := self._splits.get(split), PrivateSplit):
             source.prepare(samples, seed)
@@ -233,8 +227,10 @@ class Worker(RequestHandler):
     def _trial_pass(self, batch: Any) -> torch.Tensor:
         self._generators.seed(self._settings.seed)
         loss = self._objective.training_scores(batch).loss
+        nodes = autograd_nodes(loss)
+        self._uses = self._uses or ParameterUses(nodes)
         # A parameter that is new in each pass, as in PEFT's DoRA, is only a temporary.
-        earlier, self._foreign = self._foreign, foreign_parameters(loss, self._model)
+        earlier, self._foreign = self._foreign, foreign_parameters(nodes, self._model)
         if earlier & self._foreign:
             self._warnings.append(
                 "the loss uses parameters outside Task.model, which are not trained; add them to "
@@ -268,20 +264,7 @@ def _lazy_names(model: torch.nn.Module) -> list[str]:
     return [name for name, x in tensors if torch.nn.parameter.is_lazy(x)]
 
 
-def _kind(slot: Slot, embeddings: set[torch.Tensor]) -> str:
-    """See `parameter_role` in models/tensor/parameter_layout.hpp."""
-    if len(slot.shape) > 1:
-        return (
-            "embedding"
-            if slot.value in embeddings or slot.layer_type() == "Embedding"
-            else "weight"
-        )
-    if "bias" not in slot.key:
-        return "norm_weight"
-    return "norm_bias" if "Norm" in slot.layer_type() else "bias"
-
-
-def _scores_reply(scores: Scores, count: int, scale: int) -> Reply:
+def _scores_reply(scores: Scores, count: float, scale: float) -> Reply:
     """Multiplies the means by `scale`. A mean of no terms is sent as 0 instead of NaN."""
     values = [x * scale if count else 0 for x in (scores.loss.item(), *scores.metrics.values())]
     fields = {"metrics": list(scores.metrics), "correct": scores.correct, "count": count}

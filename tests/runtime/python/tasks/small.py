@@ -162,3 +162,39 @@ def ragged():
         collate=torch.cat,
         count=len,
     )
+
+
+def class_weighted(scale):
+    """The mean divides by the sum of the class weights in a batch."""
+    x = torch.randn(32, 4)
+    y = (x[:, 0] > 0.8).long()
+    weights = scale / torch.bincount(y)
+    data = list(zip(x, y))
+    return caps.Task(
+        nn.Linear(4, 2),
+        data,
+        data,
+        loss=lambda model, batch: nn.functional.cross_entropy(model(batch[0]), batch[1], weights),
+        count=lambda batch: weights[batch[1]].sum(),
+    )
+
+
+class Mixture(nn.Module):
+    """Has stacked experts, and two embeddings that are tied to each other but not to the head."""
+
+    def __init__(self):
+        super().__init__()
+        self.head = nn.Linear(8, 16)
+        self.source, self.target = nn.Embedding(16, 8), nn.Embedding(16, 8)
+        self.target.weight = self.source.weight
+        self.experts = nn.Parameter(torch.randn(3, 12, 8) / 4)
+        self.body = nn.Linear(12, 8)
+
+    def forward(self, tokens):
+        x = self.source(tokens[:, 0]) + self.target(tokens[:, 1])
+        return self.head(self.body(sum(torch.tanh(x @ w.T) for w in self.experts)).tanh())
+
+
+def mixture():
+    data = list(zip(torch.randint(16, (64, 2)), torch.randint(16, (64,))))
+    return caps.Task(Mixture().double(), data)

@@ -1,0 +1,137 @@
+"""Derives each parameter's role; see `parameter_role` in models/tensor/parameter_layout.hpp.
+
+The owning module decides if it is a standard layer. The autograd graph of a trial pass shows how
+other modules use their parameters, and which layers compute the output.
+"""
+
+from __future__ import annotations
+
+import collections
+import re
+from typing import Any
+
+import torch
+
+from .slots import Slot
+
+#: The role that an operation suggests for a parameter, by the name of its autograd node.
+_OPERATIONS = {
+    "matrix": r"[mM]mBackward|Matmul|Linear|Trilinear|Rnn|Lstm",
+    "convolution": r"Conv",
+    "embedding": r"Embedding|^(Add|Sub)Backward",
+}
+_LOOKUP = r"^(Index|IndexSelect|Gather)Backward"
+
+
+def autograd_nodes(loss: torch.Tensor) -> list[Any]:
+    """Lists the nodes of the graph of `loss`, each after its inputs."""
+    result, seen, pending = [], {None}, [(loss.grad_fn, False)]
+    while pending:
+        node, has_inputs = pending.pop()
+        if has_inputs:
+            result.append(node)
+        elif node not in seen:
+            seen.add(node)
+            pending += [(node, True), *((x, False) for x, _ in node.next_functions)]
+    return result
+
+
+class ParameterUses:
+    """How a forward pass used the parameters of two or more dimensions.
+
+    Attributes:
+        roles: For each parameter, the roles that the operations on it suggest.
+        outputs: The weights that no other layer, trainable or frozen, follows.
+        hides_output: Whether the last layers are within one opaque operation, as with
+            ``torch.compile`` and reentrant checkpoints.
+    """
+
+    def __init__(self, nodes: list[Any]) -> None:
+        self.roles: dict[torch.Tensor, set[str]] = collections.defaultdict(set)
+        #: The parameters behind each transformed weight. All other nodes are activations.
+        self._weights: dict[Any, set[torch.Tensor]] = {None: set()}
+        layers = {x: self._visit(x) for x in nodes}
+        self._weights.clear()  # frees the graph
+        following = collections.Counter()  # layers on the longest path to the loss
+        for node in reversed(nodes):
+            for x, _ in node.next_functions:
+                following[x] = max(following[x], following[node] + layers[node])
+        self.outputs = {x.variable for x in nodes if hasattr(x, "variable") and following[x] == 1}
+        self.hides_output = any(layers[x] > 1 and following[x] == 0 for x in nodes)
+
+    def _visit(self, node: Any) -> int:
+        """Records the uses in a node, and counts its layers; a checkpoint hides several."""
+        if hasattr(node, "variable"):
+            self._weights[node] = {node.variable} if node.variable.dim() > 1 else set()
+            return 0
+        name, inputs = node.name(), [x for x, _ in node.next_functions]
+        if re.search(r"^(Addmm|Baddbmm)", name):
+            del inputs[0]  # the bias
+        weights = set().union(*(self._weights.get(x, ()) for x in inputs))
+        is_custom = isinstance(node, torch.autograd.function.BackwardCFunction)
+        if "Checkpoint" in name:
+            return 2
+        if (is_custom and len(inputs) > 1) or "DifferentiableGraph" in name:
+            return len(weights)
+        role = next((x for x, y in _OPERATIONS.items() if re.search(y, name)), "other")
+        if re.search(_LOOKUP, name) and any(x.dim() == 2 for x in weights):
+            role = "embedding"
+        if role == "other" and all(x in self._weights for x in inputs):
+            self._weights[node] = weights
+            return 0
+        for x in weights:
+            self.roles[x].add(role)
+        # A product of two activations, as in attention or a contrastive loss, is not a layer.
+        return role in ("matrix", "convolution") and any(x in self._weights for x in inputs)
+
+
+def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUses) -> list[str]:
+    """Returns the role of each slot. A table that the output layer shares is an embedding."""
+    modules = dict(model.named_modules())
+    result, has_output = [], False
+    for slot in slots:
+        roles = [_role(slot, *_owner(x, modules), uses) for x in (slot.name, *slot.aliases)]
+        has_output |= {"embedding", "matrix"} <= set(roles)
+        if "embedding" in roles:
+            result.append("embedding")
+        elif roles[0] in ("matrix", "matrix_stack", "convolution") and slot.value in uses.outputs:
+            result.append("output")
+        else:
+            result.append(roles[0])
+    if uses.hides_output and not has_output and "output" not in result:
+        layers = [i for i, x in enumerate(result) if x in ("matrix", "convolution")]
+        for i in layers[-1:]:  # the graph cannot tell, so take the last in definition order
+            result[i] = "output"
+    return result
+
+
+def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
+    """Returns the class names of the module that owns a parameter, and its attribute name."""
+    name = re.sub(r"parametrizations\.(\w+)\.original\d*$|(\w+)\.\d+$", r"\1\2", name)
+    path, _, key = name.rpartition(".")
+    module = modules[path]
+    classes = [x.__name__ for x in type(module).__mro__]
+    return " ".join([getattr(module, "original_name", ""), *classes]), key
+
+
+def _role(slot: Slot, classes: str, key: str, uses: ParameterUses) -> str:
+    used_as = uses.roles[slot.value]
+    is_multiplied = bool(used_as & {"matrix", "convolution"})
+    if "weight" in key and len(slot.shape) > 1:
+        if re.search(r"\bEmbedding(Bag)?\b", classes):
+            return "embedding"
+        if re.search(r"\bConv(Transpose)?\dd\b", classes):
+            return "convolution"
+        is_multiplied |= bool(re.search(r"\b(Linear|Bilinear|RNN\w*|LSTM\w*|GRU\w*)\b", classes))
+    if not is_multiplied:
+        if "Norm" in classes:
+            return "norm_bias" if re.search("bias|beta|shift", key) else "norm_weight"
+        if "bias" in key:
+            return "bias"
+        if sum(x > 1 for x in slot.shape) < 2 or used_as == {"other"}:
+            return "other"
+        if "embedding" in used_as:
+            return "embedding"
+    if "convolution" in used_as or ("Conv" in classes and not used_as and len(slot.shape) > 2):
+        return "convolution"
+    return "matrix" if len(slot.shape) == 2 else "matrix_stack"
