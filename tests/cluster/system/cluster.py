@@ -168,8 +168,9 @@ class Cluster:
         return False
 
     def progress(self):
-        """Returns the evaluations so far, as (node, epoch) pairs."""
-        return {(x["node"], x["epoch"]) for out in self.outputs() for x in read_metrics(out)}
+        """Returns the evaluations so far, as (node, epoch or round) pairs."""
+        rows = [x for out in self.outputs() for x in read_metrics(out)]
+        return {(x["node"], x.get("epoch") or x.get("round")) for x in rows}
 
 
 class ElectedCluster(Cluster):
