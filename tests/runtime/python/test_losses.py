@@ -10,6 +10,7 @@ import time
 
 import pandas as pd
 import pytest
+
 from test_recovery import (
     in_processes,
     query,
@@ -78,8 +79,8 @@ def cut(shard):
 def end_early(shard):
     """Keeps the first transaction with events, as a full disk does."""
     with contextlib.closing(sqlite3.connect(shard)) as database, database:
-        seal, events, rows = database.execute(
-            "SELECT id, events, rows FROM seal WHERE events > 0 ORDER BY id"
+        seal, events = database.execute(
+            "SELECT id, events FROM seal WHERE events > 0 ORDER BY id"
         ).fetchone()
         database.execute("DELETE FROM seal WHERE id > ?", [seal])
         for table in "event", "note", "snapshot", "payload":
