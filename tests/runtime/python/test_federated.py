@@ -14,7 +14,7 @@ from torch.nn.utils import parameters_to_vector
 
 from test_recovery import query, results, running, summary, wait_for_snapshots
 
-# Written by tests/peer/flower_rounds.py.
+# Written by tests/peer/flower_rounds.py, whose FedAdam lacks Flower's learning rate factor.
 FLOWER = json.loads((Path(__file__).parents[2] / "peer" / "flower_rounds.json").read_text())
 START = {name: torch.tensor(x, dtype=torch.float64) for name, x in FLOWER["start"].items()}
 SHARDS = [
@@ -110,6 +110,41 @@ def test_rounds_match_flower(sandbox, name, links):
     sandbox.train("s", f"protocol={{{STRATEGIES[name]}, local_epochs=4}}", *links)
     assert_close(sandbox, 3, flat(FLOWER["results"][name]))
     assert (server_metric(sandbox, "repeated_assignments") > 0) == bool(links)
+
+
+CONSTANT_GRADIENT = """
+import torch
+import caps_runtime as caps
+
+
+def make_task():
+    model = torch.nn.Linear(1, 1, bias=False).double()
+    torch.nn.init.zeros_(model.weight)
+    data = torch.utils.data.TensorDataset(torch.ones(1, 1).double())
+    return caps.Task(model, lambda node: data, loss=lambda model, batch: model(batch[0]).mean())
+"""
+# The weight after each round of flwr 1.42.0's unmodified FedAdam on that task.
+FLOWER_FEDADAM = [-0.07351087013895721, -0.15856110876107957, -0.2488031629095835]
+
+
+def test_fedadam_differs_from_flower_by_the_documented_factor(sandbox):
+    (sandbox.path / "constant.py").write_text(CONSTANT_GRADIENT)
+    (sandbox.path / "s.toml").write_text(
+        "task.python = 'constant.py:make_task'\nnodes.count = 2\noptimizer.lr = 1\n"
+        f"protocol = {{{STRATEGIES['fedadam']}}}"
+    )
+
+    def weight(rounds, *settings):
+        sandbox.train("s", f"training.rounds={rounds}", *settings, flags=["--force"])
+        return sandbox.weights(node=2)["weight"].item()
+
+    ours, flower = [0, *map(weight, [1, 2, 3])], [0, *FLOWER_FEDADAM]
+    for t in [1, 2, 3]:
+        factor = (1 - 0.99 ** (t + 1)) ** 0.5 / (1 - 0.9 ** (t + 1))
+        step = ours[t] - ours[t - 1]
+        assert factor * step == pytest.approx(flower[t] - flower[t - 1], abs=1e-12)
+    assert ours[3] == pytest.approx(-0.3891, abs=5e-5)
+    assert weight(3, "protocol.outer_bias_correction=true") == pytest.approx(-0.2997, abs=5e-5)
 
 
 def test_processes_match_flower(sandbox):
