@@ -67,6 +67,10 @@ caps_test_timeout(python.robust 1200)
 caps_pytest(large_payloads ${bin}/python ${here}/test_large_payloads.py
   LABELS long REQUIRES python.pip_install)
 set_tests_properties(python.large_payloads PROPERTIES RUN_SERIAL ON)
+caps_pytest(hostile_directories ${bin}/python
+  "${here}/test_hostile_directories.py;-k;not test_matrix" REQUIRES python.pip_install)
+caps_pytest(hostile_directories_matrix ${bin}/python
+  ${here}/test_hostile_directories.py::test_matrix LABELS long REQUIRES python.pip_install)
 caps_pytest(new_protocol ${bin}/python ${here}/test_new_protocol.py
   REQUIRES python.pip_install)
 caps_pytest(example_protocols ${bin}/python ${here}/test_example_protocols.py
