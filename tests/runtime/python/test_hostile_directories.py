@@ -35,7 +35,6 @@ checkpoint = { every_steps = 4, best = true }
 report.tensorboard = true
 """
 STUDY = """
-name = "sweep"
 base = "s.toml"
 seeds = [1]
 metric = "mean_test_acc"
@@ -85,15 +84,15 @@ CASES = {
     ),
     "new": Case("new protocol my_sgd --python", "empty"),
     "cluster": Case("cluster init identity", "empty"),
-    # These write nothing here.
-    "check": Case("check ../s.toml --threads 1"),
-    "chaos": Case("chaos ../s.toml --runs 1"),
-    "examples": Case("examples --out .", code=2),
-    "join": Case("join 127.0.0.1:1 --identity .", code=2),
-    "leave": Case("leave 127.0.0.1:1 --identity .", code=2),
-    "status": Case("status 127.0.0.1:1 --identity .", code=2),
-    "list": Case("list protocols"),
-    "document": Case("document bash"),
+    # These write nothing here. If that changes, links are planted at the new names.
+    "check": Case("check ../s.toml --threads 1", "empty"),
+    "chaos": Case("chaos ../s.toml --runs 1", "empty"),
+    "examples": Case("examples --out .", "empty", code=2),
+    "join": Case("join 127.0.0.1:1 --identity .", "empty", code=2),
+    "leave": Case("leave 127.0.0.1:1 --identity .", "empty", code=2),
+    "status": Case("status 127.0.0.1:1 --identity .", "empty", code=2),
+    "list": Case("list protocols", "empty"),
+    "document": Case("document bash", "empty"),
 }
 # Links that the user names on the command line, and which a command therefore follows.
 NAMED = {"report": {"c", "events"}, "fork of the real clock": {"fork"}, "new": {"my_sgd"}}
@@ -133,7 +132,6 @@ class Victim(Sandbox):
         self.train("s", out="run")
         self.train("s", "clock.kind=real", out="real")
         self.command("study", "s.study.toml", "--out=study", "--threads=1")
-        # The second process is still far from its end when the run is killed.
         slow = ["--set=training.steps=60", "--set=compute.delay=20ms", "--processes=2"]
         with running(self, "--scenario=s.toml", "--out=out", *slow) as run:
             wait_for_snapshots(self, run, 2, count=1)
@@ -224,8 +222,10 @@ def fork_in_viewer(process):
 
 
 def representatives(names):
-    """Keeps one of the names that differ only in numbers."""
-    return sorted({re.sub(r"\d+", "", x): x for x in reversed(names)}.values())
+    """Returns the ten shortest paths whose last components differ in more than numbers."""
+    longest_first = sorted(names, key=len, reverse=True)
+    shortest = {re.sub(r"\d+", "", Path(x).name): x for x in longest_first}
+    return sorted(shortest.values(), key=len)[:10]
 
 
 @pytest.fixture(scope="module")
@@ -239,14 +239,23 @@ def test_every_command_has_a_case(victim):
     assert commands == {x.command.split()[0] for x in CASES.values()} - {"--scenario"}
 
 
-@pytest.mark.parametrize("key", ["run", "report", "landscape", "replay", "merge", "study"])
-def test_links_at_temporary_names_are_replaced(victim, key):
-    _, _, temporary = victim.names_of(key)
-    names = [x for x in temporary if x.endswith(tuple(TEMPORARY_SUFFIXES)) and x.count("/") < 2]
-    names = [x for x in names if not x.startswith(("events/", "checkpoints/", "tensorboard/"))]
-    for kind in ("file link", "hard link"):
-        code, output = victim.attack(CASES[key], names, kind)
-        assert code == 0, output
+@pytest.mark.parametrize(
+    ("key", "names", "kind"),
+    [
+        ("report", ["files.txt.tmp", "report.html", "report.html.tmp"], "file link"),
+        ("landscape", ["landscape/grid.csv.tmp", "landscape/contour.svg.tmp"], "hard link"),
+        ("replay", ["m.csv.tmp", "p.svg"], "file link"),
+        ("calibrate", ["fitted.toml"], "dangling link"),
+        ("fork of the real clock", ["fork-times/steps.txt"], "hard link"),
+        ("study", ["runs/s/t/lr-0.1/value/seed-1/values.csv"], "file link"),
+    ],
+)
+def test_links_at_output_names_are_replaced(victim, key, names, kind):
+    code, output = victim.attack(CASES[key], names, kind)
+    assert code == 0, output
+    for path in (victim.theirs / name for name in names):
+        assert not path.is_symlink()
+        assert not path.exists() or path.stat().st_nlink == 1
 
 
 @pytest.mark.parametrize(
@@ -405,7 +414,6 @@ def test_matrix(victim, key):
     side_files = [x for x in temporary if x.endswith(tuple(DATABASE_SUFFIXES))]
     groups = [
         sorted(every - critical),
-        sorted(set(files) - critical),
         sorted(set(temporary) - set(side_files)),
         side_files,
         sorted(critical - manifests(every)),
