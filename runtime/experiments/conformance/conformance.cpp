@@ -401,7 +401,9 @@ private:
 
   exit_code resume(const std::filesystem::path& path, int64_t at) const {
     recording_file file{path};
-    auto plan = plan_of(file, known_);
+    auto known = known_;
+    known.policy = trust_all; // the recording is the suite's own
+    auto plan = plan_of(file, known);
     auto report = check_resumed_replay(file, plan, {.threads = 1}, at);
     if (!report.first)
       return exit_code::success;

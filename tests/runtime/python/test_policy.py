@@ -191,12 +191,9 @@ def test_check_asks_on_a_terminal(sandbox, answer, result):
     assert result in output
 
 
-def test_the_recorded_changes_of_a_fork_run_no_code(stranger):
+def test_evaluate_asks_for_a_scenario_that_it_is_given(stranger):
     stranger.train("protocols")
-    changes = json.dumps([{"after": 5, "set": ["protocol.python=reader.py:Reader"]}])
-    with contextlib.closing(sqlite3.connect(stranger.path / "out/run.caps")) as recording:
-        recording.execute("INSERT INTO meta VALUES ('changes', ?)", [changes])
-        recording.commit()
-    output = stranger.command("replay", "out", "--command=exact on", "--command=step", code=2)
+    (stranger.path / "other.toml").write_text("protocol.python = 'reader.py:Reader'")
+    output = stranger.command("evaluate", "out/0.safetensors", "--scenario=other.toml", code=2)
     assert "protocol.python: loading" in output
     assert not (stranger.path / "executed").exists()
