@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <numbers>
 #include <string_view>
 
 namespace caps {
@@ -18,6 +19,7 @@ namespace {
 struct int4_levels {
   static constexpr int bits = 4;
   static constexpr auto kind = compression_kind::quantize4;
+  static constexpr double retained_fraction = 1;
 
   template <class T>
   static T scale_of(const T* x, int64_t n) {
@@ -34,6 +36,8 @@ struct int4_levels {
 struct sign_levels {
   static constexpr int bits = 1;
   static constexpr auto kind = compression_kind::sign;
+  /// For Gaussian elements.
+  static constexpr double retained_fraction = 2 / std::numbers::pi;
 
   template <class T>
   static T scale_of(const T* x, int64_t n) {
@@ -69,6 +73,10 @@ public:
     else
       pack<double>(here, result);
     return result;
+  }
+
+  double retained_fraction(int64_t) const override {
+    return Levels::retained_fraction;
   }
 
 private:

@@ -80,6 +80,19 @@ public:
 
   const at::Tensor& copy() const override { return copy_; }
 
+  /// The lowest estimate among the matrices. The leading singular values hold
+  /// more than their share of the squared norm: about twice as much for noise.
+  double retained_fraction() const override {
+    double result = 1;
+    for (const auto& x : matrices_)
+      if (x.rank > 0) {
+        auto share = static_cast<double>(x.rank)
+                     / static_cast<double>(std::min(x.rows, x.columns));
+        result = std::min({result, 2 * share, (1 + share) / 2});
+      }
+    return result;
+  }
+
 private:
   compressed_vector compress_gradient(const gradient_to_send& x,
                                       random_stream&) override {

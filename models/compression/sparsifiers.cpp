@@ -57,9 +57,10 @@ public:
   }
 
   /// For Gaussian elements, the largest 1 % hold 8 % of the squared norm, and
-  /// the largest 10 % hold 44 %.
+  /// the largest 10 % hold 44 %. Only all of them hold 100 %.
   double retained_fraction(int64_t numel) const override {
-    return std::min(1., 5 * effective_ratio(ratio_, numel));
+    auto ratio = effective_ratio(ratio_, numel);
+    return std::min(5 * ratio, (1 + ratio) / 2);
   }
 
 private:

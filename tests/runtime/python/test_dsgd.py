@@ -14,6 +14,14 @@ RING = (IDENTITY + np.roll(IDENTITY, 1, 0) + np.roll(IDENTITY, -1, 0)) / 3
 # What all-reduce reaches. All nodes have the same Hessian, so gossip must give the same mean.
 MEAN = (1 - (1 - LR) ** STEPS) * CENTERS.mean(0)
 
+# Gradients of full rank, on which both compressors below diverge with a step size of 1.
+NOISY = """
+nodes.count = 8
+data = { name = "synthetic", train = 3200, test = 100, noise = 1 }
+model.name = "logistic"
+training = { steps = 300, batch_size = 32 }
+"""
+
 # Averages by hand, and has a compressor per neighbor.
 BY_HAND = """
 import caps_runtime as caps
@@ -74,6 +82,17 @@ def test_compressed_gossip_is_choco_sgd(train):
         replicas += np.where(abs(delta) >= np.sort(abs(delta))[:, [-5]], delta, 0)
     protocol = "protocol={compressor='top_k', ratio=0.05, consensus_step_size=0.2}"
     assert_allclose(train(protocol), x, atol=1e-13)
+
+
+@pytest.mark.parametrize("compressor", ["'powersgd', rank=1", "'top_k', ratio=0.2"])
+def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
+    (sandbox.path / "noisy.toml").write_text(NOISY)
+
+    def distance(*settings):
+        sandbox.train("noisy", f"protocol={{compressor={compressor}}}", *settings)
+        return float(sandbox.metrics()[-1]["consensus_distance"])
+
+    assert distance() < 0.5 * distance("protocol.consensus_step_size=1e-9")
 
 
 @pytest.mark.parametrize(
