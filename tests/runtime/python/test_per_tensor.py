@@ -34,7 +34,7 @@ def check(box, *settings, flags=(), code=0):
     ("protocol", "optimizer"),
     [
         ("name='sync_sgd', compressor='powersgd', compress_pulls=true", "sgd"),
-        ("name='sync_sgd', compressor='caps', round_factor=2.5, compress_pulls=true", "sgd"),
+        ("name='sync_sgd', compressor='caps', block=7, compress_pulls=true", "sgd"),
         ("name='sync_sgd'", "lars"),
         ("name='sync_sgd'", "muon"),
         ("name='diloco', local_steps=2, outer='lars'", "sgd"),
