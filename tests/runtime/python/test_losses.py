@@ -41,10 +41,8 @@ def test_replaced_workers_change_no_bit(sandbox):
 
 
 def test_a_run_that_failed_by_accident_is_verified(sandbox):
-    (sandbox.path / "always").touch()
-    output = sandbox.train("ring", *MORTAL, code=5)
-    assert "giving up, because 4 workers in a row ended" in output
-    (sandbox.path / "always").unlink()
+    (sandbox.path / "die-memory").touch()
+    sandbox.train("ring", *MORTAL, code=1)
     (events,) = query(sandbox.path / "out/run.caps", "SELECT count(*) FROM event")
     output = sandbox.command("replay", "out/run.caps", "--verify", "--trust")
     assert f"{events} events, all as recorded" in output
@@ -124,10 +122,8 @@ def assert_final_means(sandbox, output, excluded):
         "mean_train_loss": (last.train_loss * last.train_samples).sum() / last.train_samples.sum(),
     }
     assert summary(sandbox)["excluded_nodes"] == excluded
-    reports = [
-        json.loads(sandbox.command("report", x, "--json").splitlines()[-1])["runs"][0]
-        for x in ["out", "out/run.caps"]
-    ]
+    reports = [sandbox.command("report", x, "--json", "--force") for x in ["out", "out/run.caps"]]
+    reports = [json.loads(x[x.index("{") : x.rindex("}") + 1])["runs"][0] for x in reports]
     for figures in summary(sandbox), *reports:
         assert {key: figures[key] for key in expected} == pytest.approx(expected)
     (line,) = [x for x in output.splitlines() if x.startswith("final mean")]

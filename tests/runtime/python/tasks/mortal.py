@@ -31,8 +31,8 @@ def task():
         value = model(batch[0]).square().mean()  # updates the buffers in shared memory
         if model[1].num_batches_tracked == 4 and model.training:
             die("gradient")
-            if Path("always").exists():
-                os.abort()
+            if is_due("memory"):
+                raise MemoryError
         if model[1].num_batches_tracked >= 4 and not model.training and is_due("evaluate"):
             sys.exit(0)
         return value
