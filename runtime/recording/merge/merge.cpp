@@ -291,7 +291,7 @@ private:
     if (lost_causes_ > 0)
       report_.remarks.push_back(fmt::format(
         "{} messages were sent by events that are missing from the shards; "
-        "copy a shard together with its -wal, -last0 and -last1 files",
+        "if you copied a shard, include its -wal, -last0 and -last1 files",
         lost_causes_));
   }
 
