@@ -89,7 +89,9 @@ def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
     (sandbox.path / "noisy.toml").write_text(NOISY)
 
     def distance(*settings):
-        sandbox.train("noisy", f"protocol={{compressor={compressor}}}", *settings)
+        sandbox.train(
+            "noisy", f"protocol={{compressor={compressor}}}", *settings, flags=["--force"]
+        )
         return float(sandbox.metrics()[-1]["consensus_distance"])
 
     assert distance() < 0.5 * distance("protocol.consensus_step_size=1e-9")
