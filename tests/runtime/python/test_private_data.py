@@ -92,20 +92,19 @@ class Silos:
             (host.path / "token").chmod(0o600)
 
     @contextlib.contextmanager
-    def joined(self, trust=False):
+    def joined(self, *policy):
         with contextlib.ExitStack() as stack:
             agents = {}
             for name, host in self.hosts.items():
                 token = [] if (host.path / "identity").exists() else ["--token-file=token"]
                 join = ["join", self.address, "--identity=identity", "--threads=1", *token]
-                join.append("--trust" if trust else f"--allow-code={self.head.path}/silo.py")
                 host.environment["HOME"] = str(host.path)
-                agents[name] = stack.enter_context(host.start(*join))
+                agents[name] = stack.enter_context(host.start(*join, *policy))
                 stack.callback(agents[name].terminate)
             yield agents
 
-    def train(self, scenario, *settings, code=0, trust=False):
-        with self.joined(trust):
+    def train(self, scenario, *settings, code=0, policy=()):
+        with self.joined(*policy):
             flags = ["--hosts=hosts.toml", "--clock=real"]
             return self.head.train(scenario, *settings, flags=flags, code=code)
 
@@ -139,7 +138,7 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     save_file({name: x.detach().numpy() for name, x in zip(names, model.parameters())}, start)
     settings = ["training.batch_size=0", "model.dtype=float64", f"model.init_from={start}"]
     everything.train("files", *settings)
-    silos.train("files", *settings)
+    silos.train("files", *settings, policy=["--allow-read=../start.safetensors"])
     weights = silos.head.weights(node=SERVER)
     assert_same_bits(weights, everything.weights(node=SERVER))
     assert losses_of(silos.head) == losses_of(everything)
@@ -174,7 +173,7 @@ def test_python_task_on_hosts_matches_the_simulation(everything, silos):
     for host in silos.hosts.values():
         write_table(host.path / "sample.csv", *samples(5, 8, [0, 1]))
     everything.train("task", threads=2)
-    silos.train("task")
+    silos.train("task", policy=["--allow-code=../head/silo.py:task"])
     assert_same_bits(silos.head.weights(node=SERVER), everything.weights(node=SERVER))
     output = everything.train("task", "data.node_sizes=[40,13,25]", out="wrong", code=2)
     assert "Task.train(1) has 12 samples, but data.node_sizes lists 13" in output
@@ -191,7 +190,7 @@ def test_head_needs_no_data_if_the_scenario_has_the_schema(everything, silos):
 
 def test_resume_on_hosts_refuses_changed_data_and_keeps_the_bits(everything, silos):
     everything.train("files", *SLOW)
-    with silos.joined(trust=True):
+    with silos.joined("--trust"):
         with silos.running(*SLOW) as run:
             wait_for_snapshots(silos.head, run, 3)
             run.send_signal(signal.SIGINT)
@@ -221,7 +220,7 @@ def test_restarted_process_reloads_its_own_data(silos):
 
 def test_error_on_a_host_reaches_a_trusted_head(silos):
     write_table(silos.hosts["c"].path / "train-1.csv", *node_samples(1), header="a,b,d,y")
-    output = silos.train("files", code=5, trust=True)
+    output = silos.train("files", code=5, policy=["--trust"])
     assert "host c exited" in output
     assert 'has the columns "a", "b", "d", expected the columns "a", "b", "c"' in output
 
