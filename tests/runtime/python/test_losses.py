@@ -47,6 +47,8 @@ def test_a_run_that_failed_by_accident_is_verified(sandbox):
     output = sandbox.command("replay", "out/run.caps", "--verify", "--trust")
     assert f"{events} events, all as recorded" in output
     assert "ends early, because the run failed: node 0 at step 2" in output
+    (sandbox.path / "diverge").touch()
+    assert "differs" in sandbox.command("replay", "out/run.caps", "--verify", "--trust", code=1)
 
 
 SLOW = ["training.epochs=30", "compute.delay=10ms"]

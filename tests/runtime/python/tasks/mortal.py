@@ -35,7 +35,7 @@ def task():
                 raise MemoryError
         if model[1].num_batches_tracked >= 4 and not model.training and is_due("evaluate"):
             sys.exit(0)
-        return value
+        return 2 * value if Path("diverge").exists() else value
 
     result.loss = loss
     return result
