@@ -41,8 +41,8 @@ std::optional<std::string> select_kernels_for(recording_file& file) {
       file.path().string(), wanted.text(), current_cpu_kernels().text());
   if (file.meta("numerics") != numerics_revision)
     return fmt::format(
-      "{}: recorded by a program whose built-in models differ in rounding or "
-      "dropout masks; if the replay diverges, use that program",
+      "{}: recorded by a program whose built-in models or update rules compute "
+      "other bits; if the replay diverges, use that program",
       file.path().string());
   return std::nullopt;
 }
