@@ -286,10 +286,12 @@ public:
                     "them, as published");
     if (x.detection == "all")
       visitor.idle("sample", "detection is \"all\"");
-    if (x.threshold.adjust_rate == 0)
-      for (auto name : {"lower_bound", "max_bound", "scheduling_freq",
-                        "history_length", "metric"})
-        visitor.idle(name, "adjust_rate is 0");
+    if (x.threshold.adjust_rate != 0)
+      return;
+    for (auto name : {"lower_bound", "max_bound", "history_length", "metric"})
+      visitor.idle(name, "adjust_rate is 0");
+    if (x.detection != "history") // it also redraws the sample
+      visitor.idle("scheduling_freq", "adjust_rate is 0");
   }
 
   std::unique_ptr<stream_compressor>
