@@ -95,8 +95,9 @@ class AfterTenMegabytes(Partition):
 
 @pytest.mark.parametrize("one_way", [False, True])
 def test_cut_during_a_transfer_that_exceeds_the_window(tmp_path, one_way):
-    settings = [*MEMBERSHIP["fixed"], "topology.kind=ring", "training.epochs=1", "data.train=1280"]
-    # 25 MB per message.
+    settings = [*MEMBERSHIP["fixed"], "topology.kind=ring", "training.epochs=1"]
+    # Two steps, with 25 MB per message.
+    settings += ["data.train=160", "data.test=20", "training.batch_size=16"]
     settings += ["model.name=mlp", "model.hidden=[2500, 2500]", "communication.timeout=60s"]
     fault = cut(BEFORE_START, FOREVER, kind=AfterTenMegabytes, one_way=one_way)
     assert run_unharmed(tmp_path, settings, [fault])[PAIR] == ["cut"]
