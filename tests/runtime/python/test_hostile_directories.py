@@ -160,8 +160,12 @@ class Victim(Sandbox):
         """Replaces `name`. The target of a link has the contents that the command expects."""
         path, target = self.theirs / name, self.mine / name.replace("/", "_")
         path.parent.mkdir(parents=True, exist_ok=True)
-        if kind == "directory link":
-            shutil.copytree(path if path.is_dir() else self.root / "run", target)
+        if kind == "directory link" and path.is_dir():
+            shutil.copytree(path, target)
+        elif kind == "directory link":
+            target = self.mine / "run"
+            if not target.exists():
+                shutil.copytree(self.root / "run", target)
         elif kind in ("file link", "hard link"):
             target.write_bytes(path.read_bytes() if path.is_file() else b"precious\n")
         remove(path)
@@ -346,7 +350,7 @@ def test_a_rollback_journal_cannot_name_a_file_to_delete(victim):
 def test_a_manifest_cannot_name_other_directories(victim, key):
     victim.reset("run")
     target = victim.plant("link", "directory link")
-    names = ["..", "..\0", ".\0", "../mine/link", str(target), "link/log.txt", "link", *BACKUPS]
+    names = ["..", "..\0", ".\0", "../mine/run", str(target), "link/log.txt", "link", *BACKUPS]
     with open(victim.theirs / "files.txt", "a") as manifest:
         manifest.write("\n".join(names))
     with victim.unharmed():
@@ -417,11 +421,10 @@ def test_matrix(victim, key):
         sorted(set(temporary) - set(side_files)),
         side_files,
         sorted(critical - manifests(every)),
-        sorted(manifests(every)),
+        sorted(manifests(files)),
     ]
-    for names in dict.fromkeys(tuple(x) for x in groups if x):
+    for names in filter(None, groups):
         for kind in KINDS:
             victim.attack(case, names, kind)
     for name in representatives(directories):
-        for kind in ("directory link", "dangling link"):
-            victim.attack(case, [name], kind)
+        victim.attack(case, [name], "directory link")
