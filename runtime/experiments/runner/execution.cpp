@@ -1,6 +1,7 @@
 #include "runtime/experiments/runner/execution.hpp"
 
 #include "models/data/private_data.hpp"
+#include "models/io/atomic_file.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
@@ -17,7 +18,6 @@
 #include "runtime/reporting/metrics/metrics_server.hpp"
 
 #include <cstdio>
-#include <fstream>
 #include <utility>
 
 #include <unistd.h>
@@ -131,9 +131,14 @@ void write_exit_reason(const launch_spec& order,
     = !order.policy.is_enforced
       || dynamic_cast<const policy_refusal*>(&reason) != nullptr
       || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
-  if (order.network)
-    std::ofstream{scenario_file.parent_path() / exit_reason_file}
-      << (is_public ? reason.what() : withheld_text);
+  if (!order.network)
+    return;
+  try {
+    write_file(scenario_file.parent_path() / exit_reason_file,
+               is_public ? reason.what() : withheld_text, fsync_mode::later);
+  } catch (const error&) {
+    // The caller reports `reason` in this host's log.
+  }
 }
 
 exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
