@@ -18,7 +18,7 @@ cat >"$tree/out/caps_runtime" <<'END'
 case $1 in
   say) printf '%b\n' "$2" ;;
   fail) echo "error: as told"; exit "$2" ;;
-  check) [[ -f $2 ]] && ! grep -q wrong "$2" ;;
+  check) [[ $2 == --trust && -f $3 ]] && ! grep -q wrong "$3" ;;
   replay) while read -r line; do echo "you typed $line"; done ;;
 esac
 END
