@@ -42,10 +42,13 @@ void peer_algorithm::describe(option_visitor& visitor) {
   if (!traits().compressible)
     return;
   compression_.describe(visitor);
-  if (traits().uses_mixing && !compression_.none())
-    visitor.real("consensus_step_size", consensus_step_size_, between(0, 1),
-                 "step size gamma of compressed gossip; 0: derived from the "
-                 "compressor");
+  if (!traits().uses_mixing)
+    return;
+  visitor.real("consensus_step_size", consensus_step_size_, between(0, 1),
+               "step size gamma of compressed gossip; 0: derived from the "
+               "compressor");
+  if (compression_.none())
+    visitor.idle("consensus_step_size", "there is no compressor");
 }
 
 std::unique_ptr<protocol> peer_algorithm::make(node_context& node) const {
