@@ -458,6 +458,34 @@ def test_roles_survive_parametrizations_and_checkpoints():
     assert [*roles_of(nn.Sequential(first, last)).values()] == ["matrix", "matrix", "output"]
 
 
+def test_a_sum_is_a_weight_or_an_input_according_to_its_use():
+    class Binary(nn.Linear):
+        def forward(self, x):  # the straight-through estimator
+            return x @ (self.weight + (self.weight.sign() - self.weight).detach()).T
+
+    class Positions(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.table = nn.Parameter(torch.randn(2, 3))
+
+        def forward(self, x):
+            return x[:, None] + self.table
+
+    model = nn.Sequential(Positions(), *(Binary(3, 3, bias=False) for _ in range(3)))
+    assert [*roles_of(model).values()] == ["embedding", "matrix", "matrix", "output"]
+
+
+def test_a_product_with_data_may_follow_the_output_layer():
+    class GraphConvolution(nn.Linear):
+        def forward(self, x):
+            return torch.ones(len(x), len(x)) @ super().forward(x)
+
+    model = nn.Sequential(*(GraphConvolution(3, 3, bias=False) for _ in range(2)))
+    assert [*roles_of(model).values()] == ["matrix", "output"]
+    model[1].requires_grad_(False)
+    assert [*roles_of(model).values()] == ["matrix"]
+
+
 ENTRY_POINTS = """
 import functools, torch, caps_runtime as caps
 from os import popen

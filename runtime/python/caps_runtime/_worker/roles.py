@@ -21,6 +21,7 @@ _OPERATIONS = {
     "embedding": r"Embedding|^(Add|Sub)Backward",
 }
 _LOOKUP = r"^(Index|IndexSelect|Gather)Backward"
+_COMBINATION = r"^(Add|Sub|Cat)Backward"
 
 
 def autograd_nodes(loss: torch.Tensor) -> list[Any]:
@@ -42,6 +43,7 @@ class ParameterUses:
     Attributes:
         roles: For each parameter, the roles that the operations on it suggest.
         outputs: The weights that no other layer, trainable or frozen, follows.
+        last: The weights of the trainable layers that the fewest layers follow.
         hides_output: Whether the last layers are within one opaque operation, as with
             ``torch.compile`` and reentrant checkpoints.
     """
@@ -50,14 +52,21 @@ class ParameterUses:
         self.roles: dict[torch.Tensor, set[str]] = collections.defaultdict(set)
         #: The parameters behind each transformed weight. All other nodes are activations.
         self._weights: dict[Any, set[torch.Tensor]] = {None: set()}
+        #: The parameters among them that were added or joined to something. That gives a weight,
+        #: as in a straight-through estimator, or an input, as with learned positions.
+        self._combined: dict[Any, set[torch.Tensor]] = collections.defaultdict(set)
+        #: The parameters that each layer multiplies with.
+        self._factors: dict[Any, set[torch.Tensor]] = {}
         layers = {x: self._visit(x) for x in nodes}
-        self._weights.clear()  # frees the graph
         following = collections.Counter()  # layers on the longest path to the loss
         for node in reversed(nodes):
             for x, _ in node.next_functions:
                 following[x] = max(following[x], following[node] + layers[node])
         self.outputs = {x.variable for x in nodes if hasattr(x, "variable") and following[x] == 1}
         self.hides_output = any(layers[x] > 1 and following[x] == 0 for x in nodes)
+        fewest = min((following[x] for x in self._factors), default=0)
+        self.last = {y for x, ys in self._factors.items() if following[x] == fewest for y in ys}
+        del self._weights, self._combined, self._factors  # frees the graph
 
     def _visit(self, node: Any) -> int:
         """Records the uses in a node, and counts its layers; a checkpoint hides several."""
@@ -76,13 +85,21 @@ class ParameterUses:
         role = next((x for x, y in _OPERATIONS.items() if re.search(y, name)), "other")
         if re.search(_LOOKUP, name) and any(x.dim() == 2 for x in weights):
             role = "embedding"
-        if role == "other" and all(x in self._weights for x in inputs):
+        combines = re.search(_COMBINATION, name)
+        is_product = role in ("matrix", "convolution")
+        # The second operand of a product is taken for the weight.
+        others = [x for i, x in enumerate(inputs) if not (is_product and i == 1)]
+        combined = set().union(*(self._combined[x] for x in others))
+        if (role == "other" or combines) and all(x in self._weights for x in inputs):
             self._weights[node] = weights
+            self._combined[node] = weights if combines else combined
             return 0
         for x in weights:
-            self.roles[x].add(role)
+            self.roles[x].add("embedding" if x in combined else role)
+        if is_product and weights - combined:
+            self._factors[node] = weights - combined
         # A product of two activations, as in attention or a contrastive loss, is not a layer.
-        return role in ("matrix", "convolution") and any(x in self._weights for x in inputs)
+        return is_product and any(x in self._weights for x in inputs)
 
 
 def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUses) -> list[str]:
@@ -98,11 +115,17 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
             result.append("output")
         else:
             result.append(roles[0])
-    if uses.hides_output and not has_output and "output" not in result:
-        layers = [i for i, x in enumerate(result) if x in ("matrix", "convolution")]
-        for i in layers[-1:]:  # the graph cannot tell, so take the last in definition order
-            result[i] = "output"
-    return result
+    if has_output or "output" in result:
+        return result
+    layers = [i for i, x in enumerate(result) if x in ("matrix", "convolution")]
+    if uses.hides_output:
+        outputs = layers[-1:]  # the graph cannot tell, so take the last in definition order
+    elif all(x.requires_grad or x.dim() < 2 for x in model.parameters()):
+        # No frozen head follows, only products with data, such as an adjacency matrix.
+        outputs = [i for i in layers if slots[i].value in uses.last]
+    else:
+        outputs = []
+    return ["output" if i in outputs else x for i, x in enumerate(result)]
 
 
 def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
