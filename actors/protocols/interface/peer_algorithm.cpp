@@ -159,6 +159,13 @@ void peer_algorithm::check_compression(const node_setting& node) const {
                                   "protocol.compressor",
                                   name_));
   require_every_step(node, name_ + " with a compressor");
+  // Preserving the mean needs this node's replica at each in-neighbor.
+  if (traits().uses_mixing && !traits().same_message_to_all && node.directed)
+    throw input_error(fmt::format(
+      "{} compresses each edge separately, which does not preserve the mean on "
+      "a directed topology; set its trait same_message_to_all, or remove "
+      "protocol.compressor",
+      name_));
   if (traits().same_message_to_all && !node.shared_init)
     throw input_error(
       fmt::format("{} with a compressor sends only deltas and requires "

@@ -118,3 +118,14 @@ def test_the_mean_takes_the_full_step(sandbox, train, settings):
     assert_allclose(x.mean(0), MEAN, atol=1e-12)
     alone = (1 - (1 - LR) ** STEPS) * CENTERS
     assert np.linalg.norm(x - MEAN) < np.linalg.norm(alone - MEAN)
+
+
+def test_a_directed_graph_needs_one_compressed_message_for_all(sandbox, train):
+    settings = (
+        "topology={kind='edges', directed=true, edges=[0,1,1,2,2,3,3,4,4,5,5,0], mixing='uniform'}",
+        "protocol={python='by_hand.py:Gossip', compressor='random_k'}",
+    )
+    (sandbox.path / "by_hand.py").write_text(BY_HAND)
+    assert "same_message_to_all" in sandbox.train("quadratic", *settings, out="refused", code=2)
+    (sandbox.path / "by_hand.py").write_text(BY_HAND + "\n    same_message_to_all = True\n")
+    assert_allclose(train(*settings).mean(0), MEAN, atol=1e-12)
