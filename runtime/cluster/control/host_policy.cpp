@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <limits>
 #include <optional>
 #include <set>
 #include <sstream>
@@ -25,6 +26,8 @@ namespace caps {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr auto node_path_key = "data.node_path";
 
 /// Resolves all links and "..". Returns an empty path if that fails.
 fs::path resolved_path(const fs::path& path) {
@@ -54,6 +57,10 @@ bool is_readable_below(const fs::path& root, const fs::path& path) {
          });
 }
 
+bool is_per_node(const std::string& path) {
+  return path_of_node(path, 0) != path;
+}
+
 /// The policy for one process.
 class host_access {
 public:
@@ -67,21 +74,26 @@ public:
       check_code(x);
     } else if (x.type == resource::kind::argument) {
       check_argument(x);
-    } else if (path_of_node(x.name, 0) == x.name) {
+    } else if (!is_per_node(x.name)) {
       check_path(x, x.name);
       if (std::error_code unknown; !fs::exists(x.name, unknown))
         refuse(x, "does not exist on this host");
     } else {
-      // Servers have no data, and the reader reports the missing data of
-      // others.
-      std::vector paths{x.name};
-      for (auto id : nodes_)
-        paths.push_back(path_of_node(x.name, id));
-      for (const auto& path : paths)
-        if (std::error_code unknown; fs::exists(path, unknown))
-          check_path(x, path);
+      if (std::error_code unknown; fs::exists(x.name, unknown))
+        check_path(x, x.name);
+      // Which nodes have data is known only in `check_host_scenario`.
+      if (x.key != node_path_key)
+        check_node_paths(x, std::numeric_limits<int64_t>::max());
     }
     return true;
+  }
+
+  /// Checks the paths of this process's nodes with ids below `end`. That
+  /// includes missing files, or a refusal would tell the head which exist.
+  void check_node_paths(const resource& x, int64_t end) const {
+    for (auto id : nodes_)
+      if (id < end)
+        check_path(x, path_of_node(x.name, id));
   }
 
 private:
@@ -257,6 +269,12 @@ void check_host_scenario(scenario& received, const launch_spec& spec,
     return;
   if (reads_node_files(received) && received.node_sizes.empty())
     throw policy_refusal("data.node_sizes: a head must send this key");
+  // Servers have no data. The plan rejects a wrong number of sizes.
+  if (reads_node_files(received) && is_per_node(received.node_path))
+    host_access{spec.policy, spec.where.nodes_of(spec.process)}
+      .check_node_paths(
+        {resource::kind::file, node_path_key, received.node_path, {}},
+        std::ssize(received.node_sizes));
   if (spec.policy.scenario.empty())
     return;
   auto approved

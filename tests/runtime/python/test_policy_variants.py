@@ -1,5 +1,8 @@
 """Further ways in which a head could try to get around the policy of `join`."""
 
+import contextlib
+import sqlite3
+
 import pytest
 
 import test_policy
@@ -57,6 +60,32 @@ def test_a_host_needs_permission_only_for_its_own_nodes(pair):
     settings = [f"data.node_path={pair.path}/site-{{node}}/train.csv", "data.path=../test.csv"]
     assert "data.node_path" in pair.train(*settings, allow=["--allow-read=../site-0"])
     pair.train(*settings, allow=["--allow-read=../site-1"], code=0)
+
+
+def test_a_refusal_does_not_tell_whether_a_file_exists(pair):
+    pattern = f"{pair.path}/site-{{node}}/missing.csv"
+    assert f"data.node_path: {pattern} leads outside" in pair.train(f"data.node_path={pattern}")
+
+
+def test_a_server_needs_no_permission_for_data(pair):
+    pair.write(
+        "head/hosts.toml", f'listen = "{pair.address}"\nhost = [{{name = "b", nodes = [2]}}]'
+    )
+    pair.write("head/train-1.csv", TABLE)
+    pair.train("protocol.name=sync_sgd", "data.node_path=train-{node}.csv", code=0)
+
+
+def test_resume_finds_a_failure_whose_text_is_withheld(pair):
+    settings = [f"protocol.python={pair.write('reader.py', PROTOCOL)}:Reader"]
+    pair.write("head/note", "")
+    pair.write("host/note", SECRET)
+    pair.train(*settings, f"protocol.file={HERE}/note", allow=["--allow-code=.."], code=1)
+    with contextlib.closing(sqlite3.connect(pair.head.path / "out/run.caps")) as recording:
+        query = "SELECT min(sequence) FROM note WHERE node = 1 AND kind = 'failure'"
+        (failure,) = recording.execute(query).fetchone()
+    pair.write("head/train-1.csv", TABLE)
+    output = pair.head.command("resume", "out", "--trust", "--threads=1")
+    assert f"no run snapshot before event {failure - 1}:" in output
 
 
 def test_the_shard_omits_the_categories_of_a_column(pair):
