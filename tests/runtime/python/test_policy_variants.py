@@ -63,7 +63,8 @@ def test_a_host_needs_permission_only_for_its_own_nodes(pair):
 
 
 def test_a_refusal_does_not_tell_whether_a_file_exists(pair):
-    pattern = f"{pair.path}/site-{{node}}/missing.csv"
+    pair.write("site-0/train.csv", TABLE)
+    pattern = f"{pair.path}/site-{{node}}/train.csv"
     assert f"data.node_path: {pattern} leads outside" in pair.train(f"data.node_path={pattern}")
 
 
