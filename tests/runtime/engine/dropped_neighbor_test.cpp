@@ -72,7 +72,9 @@ public:
   trial(const variant& x, strings settings, bool non_iid = false) {
     settings.push_back("protocol.name=" + x.protocol);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
-    if (x.protocol != "c_admm")
+    if (x.protocol == "dsgd") // needs lr L < 1 + the lowest eigenvalue of W
+      settings.push_back("optimizer.lr=0.008");
+    else if (x.protocol != "c_admm")
       settings.push_back("optimizer.lr=0.015");
     if (!x.exact && !non_iid)
       settings.insert(settings.end(), {"data.spread=0", "data.noise=0"});
