@@ -150,7 +150,7 @@ private:
       pending.pop_back();
       auto target = resolved_path(path);
       if (auto why = obstacle_to_reading(target); !why.empty()) {
-        if (target != x.name && !target.empty())
+        if (target != path && !target.empty())
           print_diagnostic("note: {}: {} is {}\n", x.key, path.string(),
                            target.string());
         refuse(x, path == start ? why : "contains a link that " + why);
