@@ -1,7 +1,9 @@
 """Runs the program named by CAPS_RUNTIME on the tasks in tasks/."""
 
+import collections
 import contextlib
 import csv
+import itertools
 import os
 import shutil
 import socket
@@ -10,6 +12,18 @@ import sys
 from pathlib import Path
 
 import pytest
+
+
+def pytest_collection_modifyitems(items):
+    """Keeps every n-th case of a test marked `matrix(n)`, unless CAPS_LONG_TESTS is set."""
+    counters = collections.defaultdict(itertools.count)
+
+    def is_sampled(item):
+        marker = item.get_closest_marker("matrix")
+        return not marker or next(counters[item.function]) % marker.args[0] == 0
+
+    if not os.environ.get("CAPS_LONG_TESTS"):
+        items[:] = filter(is_sampled, items)
 
 
 @contextlib.contextmanager

@@ -160,6 +160,7 @@ def test_caps_equals_caps_with_a_server_and_sends_less(sandbox, rule):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
+@pytest.mark.matrix(2)
 def test_survivors_are_identical_after_a_crash_at_any_time(sandbox, name):
     settings = [*PROTOCOLS[name], *STATEFUL, SLOW_EDGE, "membership.elastic=true"]
     settings += ["training={batch_size=20, steps=6}"]
@@ -190,6 +191,7 @@ FAULTS = {
 
 @pytest.mark.parametrize("name", ["caps", "slowmo"])
 @pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.matrix(2)
 def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
     links = "link={latency='2ms', jitter='1ms', duplicate=0.2, reorder=0.2, reorder_delay='3ms'}"
     timeout = "membership.failure_timeout=30ms"

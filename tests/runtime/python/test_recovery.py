@@ -132,6 +132,7 @@ def in_processes(settings):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
+@pytest.mark.matrix(3)
 def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name):
     sandbox.train("tiny", *protocol(name), FAULTS, "membership.failure_timeout=30ms")
     recording = sandbox.path / "out" / "run.caps"

@@ -128,6 +128,7 @@ def test_rules_leave_out_non_finite_values(sandbox, rule):
     ],
     ids=["sync_sgd", "server", "local_sgd", "dsgd", "fedavg"],
 )
+@pytest.mark.matrix(3)
 def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batch_norm):
     """With batch normalization, the wrong unit spoils only the running statistics.
 
@@ -220,6 +221,7 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
     ids=["sync_sgd", "fedavg", "diloco", "slowmo", "dsgd"],
 )
 @pytest.mark.parametrize("rule", RULES)
+@pytest.mark.matrix(2)
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
     if rule == "centered_clipping":  # needs the norm of a whole update
         settings = [x.replace("servers=2", "servers=1") for x in settings]
