@@ -127,6 +127,9 @@ public:
       attempt(check);
     if (corruption_.empty())
       return {{}, result_.ended, {}};
+    // Even an empty prefix of a table is unreadable if its first page is.
+    for (auto table : {"metric", "note", "snapshot", "payload"})
+      query{file_, fmt::format("SELECT 1 FROM {} LIMIT 1", table)}.next();
     auto metrics = rows_at_seals(chains_[0], &seal_row::metrics);
     auto notes = rows_at_seals(chains_[1], &seal_row::notes);
     auto snapshots = rows_at_seals(chains_[2], &seal_row::snapshots);

@@ -349,6 +349,13 @@ TEST_CASE("a corrupt recording resumes from its valid prefix or is rejected",
     bytes[at] = static_cast<char>(bytes[at] ^ 4);
     check(bytes);
   }
+  for (size_t page :
+       {6U, 8U}) { // the roots of the empty note and payload tables
+    auto bytes = sound;
+    INFO("changed the type of page " << page);
+    bytes[(page - 1) * 8192] ^= 4;
+    check(bytes);
+  }
 }
 
 TEST_CASE("resume uses the events before a checksum mismatch", "[resume]") {
