@@ -81,7 +81,8 @@ TEST_CASE("check as JSON", "[json]") {
            "bytes_a_round:number steps_a_round:integer bytes_sent:number "
            "train_samples:integer validation_samples:integer "
            "test_samples:integer shards:[{samples:integer "
-           "by_class:[integer]}] warnings:[] estimate:{memory_bytes:number "
+           "by_class:[integer]}] warnings:[] skipped:[] "
+           "estimate:{memory_bytes:number "
            "recording_bytes:number disk_bytes:number wall_seconds:number}}");
   CHECK(got["steps"] == 10);
   CHECK(got["parameters"] == 386);
