@@ -2,9 +2,10 @@
 
 # Every worker process imports this package, so its modules import third-party
 # libraries only where they use them.
+from ._errors import RunError
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
 from .protocol import FederatedProtocol, NodeSetting, PeerProtocol, State, option
-from .runs import Run, RunError, load, run
+from .runs import Run, load, run
 from .task import Task
 from .viewer import Viewer
 

@@ -16,25 +16,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from . import _pickled_task, _program, _scenario
+from ._errors import RunError
 from .task import Task
 from .viewer import Viewer
 
 if TYPE_CHECKING:
     import pandas as pd
-
-
-class RunError(RuntimeError):
-    """The runtime rejected the input, or training failed or diverged.
-
-    Attributes:
-        exit_code: The exit code of `caps_runtime`; negative for a signal.
-        run: The results up to the failure, or None if there are none.
-    """
-
-    def __init__(self, message: str, exit_code: int = 1, run: Run | None = None) -> None:
-        super().__init__(message)
-        self.exit_code = exit_code
-        self.run = run
 
 
 class Run:

@@ -1,0 +1,83 @@
+"""Runs the commands that the `caps_runtime` program hands over to Python.
+
+Usage: python -m caps_runtime._commands COMMAND [ARGUMENTS]
+
+A command is a module with `main(arguments) -> int | None`. It reports a failure by raising
+`RunError`, which becomes an `error:` line and an exit code, as in the program.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+from collections.abc import Sequence
+from importlib import import_module
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Any, NoReturn
+
+from ._errors import InputError, RunError
+
+_COMMANDS = {"report": ".report.cli", "study": ".studies.cli"}
+#: Debian's packages are named python3-<library>.
+_LIBRARIES = ("pandas", "matplotlib", "jinja2", "optuna")
+_INTERRUPTED = 130
+
+
+class ArgumentParser(argparse.ArgumentParser):
+    """Parses a command's options, and reports mistakes as the program does."""
+
+    def __init__(self, command: str, description: str, **options: Any) -> None:
+        super().__init__(
+            f"caps_runtime {command}", description=description, allow_abbrev=False, **options
+        )
+
+    def error(self, message: str) -> NoReturn:
+        raise InputError(f"{message}; see {self.prog} --help")
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Run the command `arguments[0]`, and return its exit code."""
+    try:
+        return _run(arguments[0], list(arguments[1:])) or 0
+    except KeyboardInterrupt:
+        return _fail("interrupted", _INTERRUPTED)
+    except RunError as error:
+        return _fail(str(error), max(error.exit_code, 1))
+    except OSError as error:
+        return _fail(f"{error.filename}: {error.strerror}" if error.filename else str(error))
+    except MemoryError:
+        return _fail("out of memory")
+
+
+def _run(command: str, arguments: list[str]) -> int | None:
+    if missing := [library for library in _LIBRARIES if not find_spec(library)]:
+        raise RunError(
+            f"{command} needs Python libraries that {sys.executable} lacks; run "
+            f"`sudo apt install {' '.join(f'python3-{library}' for library in missing)}` or "
+            f"`{sys.executable} -m pip install {' '.join(missing)}`, "
+            "or set CAPS_PYTHON to another interpreter"
+        )
+    _import_matplotlib()
+    return import_module(_COMMANDS[command], "caps_runtime").main(arguments)
+
+
+def _import_matplotlib() -> None:
+    """Import matplotlib, which would evaluate a `matplotlibrc` in the untrusted directory."""
+    current = os.open(".", os.O_PATH)
+    try:
+        os.chdir(Path(__file__).parent)
+        import_module("matplotlib")
+    finally:
+        os.fchdir(current)
+        os.close(current)
+
+
+def _fail(message: str, exit_code: int = 1) -> int:
+    print(f"error: {message}", file=sys.stderr)
+    return exit_code
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,36 @@
+"""The package's errors. Each carries the exit code that `caps_runtime --help` documents."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .runs import Run
+
+
+class RunError(RuntimeError):
+    """The runtime rejected the input, or training failed or diverged.
+
+    Attributes:
+        exit_code: The exit code of `caps_runtime`; negative for a signal.
+        run: The results up to the failure, or None if there are none.
+    """
+
+    def __init__(self, message: str, exit_code: int = 1, run: Run | None = None) -> None:
+        super().__init__(message)
+        self.exit_code = exit_code
+        self.run = run
+
+
+class InputError(RunError):
+    """An option or a key is out of range, has the wrong type, or conflicts with another."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, exit_code=2)
+
+
+class DataError(RunError):
+    """A file is missing, truncated or corrupt."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, exit_code=3)

@@ -1,0 +1,121 @@
+"""Reads and writes files in directories that may come from other people.
+
+A name in such a directory may be a link to any of the user's files, or a FIFO. The rules are those
+of the program (safe_paths.hpp): enter subdirectories with `beneath`, read with `open_regular`,
+write with `write`, and call `require_unshared` before a library modifies a file in place. They do
+not cover a process that changes the directory concurrently.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import stat
+from pathlib import Path
+from typing import Any, BinaryIO
+
+from ._errors import DataError, InputError, RunError
+
+
+def is_plain_name(name: str) -> bool:
+    """Return whether `name` is one path component other than "." and "..", on one line."""
+    return name not in ("", ".", "..") and not any(character in name for character in "/\n\0")
+
+
+def beneath(folder: Path, relative: str | Path) -> Path:
+    """Return `folder / relative`, which need not exist. `folder` may be a link.
+
+    Raises:
+        InputError: A component of `relative` is not a plain name, or is a symbolic link or a
+            special file.
+    """
+    path = folder
+    for name in str(relative).split("/"):
+        if not is_plain_name(name):
+            raise InputError(f"'{relative}' is not a valid name for a file in {folder}")
+        path = path / name
+        entry = _entry(path)
+        if entry and not stat.S_ISDIR(entry.st_mode) and not stat.S_ISREG(entry.st_mode):
+            raise _refusal(path, entry)
+    return path
+
+
+def make_directory(folder: Path, relative: str | Path) -> Path:
+    """Create and return `beneath(folder, relative)`, with its parents."""
+    path = beneath(folder, relative)
+    path.mkdir(parents=True, exist_ok=True)
+    return path
+
+
+def require_unshared(file: Path) -> None:
+    """Raise InputError if `file` exists and is not a regular file with exactly one name."""
+    entry = _entry(file)
+    if entry and (not stat.S_ISREG(entry.st_mode) or entry.st_nlink > 1):
+        raise _refusal(file, entry)
+
+
+def open_regular(file: Path) -> BinaryIO:
+    """Open a file for reading, without blocking on a FIFO or a device. Links are followed.
+
+    Raises:
+        DataError: The file is missing, unreadable or not a regular file.
+    """
+    try:
+        if not stat.S_ISREG(file.stat().st_mode):
+            raise DataError(f"cannot read {file}: not a regular file")
+        return file.open("rb")
+    except OSError as error:
+        raise DataError(f"cannot read {file}: {error.strerror}") from None
+
+
+def read_text(file: Path) -> str:
+    """Return the content of `open_regular(file)`. Invalid UTF-8 becomes U+FFFD."""
+    with open_regular(file) as stream:
+        return stream.read().decode(errors="replace")
+
+
+def read_json(file: Path) -> Any:
+    """Parse `read_text(file)`. Raises DataError if it is not JSON."""
+    try:
+        return json.loads(read_text(file))
+    except (ValueError, RecursionError) as error:
+        raise DataError(f"{file}: not valid JSON: {error}") from None
+
+
+def write(file: Path, content: str | bytes) -> None:
+    """Write a file atomically. A link at the destination is replaced, not followed.
+
+    Raises:
+        RunError: A system call failed. The previous content is intact.
+    """
+    temporary = Path(f"{file}.tmp")
+    try:
+        temporary.unlink(missing_ok=True)
+        try:
+            with temporary.open("xb") as stream:
+                stream.write(
+                    content.encode(errors="replace") if isinstance(content, str) else content
+                )
+                stream.flush()
+                os.fsync(stream.fileno())
+            temporary.replace(file)
+        finally:
+            temporary.unlink(missing_ok=True)
+    except OSError as error:
+        raise RunError(f"cannot write {file}: {error.strerror}") from None
+
+
+def _entry(path: Path) -> os.stat_result | None:
+    try:
+        return path.lstat()
+    except OSError:
+        return None
+
+
+def _refusal(path: Path, entry: os.stat_result) -> InputError:
+    kinds = {stat.S_IFLNK: "a symbolic link", stat.S_IFREG: "a hard link"}
+    kind = kinds.get(stat.S_IFMT(entry.st_mode), "not a regular file")
+    return InputError(
+        f"{path}: is {kind}, so using it could change files elsewhere; "
+        "remove it, or replace it with a copy"
+    )
