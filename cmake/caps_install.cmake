@@ -32,8 +32,6 @@ install(DIRECTORY messages models actors DESTINATION ${caps_headers}
   FILES_MATCHING PATTERN "*.hpp")
 install(DIRECTORY runtime/scenario/plugin runtime/scenario/topology
   DESTINATION ${caps_headers}/runtime/scenario FILES_MATCHING PATTERN "*.hpp")
-install(FILES runtime/scenario/access_policy.hpp
-  DESTINATION ${caps_headers}/runtime/scenario)
 
 configure_package_config_file(cmake/caps-config.cmake.in caps-config.cmake
   INSTALL_DESTINATION ${caps_package} PATH_VARS caps_headers)

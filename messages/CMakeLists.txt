@@ -1,6 +1,8 @@
+add_subdirectory(base)
+
 # Tensor payloads, message types and typed actor interfaces. No LibTorch.
 caps_library(messages OPTIMIZE -O2
-  LINK CAF::core fmt::fmt)
+  LINK caps::base CAF::core)
 
 caps_sources(messages GROUP messages
   error_code.cpp

@@ -1,21 +1,9 @@
 # Numerics: models, datasets, optimizers and update rules. No CAF.
 caps_library(models OPTIMIZE -O3
-  LINK caps::torch fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto
+  LINK caps::base caps::torch nlohmann_json::nlohmann_json
     ZLIB::ZLIB ${CMAKE_DL_LIBS})
 
 caps_sources(models GROUP tensor
-  base/checksums.cpp
-  base/exception_message.cpp
-  base/file_digest.cpp
-  base/median_mad.cpp
-  base/name_list.cpp
-  base/options.cpp
-  base/pinned_file.cpp
-  base/prefixed_options.cpp
-  base/random_stream.cpp
-  base/registry.cpp
-  base/time_trace.cpp
-  base/toml_depth.cpp
   kernels/device/device.cpp
   kernels/device/device_checksum.cpp
   kernels/device/formula.cpp
@@ -77,18 +65,11 @@ caps_sources(models GROUP data
   data/text_data.cpp
   data/token_dataset.cpp
   data/token_sequence.cpp
-  io/atomic_file.cpp
-  io/cache_folder.cpp
-  io/csv_records.cpp
-  io/csv_table.cpp
-  io/folder_entries.cpp
   io/image_cache.cpp
   io/image_file.cpp
   io/jpeg_check.cpp
-  io/mapped_file.cpp
   io/npy.cpp
   io/npz.cpp
-  io/safe_paths.cpp
   io/safetensors.cpp
   io/safetensors_arrays.cpp
   io/safetensors_header.cpp
@@ -124,22 +105,9 @@ caps_sources(models GROUP nets
   training/native_task.cpp)
 
 caps_sources(models GROUP rules
-  consensus/averaging.cpp
-  consensus/c_admm.cpp
-  consensus/choco.cpp
-  consensus/contraction_factor.cpp
-  consensus/d_squared.cpp
-  consensus/delay_compensation.cpp
-  consensus/distance.cpp
-  consensus/dual_edge.cpp
-  consensus/elastic.cpp
-  consensus/fastest_mixing.cpp
-  consensus/gossip.cpp
-  consensus/gradient_tracking.cpp
-  consensus/isvr.cpp
-  consensus/mixing.cpp
-  consensus/pdmm_sgd.cpp
-  consensus/push_sum.cpp
+  mixing/contraction_factor.cpp
+  mixing/fastest_mixing.cpp
+  mixing/mixing.cpp
   optim/adam.cpp
   optim/built_in_optimizers.cpp
   optim/decay_ranges.cpp
@@ -153,11 +121,24 @@ caps_sources(models GROUP rules
   optim/per_tensor_optimizer.cpp
   optim/schedule.cpp
   optim/sgd.cpp
-  optim/update.cpp)
+  optim/update.cpp
+  rules/averaging.cpp
+  rules/c_admm.cpp
+  rules/choco.cpp
+  rules/d_squared.cpp
+  rules/delay_compensation.cpp
+  rules/distance.cpp
+  rules/dual_edge.cpp
+  rules/elastic.cpp
+  rules/gossip.cpp
+  rules/gradient_tracking.cpp
+  rules/isvr.cpp
+  rules/pdmm_sgd.cpp
+  rules/push_sum.cpp)
 
 caps_sources(models GROUP robust
-  consensus/aggregation.cpp
   kernels/trimmed_mean.cpp
+  rules/aggregation.cpp
   training/byzantine.cpp
   training/state_size.cpp)
 
@@ -188,7 +169,7 @@ caps_sources(models GROUP compression
   compression/value_format.cpp
   compression/varint.cpp)
 
-target_link_libraries(caps_models PRIVATE caps::csv caps::minizip caps::xxhash
+target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
   caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG
   Boost::headers)
 

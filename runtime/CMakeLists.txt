@@ -1,5 +1,6 @@
 # One library per module. A module depends only on those listed before it.
-set(modules os scenario engine recording cluster reporting experiments cli)
+set(modules os scenario bridge engine recording cluster reporting run
+  experiments cli)
 foreach(module IN LISTS modules)
   add_subdirectory(${module})
 endforeach()
@@ -12,7 +13,7 @@ set_target_properties(caps_runtime_program PROPERTIES
   OUTPUT_NAME caps_runtime
   ENABLE_EXPORTS ON
   LINK_LIBRARY_OVERRIDE
-    "WHOLE_ARCHIVE,caps_messages,caps_models,caps_actors,caps_scenario"
+    "WHOLE_ARCHIVE,caps_base,caps_messages,caps_models,caps_actors,caps_scenario"
   INSTALL_RPATH_USE_LINK_PATH ON)
 caps_use_jemalloc(caps_runtime_program)
 target_link_libraries(caps_runtime_program PRIVATE caps::runtime)

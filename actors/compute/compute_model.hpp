@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <chrono>
 #include <memory>

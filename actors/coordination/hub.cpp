@@ -1,8 +1,8 @@
 #include "actors/coordination/hub.hpp"
 
+#include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
 #include "messages/snapshot_chunks.hpp"
-#include "models/base/options.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

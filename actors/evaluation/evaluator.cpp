@@ -3,11 +3,11 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
+#include "messages/base/exception_message.hpp"
 #include "messages/error_code.hpp"
-#include "models/base/exception_message.hpp"
-#include "models/consensus/distance.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/kernels/device/thread_stream.hpp"
+#include "models/rules/distance.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/evaluation.hpp"
 

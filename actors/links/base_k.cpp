@@ -1,7 +1,7 @@
 #include "actors/links/base_k.hpp"
 
 #include "actors/links/base_graphs.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

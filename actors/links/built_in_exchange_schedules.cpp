@@ -2,7 +2,7 @@
 #include "actors/links/exchange_schedule.hpp"
 #include "actors/links/moshpit.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
 #include "messages/fwd.hpp"
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
 
 #include <chrono>
 #include <cstdint>

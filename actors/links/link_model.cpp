@@ -1,7 +1,7 @@
 #include "actors/links/link_model.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/time_trace.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/time_trace.hpp"
 
 #include <fmt/format.h>
 

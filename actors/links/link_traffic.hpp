@@ -2,7 +2,7 @@
 
 #include "actors/links/link_model.hpp"
 #include "actors/network/transfer.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <cstddef>
 #include <utility>

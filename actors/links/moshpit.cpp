@@ -1,7 +1,7 @@
 #include "actors/links/moshpit.hpp"
 
 #include "actors/links/node_grid.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

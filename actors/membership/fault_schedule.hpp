@@ -1,7 +1,7 @@
 #pragma once
 
+#include "messages/base/random_stream.hpp"
 #include "messages/fwd.hpp"
-#include "models/base/random_stream.hpp"
 
 #include <chrono>
 #include <cstdint>

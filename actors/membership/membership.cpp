@@ -1,8 +1,8 @@
 #include "actors/membership/membership.hpp"
 
 #include "actors/node/view_tracker.hpp"
+#include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
-#include "models/base/options.hpp"
 
 #include <caf/send.hpp>
 

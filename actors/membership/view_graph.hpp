@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/membership.hpp"
-#include "models/consensus/mixing.hpp"
+#include "models/mixing/mixing.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "actors/network/bandwidth.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "actors/network/network_topology.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 
 #include <fmt/format.h>
 

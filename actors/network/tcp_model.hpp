@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/network/network_topology.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <cstdint>
 

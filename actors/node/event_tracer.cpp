@@ -1,7 +1,7 @@
 #include "actors/node/event_tracer.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "models/kernels/device/device_checksum.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/tensor/state_values.hpp"

@@ -2,7 +2,7 @@
 
 #include "actors/compute/compute_model.hpp"
 #include "actors/node/node_config.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/data/sampler.hpp"
 #include "models/tensor/parameter_vector.hpp"
 #include "models/training/gradient.hpp"

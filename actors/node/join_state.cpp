@@ -1,9 +1,9 @@
 #include "actors/node/join_state.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/payload_chunks.hpp"
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "actors/node/message_digest.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "models/kernels/device/device_checksum.hpp"
 
 #include <caf/none.hpp>

@@ -2,9 +2,9 @@
 
 #include "actors/node/edge_changes.hpp"
 #include "actors/node/node_context.hpp"
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
-#include "models/consensus/mixing.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
+#include "models/mixing/mixing.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/behavior.hpp>

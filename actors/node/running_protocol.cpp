@@ -1,7 +1,7 @@
 #include "actors/node/running_protocol.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/run_control.hpp"
-#include "models/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 
 #include <caf/make_type_erased_tuple_view.hpp>

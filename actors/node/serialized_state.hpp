@@ -1,7 +1,7 @@
 #pragma once
 
+#include "messages/base/errors.hpp"
 #include "messages/fwd.hpp"
-#include "models/base/errors.hpp"
 #include "models/tensor/state.hpp"
 
 #include <caf/binary_deserializer.hpp>

@@ -2,9 +2,9 @@
 
 #include "actors/observation/metric_set.hpp"
 #include "actors/observation/progress_unit.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/run_control.hpp"
 #include "messages/types.hpp"
-#include "models/base/errors.hpp"
 
 #include <chrono>
 #include <cstdint>

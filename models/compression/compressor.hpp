@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/random_stream.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/random_stream.hpp"
+#include "messages/base/registry.hpp"
 #include "models/compression/compressed_vector.hpp"
 
 #include <memory>
@@ -19,8 +19,7 @@ public:
   /// Compresses a vector on any device. All randomness comes from `stream`.
   /// @throws error unless `x` is a contiguous 1-D tensor of float or double
   virtual compressed_vector compress(const at::Tensor& x,
-                                     random_stream& stream) const
-    = 0;
+                                     random_stream& stream) const = 0;
 
   /// Whether compression is lossless.
   virtual bool is_exact() const noexcept { return false; }

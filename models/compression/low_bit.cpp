@@ -1,6 +1,6 @@
 #include "models/compression/low_bit.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/compression/magnitude.hpp"
 #include "models/kernels/fused_pass.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/compression/packed_ranges.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/compression/varint.hpp"
 
 #include <fmt/format.h>

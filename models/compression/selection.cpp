@@ -1,6 +1,6 @@
 #include "models/compression/selection.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/compression/magnitude_filter.hpp"
 #include "models/compression/packed_indices.hpp"
 #include "models/kernels/fused_pass.hpp"

@@ -1,6 +1,6 @@
 #include "models/compression/skip_threshold.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/kernels/vector_loop.hpp"
 
 #include <ATen/core/Tensor.h>

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/random_stream.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/random_stream.hpp"
+#include "messages/base/registry.hpp"
 #include "models/compression/compressed_vector.hpp"
 #include "models/tensor/parameter_layout.hpp"
 #include "models/tensor/state.hpp"
@@ -88,12 +88,10 @@ protected:
 
 private:
   virtual compressed_vector compress_gradient(const gradient_to_send& x,
-                                              random_stream& stream)
-    = 0;
+                                              random_stream& stream) = 0;
 
   virtual compressed_vector compress_parameters(const at::Tensor& weights,
-                                                random_stream& stream)
-    = 0;
+                                                random_stream& stream) = 0;
 
   virtual void visit_own_state(state_visitor& visitor) = 0;
 

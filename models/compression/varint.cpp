@@ -1,6 +1,6 @@
 #include "models/compression/varint.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/ops/empty.h>
 

@@ -1,7 +1,7 @@
 // Datasets from .npz files, directories of .npy files, and safetensors files.
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/file_data.hpp"
 

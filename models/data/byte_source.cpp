@@ -1,6 +1,6 @@
 #include "models/data/byte_source.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

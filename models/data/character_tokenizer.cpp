@@ -1,7 +1,7 @@
 #include "models/data/character_tokenizer.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/mapped_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/mapped_file.hpp"
 
 #include <boost/locale/utf.hpp>
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // CIFAR-10 and CIFAR-100 in the binary layout (Krizhevsky 2009): records of
 // one or two label bytes and the red, green and blue planes, row by row.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/byte_source.hpp"
 #include "models/data/data_search.hpp"
 #include "models/data/factories.hpp"

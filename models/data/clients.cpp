@@ -1,6 +1,6 @@
 #include "models/data/clients.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/partition.hpp"
 
 #include <fmt/format.h>

@@ -1,10 +1,10 @@
 // Tabular datasets: one label column, and numeric or categorical features.
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/folder_entries.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/table_split.hpp"
-#include "models/io/folder_entries.hpp"
 
 #include <fmt/format.h>
 

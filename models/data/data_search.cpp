@@ -1,6 +1,6 @@
 #include "models/data/data_search.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/published_data.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "models/data/dataset.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/device_samples.hpp"
 #include "models/data/digest.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 
 #include <array>
 #include <cstdint>

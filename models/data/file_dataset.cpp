@@ -1,6 +1,6 @@
 #include "models/data/file_dataset.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/crop_flip.hpp"
 #include "models/data/digest.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/data/idx.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/byte_source.hpp"
 
 #include <fmt/format.h>

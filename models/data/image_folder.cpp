@@ -1,11 +1,11 @@
 // Image datasets with one folder per class, like torchvision's ImageFolder.
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/folder_entries.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/file_data.hpp"
 #include "models/data/image_samples.hpp"
-#include "models/io/folder_entries.hpp"
 
 #include <fmt/format.h>
 

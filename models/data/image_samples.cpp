@@ -1,9 +1,9 @@
 #include "models/data/image_samples.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/mapped_file.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/digest.hpp"
-#include "models/io/mapped_file.hpp"
 #include "models/tensor/threads.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 // MNIST and the datasets that share its layout: four IDX files.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/data_search.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/idx.hpp"

@@ -3,7 +3,7 @@
 
 #include "models/data/partition_schemes.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

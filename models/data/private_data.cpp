@@ -1,10 +1,10 @@
 #include "models/data/private_data.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/folder_entries.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/partition.hpp"
-#include "models/io/folder_entries.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
 #include <ATen/ops/cat.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/preprocessing.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/data/published_data.hpp"
 
-#include "models/io/cache_folder.hpp"
+#include "messages/base/cache_folder.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 #include "models/data/sample_source.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

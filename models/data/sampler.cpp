@@ -1,6 +1,6 @@
 #include "models/data/sampler.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "models/data/table_split.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/name_list.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "messages/base/csv_table.hpp"
 #include "models/data/file_data.hpp"
-#include "models/io/csv_table.hpp"
 
 #include <optional>
 #include <string>

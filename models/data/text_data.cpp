@@ -1,13 +1,13 @@
 // The `text` dataset: finds its files, tokenizes them and splits the tokens.
 
-#include "models/base/errors.hpp"
-#include "models/base/name_list.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/folder_entries.hpp"
+#include "messages/base/name_list.hpp"
 #include "models/data/character_tokenizer.hpp"
 #include "models/data/data_search.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/data/token_dataset.hpp"
-#include "models/io/folder_entries.hpp"
 
 #include <fmt/format.h>
 

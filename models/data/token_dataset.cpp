@@ -1,6 +1,6 @@
 #include "models/data/token_dataset.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/digest.hpp"
 
 #include <ATen/ops/empty.h>

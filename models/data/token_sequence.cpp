@@ -1,8 +1,8 @@
 #include "models/data/token_sequence.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"
-#include "models/io/mapped_file.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "models/io/image_cache.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/io/cache_folder.hpp"
+#include "messages/base/cache_folder.hpp"
+#include "messages/base/checksums.hpp"
 
 #include <filesystem>
 

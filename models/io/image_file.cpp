@@ -1,6 +1,6 @@
 #include "models/io/image_file.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/jpeg_check.hpp"
 
 #include <ATen/core/Tensor.h>

@@ -1,6 +1,6 @@
 #include "models/io/jpeg_check.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <array>
 #include <csetjmp>

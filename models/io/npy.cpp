@@ -1,7 +1,7 @@
 // NumPy's .npy format: magic string, version, header length, a Python dict
 // literal as header, then the data.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/array.hpp"
 #include "models/tensor/parameter_layout.hpp"
 

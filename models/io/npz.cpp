@@ -1,9 +1,9 @@
 // An .npz file is a ZIP archive of .npy files.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/folder_entries.hpp"
+#include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"
-#include "models/io/folder_entries.hpp"
-#include "models/io/mapped_file.hpp"
 
 #include <fmt/format.h>
 #include <minizip/unzip.h>

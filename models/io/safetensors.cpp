@@ -1,7 +1,7 @@
 #include "models/io/safetensors.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -96,7 +96,7 @@ public:
 
 private:
   void read_size() {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(descriptor_, &status) != 0)
       throw data_error(
         fmt::format("cannot read {}: {}", name_, std::strerror(errno)));

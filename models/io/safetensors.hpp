@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
 #include "models/io/safetensors_header.hpp"
 
 #include <ATen/core/Tensor.h>

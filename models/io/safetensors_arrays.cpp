@@ -1,5 +1,5 @@
+#include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"
-#include "models/io/mapped_file.hpp"
 #include "models/io/safetensors.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "models/io/safetensors_header.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "models/io/state_archive.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/parameter_layout.hpp"
 #include "models/tensor/state_values.hpp"
 

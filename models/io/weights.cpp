@@ -1,7 +1,7 @@
 #include "models/io/weights.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "models/tensor/parameter_vector.hpp"
 
 #include <ATen/core/grad_mode.h>

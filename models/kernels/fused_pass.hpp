@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/formula_pass.hpp"
 #include "models/kernels/rule_values.hpp"
 #include "models/kernels/streaming_pass.hpp"

@@ -1,6 +1,6 @@
 #include "models/nets/gpt.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/nets/layers.hpp"
 
 #include <ATen/ops/baddbmm.h>

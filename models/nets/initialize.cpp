@@ -1,4 +1,4 @@
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/nets/net.hpp"
 #include "models/tensor/parameter_vector.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/nets/layers.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/ops/batch_norm.h>
 #include <ATen/ops/constant_pad_nd.h>
@@ -52,7 +52,7 @@ int64_t window::positions(int64_t extent) const noexcept {
 linear::linear(parameter_layout& layout, const std::string& name,
                int64_t inputs, int64_t outputs, bool bias)
   : weight_(
-    layout.add(name + ".weight", {outputs, inputs}, parameter_role::matrix)),
+      layout.add(name + ".weight", {outputs, inputs}, parameter_role::matrix)),
     multiply_adds_(inputs * outputs) {
   if (bias)
     bias_ = layout.add(name + ".bias", {outputs}, parameter_role::bias);
@@ -92,7 +92,7 @@ at::Tensor conv2d::operator()(const forward_pass& pass,
 batch_norm::batch_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels)
   : weight_(
-    layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
+      layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
     bias_(layout.add(name + ".bias", {channels}, parameter_role::norm_bias)),
     running_mean_(layout.add_buffer(name + ".running_mean", {channels}, 0)),
     running_var_(layout.add_buffer(name + ".running_var", {channels}, 1)) {}
@@ -112,7 +112,7 @@ at::Tensor batch_norm::operator()(const forward_pass& pass,
 group_norm::group_norm(parameter_layout& layout, const std::string& name,
                        int64_t channels, int64_t groups)
   : weight_(
-    layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
+      layout.add(name + ".weight", {channels}, parameter_role::norm_weight)),
     bias_(layout.add(name + ".bias", {channels}, parameter_role::norm_bias)),
     groups_(groups) {}
 
@@ -125,7 +125,7 @@ at::Tensor group_norm::operator()(const forward_pass& pass,
 layer_norm::layer_norm(parameter_layout& layout, const std::string& name,
                        int64_t features, bool bias)
   : weight_(
-    layout.add(name + ".weight", {features}, parameter_role::norm_weight)) {
+      layout.add(name + ".weight", {features}, parameter_role::norm_weight)) {
   if (bias)
     bias_ = layout.add(name + ".bias", {features}, parameter_role::norm_bias);
 }

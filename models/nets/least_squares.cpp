@@ -1,6 +1,6 @@
 #include "models/nets/least_squares.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/ops/cat.h>
 #include <ATen/ops/mv.h>

@@ -1,6 +1,6 @@
 #include "models/nets/loss.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/Functions.h>
 

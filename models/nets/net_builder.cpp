@@ -1,6 +1,6 @@
 #include "models/nets/net_builder.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/nets/max_pool.hpp"
 
 #include <ATen/ops/add.h>
@@ -124,11 +124,9 @@ net_builder& net_builder::max_pool(const window& how) {
 
 net_builder& net_builder::global_average() {
   shape_ = {in().channels};
-  return append(
-    [](const forward_pass&, const at::Tensor& x) {
-      return at::mean(x, {2, 3});
-    },
-    true);
+  return append([](const forward_pass&,
+                   const at::Tensor& x) { return at::mean(x, {2, 3}); },
+                true);
 }
 
 net_builder& net_builder::flatten() {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "models/nets/net.hpp"
 
 #include <array>

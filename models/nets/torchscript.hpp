@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/errors.hpp"
-#include "models/base/file_digest.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_digest.hpp"
 #include "models/nets/net.hpp"
 
 #include <memory>

@@ -1,6 +1,6 @@
 #include "models/optim/delayed_nesterov.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/fused_pass.hpp"
 #include "models/tensor/state_values.hpp"
 

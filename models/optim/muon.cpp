@@ -1,7 +1,7 @@
 #include "models/optim/muon.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/prefixed_options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/prefixed_options.hpp"
 #include "models/optim/per_tensor_optimizer.hpp"
 
 #include <ATen/ops/addmm.h>

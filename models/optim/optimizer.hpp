@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
 #include "models/tensor/parameter_layout.hpp"
 #include "models/tensor/state.hpp"
 
@@ -20,8 +20,7 @@ public:
   /// Writes the updated parameters to `next`, which may alias `weights`. All
   /// three tensors have shape [P] and the same dtype and device.
   virtual void step(const at::Tensor& weights, const at::Tensor& gradient,
-                    const at::Tensor& next)
-    = 0;
+                    const at::Tensor& next) = 0;
 
   /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }

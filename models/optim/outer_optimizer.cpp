@@ -1,6 +1,6 @@
 #include "models/optim/outer_optimizer.hpp"
 
-#include "models/base/prefixed_options.hpp"
+#include "messages/base/prefixed_options.hpp"
 #include "models/optim/delayed_nesterov.hpp"
 
 #include <utility>

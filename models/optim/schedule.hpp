@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
 
 #include <functional>
 #include <memory>

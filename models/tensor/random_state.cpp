@@ -1,6 +1,6 @@
 #include "models/tensor/random_state.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/tensor/state.hpp"
 
 #include <ATen/core/Generator.h>

@@ -1,6 +1,6 @@
 #include "models/training/byzantine.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <ATen/ops/empty.h>
 

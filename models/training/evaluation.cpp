@@ -1,6 +1,6 @@
 #include "models/training/evaluation.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/training/classification.hpp"
 
 #include <ATen/core/grad_mode.h>

@@ -75,38 +75,43 @@ public:
   /// `per_tensor_optimizer`. If its forward pass modifies parameters, it
   /// replaces `tensors.weights` with a new tensor.
   virtual gradient_summary gradient(gradient_tensors& tensors,
-                                    const gradient_request& request) const
-    = 0;
+                                    const gradient_request& request) const = 0;
 
   /// Evaluates `samples` as one batch in evaluation mode.
   /// @param top k of the top-k accuracy
-  virtual evaluation_sum
-  evaluate(const at::Tensor& weights, const at::Tensor& buffers,
-           const dataset& data, std::span<const int64_t> samples,
-           int64_t top) const
-    = 0;
+  virtual evaluation_sum evaluate(const at::Tensor& weights,
+                                  const at::Tensor& buffers,
+                                  const dataset& data,
+                                  std::span<const int64_t> samples,
+                                  int64_t top) const = 0;
 
   /// Returns the model's outputs for a gathered batch in evaluation mode.
   virtual model_prediction predict(const at::Tensor& weights,
                                    const at::Tensor& buffers,
-                                   const batch& samples) const
-    = 0;
+                                   const batch& samples) const = 0;
 
   /// Returns the model's PyTorch state dictionary with the given values.
   virtual tensor_file state_dict(const at::Tensor& weights,
-                                 const at::Tensor& buffers) const
-    = 0;
+                                 const at::Tensor& buffers) const = 0;
 
   /// Copies a state dictionary into `weights` and `buffers`.
   /// @param origin name of the file in errors
   /// @throws input_error if it does not match the model
-  virtual void
-  load_state_dict(const tensor_file& contents, const std::string& origin,
-                  const at::Tensor& weights, const at::Tensor& buffers) const
-    = 0;
+  virtual void load_state_dict(const tensor_file& contents,
+                               const std::string& origin,
+                               const at::Tensor& weights,
+                               const at::Tensor& buffers) const = 0;
 
 private:
   task_description description_;
+};
+
+/// A task with the datasets that it accepts.
+struct loaded_task {
+  std::shared_ptr<const task> model;
+  dataset_pair data;
+  /// Whether the model has float64 parameters, which overrides `model.dtype`.
+  bool needs_float64 = false;
 };
 
 } // namespace caps

@@ -1,5 +1,6 @@
 #include "runtime/cli/command_line.hpp"
 
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/plugin/loader.hpp"

@@ -2,11 +2,11 @@
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/download/download_dataset.hpp"
-#include "runtime/experiments/runner/elected_run.hpp"
-#include "runtime/experiments/runner/fork_run.hpp"
-#include "runtime/experiments/runner/resume_run.hpp"
-#include "runtime/experiments/runner/run_scenario.hpp"
-#include "runtime/experiments/runner/validate_scenario.hpp"
+#include "runtime/run/elected_run.hpp"
+#include "runtime/run/fork_run.hpp"
+#include "runtime/run/resume_run.hpp"
+#include "runtime/run/run_scenario.hpp"
+#include "runtime/run/validate_scenario.hpp"
 #include "runtime/scenario/overrides.hpp"
 
 namespace caps {

@@ -1,8 +1,9 @@
 # Turns a scenario into a plan and runs it on either clock.
 caps_library(engine OPTIMIZE -O1
-  LINK caps::os caps::scenario)
+  LINK caps::bridge)
 
 caps_sources(engine GROUP engine
+  built_in_components.cpp
   client_data.cpp
   cluster.cpp
   communication_setup.cpp
@@ -16,7 +17,6 @@ caps_sources(engine GROUP engine
   metric_probe.cpp
   node_data.cpp
   observation_log.cpp
-  parameter_roles.cpp
   parameter_shards.cpp
   plan.cpp
   real_compute.cpp
@@ -34,8 +34,3 @@ caps_sources(engine GROUP engine
 caps_sources(engine GROUP network
   network_matrix.cpp
   network_plan.cpp)
-
-caps_sources(engine GROUP python
-  python/python_task.cpp
-  python/python_worker.cpp
-  python/worker_pool.cpp)

@@ -1,6 +1,6 @@
 #include "runtime/engine/communication_setup.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
 
 #include <fmt/format.h>

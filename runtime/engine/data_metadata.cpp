@@ -1,7 +1,7 @@
 #include "runtime/engine/data_metadata.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/io/safetensors.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/engine/distributed_snapshot.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/run.hpp"

@@ -1,15 +1,15 @@
 #include "runtime/engine/loaded_task.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/pinned_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/pinned_file.hpp"
 #include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
 #include "models/nets/torchscript.hpp"
 #include "models/training/native_task.hpp"
+#include "runtime/bridge/python_task.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/node_data.hpp"
-#include "runtime/engine/parameter_roles.hpp"
-#include "runtime/engine/python/python_task.hpp"
+#include "runtime/scenario/parameter_roles.hpp"
 
 #include <ATen/ops/zeros.h>
 

@@ -1,20 +1,10 @@
 #pragma once
 
+#include "models/data/partition.hpp"
 #include "models/training/task.hpp"
 #include "runtime/scenario/reader.hpp"
 
-#include "models/data/partition.hpp"
-#include <memory>
-
 namespace caps {
-
-/// A task with the datasets that it accepts.
-struct loaded_task {
-  std::shared_ptr<const task> model;
-  dataset_pair data;
-  /// Whether the model has float64 parameters, which overrides `model.dtype`.
-  bool needs_float64 = false;
-};
 
 /// Divides `size` training samples by `data.validation` or `data.folds`.
 held_out validation_split(const scenario& x, int64_t size);

@@ -1,9 +1,9 @@
 #include "runtime/engine/network_matrix.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/pinned_file.hpp"
-#include "models/base/registry.hpp"
-#include "models/io/csv_records.hpp"
+#include "messages/base/csv_records.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/pinned_file.hpp"
+#include "messages/base/registry.hpp"
 
 #include <fmt/format.h>
 

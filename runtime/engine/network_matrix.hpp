@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/network/network_topology.hpp"
-#include "models/base/file_digest.hpp"
+#include "messages/base/file_digest.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,6 +1,6 @@
 #include "runtime/engine/node_data.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/private_data.hpp"
 
 #include <fmt/format.h>

@@ -1,9 +1,9 @@
 #include "runtime/engine/plan.hpp"
 
 #include "actors/node/initial_weights.hpp"
-#include "models/consensus/fastest_mixing.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
+#include "models/mixing/fastest_mixing.hpp"
 #include "models/tensor/threads.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/client_data.hpp"

@@ -2,8 +2,8 @@
 
 #include "actors/membership/membership.hpp"
 #include "actors/node/node.hpp"
-#include "models/consensus/mixing.hpp"
 #include "models/data/partition.hpp"
+#include "models/mixing/mixing.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <memory>

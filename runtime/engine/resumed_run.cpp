@@ -1,6 +1,6 @@
 #include "runtime/engine/resumed_run.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/run.hpp"
 

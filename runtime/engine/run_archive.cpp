@@ -1,7 +1,7 @@
 #include "runtime/engine/run_archive.hpp"
 
 #include "actors/node/serialized_state.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/observation_log.hpp"
 

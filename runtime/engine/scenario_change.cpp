@@ -1,6 +1,6 @@
 #include "runtime/engine/scenario_change.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/scenario/overrides.hpp"

@@ -5,7 +5,7 @@
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/actor_object.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/event_sequencer.hpp"

@@ -1,16 +1,13 @@
-# Running a scenario with all its outputs, and the tools built on that: studies,
-# calibration, analyses, chaos tests, the protocol conformance suite and
-# dataset downloads.
+# Tools that build on runs: comparisons, calibration, analyses, chaos tests, the
+# protocol conformance suite and dataset downloads.
 caps_library(experiments OPTIMIZE -Og
-  LINK caps::reporting)
+  LINK caps::run)
 
 caps_sources(experiments GROUP calibration
   calibration/calibrate_run.cpp
-  calibration/calibrated_plan.cpp
   calibration/calibration.cpp
   calibration/compute_fit.cpp
-  calibration/recorded_traffic.cpp
-  calibration/run_timings.cpp)
+  calibration/recorded_traffic.cpp)
 
 caps_sources(experiments GROUP network_fit
   calibration/nelder_mead.cpp
@@ -43,30 +40,13 @@ caps_sources(experiments GROUP download
   download/fetch_url.cpp)
 target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
-caps_sources(experiments GROUP estimate
-  runner/resource_estimate.cpp
-  runner/step_probe.cpp)
-
-caps_sources(experiments GROUP failover
-  runner/elected_run.cpp
-  runner/term_directory.cpp)
-
-caps_sources(experiments GROUP runner
+caps_sources(experiments GROUP analysis
   analysis/analyze_races.cpp
   analysis/compare_topologies.cpp
   analysis/evaluate_checkpoints.cpp
   analysis/recording_tools.cpp
   chaos/run_chaos.cpp
   conformance/test_protocol.cpp
-  runner/fork_run.cpp
-  runner/optional_outputs.cpp
-  runner/reported_run.cpp
-  runner/resume_run.cpp
-  runner/run_options.cpp
-  runner/run_scenario.cpp
-  runner/shard_merging.cpp
-  runner/execution.cpp
-  runner/validate_scenario.cpp
   study/compare_scenarios.cpp
   study/run_study.cpp
   study/study_charts.cpp

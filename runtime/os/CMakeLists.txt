@@ -1,4 +1,4 @@
-# Signals, resource limits, subprocesses and the channel to Python workers.
+# Signals, resource limits and subprocesses.
 caps_library(os OPTIMIZE -Og
   LINK caps::models CAF::core Boost::headers spdlog::spdlog
     tomlplusplus::tomlplusplus Threads::Threads)
@@ -24,28 +24,3 @@ caps_sources(os GROUP os
   version.cpp)
 
 target_compile_definitions(caps_os PRIVATE CAPS_VERSION="${PROJECT_VERSION}")
-
-caps_sources(os GROUP python
-  python/worker_channel.cpp)
-
-# The program embeds the worker's code, so the two always match and tasks and
-# protocols run without the Python package.
-set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
-set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
-set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
-set(worker_files
-  __init__.py checkpoint.py data.py declarations.py errors.py generators.py
-  hidden_state.py inventory.py loading.py node_link.py objective.py
-  protocol_worker.py reproducibility.py roles.py slots.py tensors.py
-  torchscript.py vectors.py wire.py worker.py)
-list(TRANSFORM worker_files PREPEND _worker/)
-list(APPEND worker_files nodes.py protocol.py task.py)
-list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
-add_custom_command(OUTPUT ${archive}
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"
-    -P ${embed}
-  DEPENDS ${embed} ${worker_paths}
-  WORKING_DIRECTORY ${package}
-  VERBATIM)
-target_sources(caps_os PRIVATE ${archive})
-set_source_files_properties(${archive} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

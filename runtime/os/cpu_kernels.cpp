@@ -1,6 +1,6 @@
 #include "runtime/os/cpu_kernels.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/threads.hpp"
 
 #include <ATen/Version.h>

@@ -1,6 +1,6 @@
 #include "runtime/os/failure_detector.hpp"
 
-#include "models/base/median_mad.hpp"
+#include "messages/base/median_mad.hpp"
 
 #include <algorithm>
 

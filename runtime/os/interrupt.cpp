@@ -1,6 +1,6 @@
 #include "runtime/os/interrupt.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <cerrno>
 #include <csignal>

@@ -1,7 +1,7 @@
 #include "runtime/os/limits.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/exception_message.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/exception_message.hpp"
 #include "models/tensor/threads.hpp"
 
 #include <fmt/format.h>

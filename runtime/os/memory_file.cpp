@@ -1,6 +1,6 @@
 #include "runtime/os/memory_file.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/errors.hpp"
-#include "models/base/exception_message.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/exception_message.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <cstdio>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -1,6 +1,6 @@
 #include "runtime/os/socket_pair.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/os/standard_streams.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

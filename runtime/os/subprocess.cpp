@@ -1,6 +1,6 @@
 #include "runtime/os/subprocess.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/memory_file.hpp"
 
 #include <boost/algorithm/string/trim.hpp>

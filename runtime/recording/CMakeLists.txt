@@ -29,6 +29,10 @@ caps_sources(recording GROUP store
   store/verify.cpp
   store/write_ahead_log.cpp)
 
+caps_sources(recording GROUP timings
+  replay/calibrated_plan.cpp
+  replay/run_timings.cpp)
+
 caps_sources(recording GROUP replay
   merge/async_io.cpp
   merge/clock_alignment.cpp

@@ -8,7 +8,6 @@ caps_sources(scenario GROUP scenario
   documentation.cpp
   network_options.cpp
   overrides.cpp
-  plugin/components.cpp
   plugin/loader.cpp
   reader.cpp
   scenario.cpp
@@ -22,15 +21,7 @@ caps_sources(scenario GROUP scenario
 
 caps_sources(scenario GROUP files
   availability_trace.cpp
+  parameter_roles.cpp
   topology/edge_list.cpp)
-
-caps_sources(scenario GROUP python
-  python/method_call.cpp
-  python/protocol_class.cpp
-  python/protocol_worker.cpp
-  python/python_federated.cpp
-  python/python_peer.cpp
-  python/python_protocol.cpp
-  python/shared_arena.cpp)
 
 target_compile_definitions(caps_scenario PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

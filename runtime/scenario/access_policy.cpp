@@ -1,6 +1,6 @@
 #include "runtime/scenario/access_policy.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "runtime/scenario/aliases.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>

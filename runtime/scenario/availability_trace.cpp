@@ -1,8 +1,8 @@
 #include "runtime/scenario/availability_trace.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/pinned_file.hpp"
-#include "models/io/csv_records.hpp"
+#include "messages/base/csv_records.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/pinned_file.hpp"
 
 #include <fmt/format.h>
 

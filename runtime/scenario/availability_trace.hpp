@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/membership/fault_schedule.hpp"
-#include "models/base/file_digest.hpp"
+#include "messages/base/file_digest.hpp"
 
 #include <chrono>
 #include <string>

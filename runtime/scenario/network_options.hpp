@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/file_digest.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/file_digest.hpp"
+#include "messages/base/options.hpp"
 
 #include <chrono>
 #include <string>

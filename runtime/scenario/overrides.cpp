@@ -1,6 +1,6 @@
 #include "runtime/scenario/overrides.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_location.hpp"
 

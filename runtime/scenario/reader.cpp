@@ -4,7 +4,6 @@
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
-#include "runtime/scenario/python/python_protocol.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -301,7 +300,7 @@ components load_python_protocol(toml::table& source, components known,
     return known;
   }
   try {
-    return with_python_protocol(std::move(known), code);
+    return known.load_python_protocol(known, code);
   } catch (const error& e) {
     throw input_error(fmt::format("{}: protocol.python: {}", place, e.what()));
   }

@@ -225,9 +225,7 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.tables(
     "node", "Per-node overrides of [compute] and model.device.",
     node_overrides.size(),
-    [this](size_t n) {
-      node_overrides.assign(n, {0, {}, compute});
-    },
+    [this](size_t n) { node_overrides.assign(n, {0, {}, compute}); },
     [this](size_t i, option_visitor& v) {
       v.integer("id", node_overrides[i].id, at_least(0), "node id");
       v.text("device", node_overrides[i].device,
@@ -241,9 +239,7 @@ void scenario::visit(scenario_visitor& visitor) {
     [this](option_visitor& v) { link.describe(v); });
   visitor.tables(
     "edge", "Per-edge overrides of [link].", link_overrides.size(),
-    [this](size_t n) {
-      link_overrides.assign(n, {0, 0, true, -1, link});
-    },
+    [this](size_t n) { link_overrides.assign(n, {0, 0, true, -1, link}); },
     [this](size_t i, option_visitor& v) {
       auto& x = link_overrides[i];
       v.integer("from", x.from, at_least(0), "the sending node");

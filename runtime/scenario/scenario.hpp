@@ -4,7 +4,7 @@
 #include "actors/links/link_model.hpp"
 #include "actors/observation/metric_set.hpp"
 #include "actors/observation/progress_unit.hpp"
-#include "models/base/file_digest.hpp"
+#include "messages/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
 #include "models/training/evaluation.hpp"
 #include "runtime/scenario/availability_trace.hpp"
@@ -32,8 +32,7 @@ public:
 
   /// Visits a table. An empty name denotes the top level.
   virtual void table(std::string_view name, std::string_view doc,
-                     const body& options)
-    = 0;
+                     const body& options) = 0;
 
   /// Visits an array of tables. A reader calls `resize` with the number of
   /// entries before calling `entry` for each.

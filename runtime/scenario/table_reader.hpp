@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/toml_location.hpp"
 

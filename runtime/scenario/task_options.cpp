@@ -30,4 +30,19 @@ std::string entry_point_name(std::string_view entry_point) {
   return std::filesystem::path{entry_point}.filename().string();
 }
 
+void python_protocol_source::describe(option_visitor& visitor) {
+  visitor.entry_point("python", entry_point,
+                      "the protocol's class: \"file.py:Class\", relative to "
+                      "this file, or \"module:Class\"");
+  visitor.text("python_digest", digest,
+               "expected SHA-256 of its code; empty: accept any");
+  visitor.time("python_timeout", timeout,
+               "time limit for one call of a method; \"0s\": none");
+}
+
+bool names_python_protocol(std::string_view name) {
+  auto colon = name.rfind(':');
+  return colon != name.npos && colon > 0 && colon + 1 < name.size();
+}
+
 } // namespace caps

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/file_digest.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/file_digest.hpp"
+#include "messages/base/options.hpp"
 
 #include <chrono>
 #include <string>
@@ -31,5 +31,21 @@ std::string entry_point_file(std::string_view entry_point);
 
 /// Returns an entry point without its directory, for display.
 std::string entry_point_name(std::string_view entry_point);
+
+/// The keys of [protocol] that every Python protocol has.
+struct python_protocol_source {
+  /// "file.py:Class" or "module:Class".
+  std::string entry_point;
+  /// SHA-256 of the file, followed by the modules that it imports from its
+  /// directory.
+  std::string digest{};
+  /// Time limit of one call of a method; zero for none.
+  std::chrono::nanoseconds timeout = std::chrono::minutes{1};
+
+  void describe(option_visitor& visitor);
+};
+
+/// Whether a protocol's name or entry point has the form "source:Class".
+bool names_python_protocol(std::string_view name);
 
 } // namespace caps

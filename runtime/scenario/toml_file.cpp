@@ -1,6 +1,6 @@
 #include "runtime/scenario/toml_file.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/installed_files.hpp"
 #include "runtime/os/pipe_cache.hpp"
 

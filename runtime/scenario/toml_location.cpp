@@ -1,7 +1,7 @@
 #include "runtime/scenario/toml_location.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/toml_depth.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/toml_depth.hpp"
 
 #include <fmt/format.h>
 

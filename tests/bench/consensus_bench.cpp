@@ -7,12 +7,12 @@
 #include "tests/bench/layouts.hpp"
 
 #include "models/compression/change_detection.hpp"
-#include "models/consensus/averaging.hpp"
-#include "models/consensus/c_admm.hpp"
-#include "models/consensus/delay_compensation.hpp"
-#include "models/consensus/gossip.hpp"
-#include "models/consensus/isvr.hpp"
-#include "models/consensus/pdmm_sgd.hpp"
+#include "models/rules/averaging.hpp"
+#include "models/rules/c_admm.hpp"
+#include "models/rules/delay_compensation.hpp"
+#include "models/rules/gossip.hpp"
+#include "models/rules/isvr.hpp"
+#include "models/rules/pdmm_sgd.hpp"
 
 #include <ATen/ops/full.h>
 

@@ -1,6 +1,6 @@
 #include "tests/bench/plain_ping_pong.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 
 #include <chrono>

@@ -5,6 +5,7 @@
 #include "tests/bench/null_compute.hpp"
 #include "tests/bench/torch_ring.hpp"
 
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/scratch_directory.hpp"

@@ -9,7 +9,7 @@
 #include "tests/bench/plain_ping_pong.hpp"
 
 #include "messages/actors.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/session.hpp"
 #include "runtime/cluster/transport/tls_context.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"

@@ -3,7 +3,8 @@
 # - A layer includes only itself and the layers below it, and a module only the
 #   modules that precede it in modules.cmake.
 # - Protocols reach other actors only through actors/node.
-# - messages/ and models/base do not use LibTorch; models/ does not use CAF.
+# - messages/ does not use LibTorch. messages/base and models/ do not use CAF, so
+#   they include nothing else of messages/.
 # - LibTorch's umbrella headers, which are slow to parse, are not included.
 # - A source file includes its own header first, so that header is known to be
 #   self-contained.
@@ -14,7 +15,7 @@ cmake_minimum_required(VERSION 3.25)
 include(${CMAKE_CURRENT_LIST_DIR}/modules.cmake)
 
 set(layers_messages messages)
-set(layers_models models)
+set(layers_models messages models)
 set(layers_actors messages models actors)
 set(layers_runtime messages models actors runtime)
 
@@ -41,6 +42,9 @@ function(check_project_include layer file rank header)
   if(NOT header_layer IN_LIST layers_${layer})
     message(SEND_ERROR "${file} includes ${header}: ${layer}/ may include only "
       "${layers_${layer}}, by their path from the root")
+  elseif(file MATCHES "^(messages/base|models)/"
+         AND header MATCHES "^messages/[^/]+$")
+    message(SEND_ERROR "${file} includes ${header}: use only messages/base")
   elseif(header_rank GREATER rank)
     message(SEND_ERROR "${file} includes ${header} from a higher module")
   elseif(file MATCHES "^actors/protocols/" AND header_layer STREQUAL "actors"
@@ -51,9 +55,9 @@ endfunction()
 
 function(check_library_include file header)
   if(header MATCHES "^(torch/(torch|all|extension)|ATen/ATen)\\.h$"
-     OR (file MATCHES "^(messages|models/base)/"
+     OR (file MATCHES "^messages/"
          AND header MATCHES "^(torch|ATen|c10|caffe2)/")
-     OR (file MATCHES "^models/" AND header MATCHES "^caf/"))
+     OR (file MATCHES "^(messages/base|models)/" AND header MATCHES "^caf/"))
     message(SEND_ERROR "${file} must not include <${header}>")
   endif()
 endfunction()

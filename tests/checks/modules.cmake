@@ -2,7 +2,7 @@
 # before it, so the include graph has no cycles.
 
 set(modules_models
-  base tensor kernels io nets data optim consensus compression training)
+  tensor kernels io nets data optim mixing rules compression training)
 
 set(modules_actors
   network links clock compute observation node membership evaluation
@@ -14,13 +14,14 @@ set(modules_actors
 set(modules_runtime
   os
   scenario/topology scenario/plugin scenario
-  engine
+  bridge engine
   recording/format recording/debugger recording/store recording/merge
   recording/replay
   cluster/pki cluster/transport cluster/election cluster/control cluster/hosts
   reporting/outputs reporting/http reporting/metrics reporting/tensorboard
   reporting/timing reporting/report reporting/landscape reporting/viewer
-  experiments/calibration experiments/runner experiments/analysis
+  run
+  experiments/calibration experiments/analysis
   experiments/study experiments/chaos experiments/conformance
   experiments/scaffold experiments/download
   cli)

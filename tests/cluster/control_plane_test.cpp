@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/control/agent.hpp"
 #include "runtime/cluster/control/host_monitor.hpp"
 #include "runtime/cluster/pki/identity.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "tests/support/files.hpp"
 
@@ -79,7 +79,7 @@ TEST_CASE("a token expires after ten minutes", "[identity]") {
   auto head = folder / "cluster";
   make_cluster(head, "head");
   auto token = create_host_token(head, "b");
-  auto file = fs::directory_iterator{head / "tokens"} -> path();
+  auto file = fs::directory_iterator{head / "tokens"}->path();
   auto content = nlohmann::json::parse(read_text(file));
   content["expires"] = content["expires"].get<int64_t>() - 601;
   write_text(file, content.dump());

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/cluster/transport/client_handshake.hpp"
 #include "runtime/cluster/transport/connection_quota.hpp"

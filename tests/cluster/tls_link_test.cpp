@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/actors.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "tests/cluster/support/tls_pair.hpp"
 #include "tests/messages/support.hpp"
 #include "tests/runtime/cluster/transport/link_end.hpp"

@@ -1,7 +1,7 @@
 // Fuzzes the dataset readers: IDX with 1 or 3 dimensions (plain or gzip),
 // joining images with labels, CIFAR-10 and CIFAR-100.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/idx.hpp"

@@ -2,7 +2,7 @@
 // of varying size.
 
 #include "messages/actors.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/handshake_message.hpp"
 #include "runtime/cluster/transport/wire_link.hpp"
 #include "tests/fuzz/fuzzer.hpp"

@@ -2,7 +2,7 @@
 // two bytes select the word size and base. The rest is round-tripped, and also
 // decoded directly.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 

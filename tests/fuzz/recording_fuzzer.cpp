@@ -1,7 +1,7 @@
 // Fuzzes the recording reader. The input describes mutations of a valid
 // recording, which is then opened, inspected with the debugger and verified.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/recording_file.hpp"

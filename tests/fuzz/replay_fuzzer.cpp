@@ -1,6 +1,6 @@
 // Fuzzes debugger commands and event conditions on a valid recording.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/recording_file.hpp"

@@ -1,6 +1,6 @@
 // Fuzzes the safetensors reader. Accepted files must round-trip.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/support/files.hpp"

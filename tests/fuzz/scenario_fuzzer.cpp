@@ -1,7 +1,8 @@
 // Fuzzes the scenario parser. Accepted scenarios must round-trip through
 // `to_toml`.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"

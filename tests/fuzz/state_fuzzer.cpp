@@ -1,7 +1,7 @@
 // Fuzzes the restoring of component state from a snapshot archive.
 
-#include "models/base/errors.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/data/sampler.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/random_state.hpp"

@@ -5,12 +5,12 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/compressed_payload.hpp"
 #include "messages/actors.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/compressed.hpp"
 #include "messages/generic_message.hpp"
 #include "messages/tensor_payload.hpp"
 #include "messages/types.hpp"
 #include "messages/with_buffers.hpp"
-#include "models/base/errors.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/messages/support.hpp"
 

@@ -10,7 +10,7 @@ a new view excludes it at update 8. It rejoins at update 12 with the parameters
 and momentum of node 0. actors/membership/README.md describes how the remaining
 state is treated at a view change.
 
-The protocols follow the sources cited in models/consensus. With a parameter
+The protocols follow the sources cited in models/rules. With a parameter
 server, worker 2 is excluded at once and pulls the parameters when it rejoins.
 """
 

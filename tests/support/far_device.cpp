@@ -4,7 +4,7 @@
 #include "tests/support/far_memory.hpp"
 #include "tests/support/far_sharing.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/EmptyTensor.h>
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)

@@ -3,7 +3,7 @@
 #include "tests/support/far_device.hpp"
 #include "tests/support/far_memory.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/kernel_source.hpp"
 
 #include <dlfcn.h>

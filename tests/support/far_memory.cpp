@@ -1,6 +1,6 @@
 #include "tests/support/far_memory.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <c10/util/Exception.h>
 #include <c10/util/ThreadLocalDebugInfo.h>

@@ -3,7 +3,7 @@
 #include "tests/support/far_device.hpp"
 #include "tests/support/far_memory.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/ops/empty.h>
 

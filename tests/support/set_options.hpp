@@ -1,7 +1,7 @@
 #pragma once
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 
 #include <map>
 #include <set>

@@ -1,6 +1,6 @@
 #include "tests/support/stream_order.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

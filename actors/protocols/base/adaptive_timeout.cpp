@@ -1,6 +1,6 @@
 #include "actors/protocols/base/adaptive_timeout.hpp"
 
-#include "models/base/median_mad.hpp"
+#include "messages/base/median_mad.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "actors/protocols/base/neighbor_average.hpp"
 
-#include "models/consensus/averaging.hpp"
+#include "models/rules/averaging.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/node/protocol.hpp"
-#include "models/consensus/aggregation.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <ATen/core/Tensor.h>
 

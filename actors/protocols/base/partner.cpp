@@ -1,6 +1,6 @@
 #include "actors/protocols/base/partner.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>

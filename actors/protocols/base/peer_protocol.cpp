@@ -2,8 +2,8 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/local_buffers.hpp"
-#include "models/consensus/averaging.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/rules/averaging.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "actors/protocols/federated/federated_nodes.hpp"
 
-#include "models/consensus/distance.hpp"
 #include "models/optim/update.hpp"
+#include "models/rules/distance.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/zeros_like.h>

@@ -5,7 +5,7 @@
 #include "actors/protocols/interface/in_place_guard.hpp"
 #include "actors/protocols/state/named_values.hpp"
 #include "actors/protocols/state/state_table.hpp"
-#include "models/consensus/aggregation.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <ATen/core/Tensor.h>
 

@@ -1,6 +1,6 @@
 #include "actors/protocols/federated/federated_options.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "models/compression/stream_compressor.hpp"
-#include "models/consensus/aggregation.hpp"
 #include "models/optim/outer_optimizer.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <chrono>
 #include <cstdint>

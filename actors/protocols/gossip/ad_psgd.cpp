@@ -4,9 +4,9 @@
 #include "actors/protocols/base/adaptive_timeout.hpp"
 #include "actors/protocols/base/deadline.hpp"
 #include "messages/pairing.hpp"
-#include "models/consensus/averaging.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/optim/update.hpp"
+#include "models/rules/averaging.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

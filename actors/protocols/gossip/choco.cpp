@@ -5,9 +5,9 @@
 #include "actors/protocols/base/peer_protocol.hpp"
 #include "actors/protocols/base/replica_sync.hpp"
 #include "models/compression/compressor.hpp"
-#include "models/consensus/choco.hpp"
 #include "models/kernels/difference.hpp"
 #include "models/optim/update.hpp"
+#include "models/rules/choco.hpp"
 
 #include <ATen/ops/empty_like.h>
 

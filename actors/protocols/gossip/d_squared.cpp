@@ -1,8 +1,8 @@
 #include "actors/protocols/gossip/d_squared.hpp"
 
 #include "actors/protocols/interface/peer_algorithm.hpp"
-#include "models/consensus/averaging.hpp"
-#include "models/consensus/d_squared.hpp"
+#include "models/rules/averaging.hpp"
+#include "models/rules/d_squared.hpp"
 
 #include <ATen/ops/empty_like.h>
 

@@ -2,7 +2,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/base/peer_protocol.hpp"
-#include "models/consensus/gossip.hpp"
+#include "models/rules/gossip.hpp"
 
 namespace caps {
 

@@ -1,7 +1,7 @@
 #include "actors/protocols/gossip/gradient_tracking.hpp"
 
 #include "actors/protocols/interface/peer_algorithm.hpp"
-#include "models/consensus/gradient_tracking.hpp"
+#include "models/rules/gradient_tracking.hpp"
 
 namespace caps {
 

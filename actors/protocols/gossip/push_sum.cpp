@@ -4,8 +4,8 @@
 #include "actors/protocols/base/peer_protocol.hpp"
 #include "actors/protocols/gossip/push_sum_account.hpp"
 #include "messages/membership.hpp"
-#include "models/consensus/averaging.hpp"
-#include "models/consensus/push_sum.hpp"
+#include "models/rules/averaging.hpp"
+#include "models/rules/push_sum.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <caf/message_handler.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/consensus/push_sum.hpp"
+#include "models/rules/push_sum.hpp"
 
 #include <cstdint>
 #include <string_view>

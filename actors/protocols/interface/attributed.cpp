@@ -1,6 +1,6 @@
 #include "actors/protocols/interface/attributed.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <c10/util/Exception.h>
 

@@ -2,7 +2,7 @@
 
 #include "actors/protocols/state/named_values.hpp"
 #include "actors/protocols/state/state_table.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

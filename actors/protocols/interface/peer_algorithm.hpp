@@ -4,7 +4,7 @@
 #include "actors/protocols/base/exchange_order.hpp"
 #include "actors/protocols/interface/peer_node.hpp"
 #include "models/compression/stream_compressor.hpp"
-#include "models/consensus/aggregation.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <memory>
 #include <string>

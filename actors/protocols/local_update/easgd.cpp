@@ -3,9 +3,9 @@
 #include "actors/protocols/local_update/local_rounds.hpp"
 #include "actors/protocols/local_update/local_worker.hpp"
 #include "actors/protocols/server/parameter_server.hpp"
-#include "models/consensus/elastic.hpp"
 #include "models/kernels/difference.hpp"
 #include "models/optim/sgd.hpp"
+#include "models/rules/elastic.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

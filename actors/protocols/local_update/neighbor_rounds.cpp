@@ -2,7 +2,7 @@
 
 #include "actors/protocols/base/neighbor_average.hpp"
 #include "actors/protocols/base/peer_protocol.hpp"
-#include "models/consensus/averaging.hpp"
+#include "models/rules/averaging.hpp"
 
 #include <utility>
 #include <vector>

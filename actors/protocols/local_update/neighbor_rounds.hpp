@@ -2,7 +2,7 @@
 
 #include "actors/node/protocol.hpp"
 #include "actors/protocols/local_update/round_rule.hpp"
-#include "models/consensus/aggregation.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <memory>
 

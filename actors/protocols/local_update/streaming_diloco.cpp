@@ -3,10 +3,10 @@
 #include "actors/protocols/local_update/fragment_schedule.hpp"
 #include "actors/protocols/local_update/round_metrics.hpp"
 #include "actors/protocols/local_update/round_server.hpp"
-#include "models/consensus/averaging.hpp"
 #include "models/kernels/difference.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/optim/update.hpp"
+#include "models/rules/averaging.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/state_size.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/protocols/primal_dual/c_admm.hpp"
 
 #include "actors/protocols/interface/peer_algorithm.hpp"
-#include "models/consensus/c_admm.hpp"
+#include "models/rules/c_admm.hpp"
 
 namespace caps {
 

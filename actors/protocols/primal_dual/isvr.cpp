@@ -1,7 +1,7 @@
 #include "actors/protocols/primal_dual/isvr.hpp"
 
 #include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
-#include "models/consensus/isvr.hpp"
+#include "models/rules/isvr.hpp"
 
 namespace caps {
 

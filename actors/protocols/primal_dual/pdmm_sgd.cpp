@@ -1,7 +1,7 @@
 #include "actors/protocols/primal_dual/pdmm_sgd.hpp"
 
 #include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
-#include "models/consensus/pdmm_sgd.hpp"
+#include "models/rules/pdmm_sgd.hpp"
 
 namespace caps {
 

@@ -1,7 +1,7 @@
 #include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
 
-#include "models/consensus/averaging.hpp"
 #include "models/optim/direction.hpp"
+#include "models/rules/averaging.hpp"
 
 #include <ATen/ops/empty_like.h>
 

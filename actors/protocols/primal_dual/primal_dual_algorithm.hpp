@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/protocols/interface/peer_algorithm.hpp"
-#include "models/consensus/dual_edge.hpp"
+#include "models/rules/dual_edge.hpp"
 
 #include <span>
 
@@ -39,8 +39,7 @@ private:
   /// All tensors have shape [P].
   virtual void apply_rule(peer_node& node, const at::Tensor& gradient,
                           std::span<const dual_edge> edges,
-                          const at::Tensor& next) const
-    = 0;
+                          const at::Tensor& next) const = 0;
 
   dual_edge edge_to(const peer_node& node, peer_neighbor& j) const;
 

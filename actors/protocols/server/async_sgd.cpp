@@ -2,7 +2,7 @@
 
 #include "actors/protocols/server/gradient_worker.hpp"
 #include "actors/protocols/server/parameter_server.hpp"
-#include "models/consensus/delay_compensation.hpp"
+#include "models/rules/delay_compensation.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/empty_like.h>

@@ -1,6 +1,6 @@
 #include "actors/protocols/server/parameter_server_options.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/training/state_size.hpp"
 
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 
 #include "actors/node/protocol.hpp"
 #include "models/compression/stream_compressor.hpp"
-#include "models/consensus/aggregation.hpp"
+#include "models/rules/aggregation.hpp"
 
 #include <cstdint>
 #include <limits>

@@ -1,9 +1,9 @@
 #include "actors/protocols/state/named_values.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "messages/generic_message.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/scalar_tensor.h>

@@ -1,8 +1,8 @@
 #include "actors/protocols/state/state_table.hpp"
 
 #include "actors/protocols/state/named_values.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 
 #include <ATen/ops/scalar_tensor.h>
 #include <ATen/ops/zeros_like.h>

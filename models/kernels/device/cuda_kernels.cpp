@@ -1,7 +1,7 @@
 // Compiles kernels at run time with NVRTC. They run on the thread's current
 // LibTorch stream, so they are ordered with its tensor operations.
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/kernel_source.hpp"
 #include "models/kernels/device/kernels.hpp"
 

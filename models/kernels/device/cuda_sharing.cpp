@@ -1,6 +1,6 @@
 #include "models/kernels/device/shared_memory.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 
 #include <ATen/cuda/CUDAContext.h>
 #include <ATen/ops/from_blob.h>

@@ -1,6 +1,6 @@
 #include "models/kernels/device/device.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <ATen/Context.h>
 #include <ATen/ops/zeros.h>

@@ -1,6 +1,6 @@
 #include "models/kernels/device/device_checksum.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "models/kernels/device/kernel_source.hpp"
 #include "models/kernels/device/kernels.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/kernels/device/formula.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <limits>
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/agent.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/os/memory_meter.hpp"
 

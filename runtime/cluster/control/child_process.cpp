@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/child_process.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/control_plane.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/io/basp/header.hpp>

@@ -1,8 +1,8 @@
 #include "runtime/cluster/control/file_state_store.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>

@@ -5,6 +5,7 @@
 #include "messages/types.hpp"
 #include "models/data/private_data.hpp"
 #include "models/data/published_data.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/membership_plan.hpp"
 #include "runtime/engine/node_data.hpp"

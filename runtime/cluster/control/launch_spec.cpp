@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/memory_file.hpp"
 
 #include <caf/binary_deserializer.hpp>

@@ -1,9 +1,9 @@
 #include "runtime/cluster/control/link_config.hpp"
 
 #include "messages/actors.hpp"
-#include "models/base/checksums.hpp"
-#include "models/base/file_text.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/file_text.hpp"
+#include "messages/base/options.hpp"
 #include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "runtime/cluster/control/remote_network.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/process_group.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"

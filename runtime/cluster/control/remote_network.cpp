@@ -1,8 +1,8 @@
 #include "runtime/cluster/control/remote_network.hpp"
 
+#include "messages/base/exception_message.hpp"
 #include "messages/error_code.hpp"
 #include "messages/types.hpp"
-#include "models/base/exception_message.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>

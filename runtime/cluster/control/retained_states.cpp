@@ -1,9 +1,9 @@
 #include "runtime/cluster/control/retained_states.hpp"
 
 #include "actors/node/node.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <caf/send.hpp>

@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/shard_transfer.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

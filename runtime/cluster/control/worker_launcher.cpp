@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/worker_launcher.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
 #include "runtime/os/socket_pair.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/election/leader_watch.hpp"
 #include "runtime/cluster/hosts/enrollment.hpp"
 #include "runtime/cluster/hosts/host_service.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/hosts/scheduler_options.hpp"
 

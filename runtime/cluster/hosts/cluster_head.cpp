@@ -1,7 +1,7 @@
 #include "runtime/cluster/hosts/cluster_head.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
 #include "runtime/cluster/control/head.hpp"
 #include "runtime/cluster/hosts/rendezvous.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/cluster/hosts/host_service.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
 #include "runtime/cluster/control/agent.hpp"
 #include "runtime/cluster/control/control_plane.hpp"

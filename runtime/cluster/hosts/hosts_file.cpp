@@ -1,7 +1,7 @@
 #include "runtime/cluster/hosts/hosts_file.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_file.hpp"

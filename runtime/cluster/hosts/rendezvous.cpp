@@ -1,6 +1,6 @@
 #include "runtime/cluster/hosts/rendezvous.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 

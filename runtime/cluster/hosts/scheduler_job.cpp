@@ -1,6 +1,6 @@
 #include "runtime/cluster/hosts/scheduler_job.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/scenario/toml_file.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/hosts/scheduler_options.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/os/scratch_directory.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/pki/certificate.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <openssl/asn1.h>
 #include <openssl/pem.h>

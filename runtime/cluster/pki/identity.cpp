@@ -1,8 +1,8 @@
 #include "runtime/cluster/pki/identity.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/os/unique_fd.hpp"
 
 #include <fmt/format.h>
@@ -73,7 +73,7 @@ void make_identity_folder(const fs::path& folder) {
 
 /// Rejects a key file that is missing or accessible to other users.
 void check_secret(const fs::path& file) {
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(file.c_str(), &facts) != 0)
     throw input_error(
       fmt::format("{}: {}; check --identity, create a head identity with "

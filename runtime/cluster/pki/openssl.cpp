@@ -1,6 +1,6 @@
 #include "runtime/cluster/pki/openssl.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <openssl/err.h>
 

@@ -1,7 +1,7 @@
 #include "runtime/cluster/pki/revocation_list.hpp"
 
-#include "models/base/file_text.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/file_text.hpp"
 
 #include <fmt/format.h>
 

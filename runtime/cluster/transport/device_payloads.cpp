@@ -1,7 +1,7 @@
 #include "runtime/cluster/transport/device_payloads.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/shared_memory.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/dial.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/client_handshake.hpp"
 
 #include <fmt/format.h>

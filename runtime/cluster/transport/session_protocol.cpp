@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/session_protocol.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <algorithm>
 #include <array>

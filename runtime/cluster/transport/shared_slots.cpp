@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/shared_slots.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/socket.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/async_io.hpp"
 
 #include <boost/asio/ip/host_name.hpp>

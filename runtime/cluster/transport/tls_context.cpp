@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/tls_context.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <boost/asio/ssl/context.hpp>
 

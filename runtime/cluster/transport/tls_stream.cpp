@@ -1,6 +1,6 @@
 #include "runtime/cluster/transport/tls_stream.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ssl/stream.hpp>

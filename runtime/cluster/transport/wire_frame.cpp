@@ -1,7 +1,7 @@
 #include "runtime/cluster/transport/wire_frame.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
-#include "models/base/errors.hpp"
 #include "runtime/cluster/transport/device_payloads.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 #include "runtime/cluster/transport/wire_link.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
 #include "messages/membership.hpp"
 #include "messages/traced_message.hpp"
-#include "models/base/errors.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
 
 #include <boost/asio/post.hpp>

@@ -1,10 +1,10 @@
 #include "runtime/experiments/analysis/analyze_races.hpp"
 
-#include "runtime/experiments/calibration/calibrated_plan.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/calibrated_plan.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/race.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 
-#include "models/consensus/fastest_mixing.hpp"
+#include "models/mixing/fastest_mixing.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"

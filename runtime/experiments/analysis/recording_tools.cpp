@@ -1,6 +1,6 @@
 #include "runtime/experiments/analysis/recording_tools.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"

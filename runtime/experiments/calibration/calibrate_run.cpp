@@ -1,6 +1,6 @@
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/printable.hpp"

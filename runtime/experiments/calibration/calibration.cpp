@@ -1,6 +1,6 @@
 #include "runtime/experiments/calibration/calibration.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/scenario/overrides.hpp"

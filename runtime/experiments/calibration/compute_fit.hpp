@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/compute/compute_model.hpp"
-#include "runtime/experiments/calibration/run_timings.hpp"
+#include "runtime/recording/replay/run_timings.hpp"
 
 #include <map>
 

@@ -1,6 +1,6 @@
 #include "runtime/experiments/calibration/recorded_traffic.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/scenario/scenario.hpp"

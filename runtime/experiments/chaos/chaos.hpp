@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/experiments/chaos/invariant_checks.hpp"
 #include "runtime/scenario/reader.hpp"
 

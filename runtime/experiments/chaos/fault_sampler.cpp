@@ -1,6 +1,6 @@
 #include "runtime/experiments/chaos/fault_sampler.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,17 +1,18 @@
 #include "runtime/experiments/conformance/conformance.hpp"
 
+#include "runtime/bridge/python_protocol.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/experiments/conformance/fingerprint.hpp"
 #include "runtime/experiments/conformance/isolated_run.hpp"
 #include "runtime/experiments/conformance/least_squares_problem.hpp"
 #include "runtime/experiments/conformance/option_checks.hpp"
-#include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
-#include "runtime/scenario/python/python_protocol.hpp"
+#include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "runtime/experiments/conformance/fingerprint.hpp"
 
-#include "models/base/file_text.hpp"
-#include "models/io/csv_records.hpp"
+#include "messages/base/csv_records.hpp"
+#include "messages/base/file_text.hpp"
 
 #include <algorithm>
 #include <vector>

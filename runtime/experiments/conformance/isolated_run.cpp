@@ -1,6 +1,6 @@
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
-#include "models/io/safe_paths.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>

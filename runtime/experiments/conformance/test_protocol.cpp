@@ -1,5 +1,6 @@
 #include "runtime/experiments/conformance/test_protocol.hpp"
 
+#include "runtime/bridge/python_protocol.hpp"
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
@@ -7,7 +8,6 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"
-#include "runtime/scenario/python/python_protocol.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/common_options.hpp"
 
 #include <string>

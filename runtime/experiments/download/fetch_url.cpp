@@ -1,6 +1,6 @@
 #include "runtime/experiments/download/fetch_url.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <curl/curl.h>
 #include <fmt/format.h>

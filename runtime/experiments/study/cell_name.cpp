@@ -1,6 +1,6 @@
 #include "runtime/experiments/study/cell_name.hpp"
 
-#include "models/io/safe_paths.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/experiments/study/study.hpp"
 
 #include <cctype>

@@ -1,7 +1,7 @@
 #include "runtime/experiments/study/run_study.hpp"
 
-#include "models/base/options.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/plan.hpp"

@@ -1,9 +1,9 @@
 #include "runtime/experiments/study/search_space.hpp"
 
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/random_stream.hpp"
 #include "messages/fwd.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
-#include "models/base/random_stream.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>

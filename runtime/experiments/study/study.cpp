@@ -1,7 +1,7 @@
 #include "runtime/experiments/study/study.hpp"
 
-#include "models/base/options.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/registry.hpp"
 #include "runtime/experiments/study/cell_name.hpp"
 #include "runtime/experiments/study/search_space.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"

@@ -1,14 +1,14 @@
 #include "runtime/experiments/study/study_executor.hpp"
 
-#include "models/base/options.hpp"
-#include "models/io/csv_text.hpp"
+#include "messages/base/csv_text.hpp"
+#include "messages/base/options.hpp"
 #include "models/tensor/threads.hpp"
-#include "runtime/experiments/runner/resume_run.hpp"
-#include "runtime/experiments/runner/run_scenario.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/run/resume_run.hpp"
+#include "runtime/run/run_scenario.hpp"
 
 #include <fmt/format.h>
 

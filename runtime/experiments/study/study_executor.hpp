@@ -1,9 +1,9 @@
 #pragma once
 
-#include "runtime/experiments/runner/external_observer.hpp"
-#include "runtime/experiments/runner/run_options.hpp"
 #include "runtime/experiments/study/run_study.hpp"
 #include "runtime/experiments/study/study_run.hpp"
+#include "runtime/run/external_observer.hpp"
+#include "runtime/run/run_options.hpp"
 
 #include <atomic>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "runtime/experiments/study/study_run.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/progress_unit.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/experiments/study/trials.hpp"
 

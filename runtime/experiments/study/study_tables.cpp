@@ -1,6 +1,6 @@
 #include "runtime/experiments/study/study_tables.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/report/report_table.hpp"
 
 #include <fmt/format.h>

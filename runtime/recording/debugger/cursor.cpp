@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/cursor.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/scenario/aliases.hpp"
 

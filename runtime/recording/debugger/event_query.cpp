@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/event_query.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/sql_text.hpp"
 #include "runtime/recording/format/recording_file.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/exports.hpp"
 
-#include "models/base/options.hpp"
-#include "models/io/csv_text.hpp"
+#include "messages/base/csv_text.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/gnuplot.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/format/printable.hpp"
 

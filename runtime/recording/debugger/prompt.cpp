@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/prompt.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/line_editor.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"

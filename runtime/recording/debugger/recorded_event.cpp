@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/recorded_event.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 
 #include <fmt/format.h>
 

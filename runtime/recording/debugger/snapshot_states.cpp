@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/snapshot_states.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 

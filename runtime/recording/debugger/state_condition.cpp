@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/state_condition.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/sql_text.hpp"

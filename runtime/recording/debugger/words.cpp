@@ -1,6 +1,6 @@
 #include "runtime/recording/debugger/words.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/recording/format/delta_codec.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <zstd.h>

@@ -1,6 +1,6 @@
 #include "runtime/recording/format/lock_probe.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 
@@ -32,7 +32,7 @@ std::optional<pid_t> lock_probe::find() const {
   // holds a lock on this byte range.
   constexpr off_t first_lock_byte = 0x40000000;
   constexpr off_t lock_bytes = 512;
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
   lock.l_start = first_lock_byte;

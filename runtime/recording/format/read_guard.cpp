@@ -1,7 +1,7 @@
 #include "runtime/recording/format/read_guard.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/recording/format/quantiles.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "runtime/recording/format/recording_file.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"

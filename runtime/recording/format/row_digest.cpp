@@ -1,6 +1,6 @@
 #include "runtime/recording/format/row_digest.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "runtime/recording/format/stored_snapshot.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 

@@ -1,7 +1,7 @@
 #include "runtime/recording/merge/merge.hpp"
 
 #include "actors/observation/event_sink.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/merge/async_io.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/merge/sharded_snapshot.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/types.hpp"
-#include "models/base/errors.hpp"
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/recording/format/query.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/divergence.hpp"
 
 #include "actors/observation/event_sink.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

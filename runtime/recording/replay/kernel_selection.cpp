@@ -1,6 +1,6 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/nets/numerics_revision.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 

@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/race.hpp"
 
 #include "actors/observation/event_sink.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"

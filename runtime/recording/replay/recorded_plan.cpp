@@ -1,6 +1,6 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/recording/format/query.hpp"

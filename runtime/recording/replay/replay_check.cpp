@@ -1,8 +1,8 @@
 #include "runtime/recording/replay/replay_check.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/query.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/recording/replay/replay_prefix.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
 #include "runtime/recording/replay/divergence.hpp"

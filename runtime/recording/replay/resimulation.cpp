@@ -1,6 +1,6 @@
 #include "runtime/recording/replay/resimulation.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/recording/replay/run_extension.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/overrides.hpp"
 

@@ -1,8 +1,8 @@
 #include "runtime/recording/store/latest_snapshot.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/recording/format/query.hpp"

@@ -3,7 +3,7 @@
 #include "actors/node/node_context.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_columns.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/recording/store/recording_level.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,6 +1,6 @@
 #include "runtime/recording/store/recording_shard.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/store/recording_writer.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/recording/format/lock_probe.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"

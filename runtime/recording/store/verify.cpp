@@ -1,7 +1,7 @@
 #include "runtime/recording/store/verify.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/fwd.hpp"
-#include "models/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/row_digest.hpp"
 #include "runtime/recording/format/schema.hpp"

@@ -1,9 +1,9 @@
 #include "runtime/recording/store/write_ahead_log.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 

@@ -1,8 +1,8 @@
 #include "runtime/reporting/landscape/grid_file.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"

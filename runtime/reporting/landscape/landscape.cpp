@@ -1,7 +1,7 @@
 #include "runtime/reporting/landscape/landscape.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/device_checksum.hpp"
 #include "models/training/landscape/plane_losses.hpp"
 #include "runtime/os/jobs.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/consensus/distance.hpp"
+#include "messages/base/errors.hpp"
+#include "models/rules/distance.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/final_models.hpp"

@@ -1,8 +1,8 @@
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/atomic_file.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "models/io/safetensors.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/weights_files.hpp"

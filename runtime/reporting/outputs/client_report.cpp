@@ -2,7 +2,7 @@
 
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/payload_tensor.hpp"
-#include "models/io/csv_text.hpp"
+#include "messages/base/csv_text.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"

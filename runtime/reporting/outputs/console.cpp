@@ -158,9 +158,10 @@ void console::draw_bar() {
                           0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
   auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
-  auto left = rate > 0 ? human_seconds(
-                static_cast<double>(run_.steps_total - steps_done_) / rate)
-                       : "?";
+  auto left = rate > 0
+                ? human_seconds(
+                    static_cast<double>(run_.steps_total - steps_done_) / rate)
+                : "?";
   auto speed = run_.unit == progress_unit::round
                  ? fmt::format("{:.2f} rounds/s", rate)
                  : fmt::format("{:.0f} steps/s", rate);

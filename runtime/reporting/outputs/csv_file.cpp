@@ -1,8 +1,8 @@
 #include "runtime/reporting/outputs/csv_file.hpp"
 
-#include "models/base/file_text.hpp"
-#include "models/base/options.hpp"
-#include "models/io/csv_text.hpp"
+#include "messages/base/csv_text.hpp"
+#include "messages/base/file_text.hpp"
+#include "messages/base/options.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "actors/node/node_context.hpp"
 #include "actors/observation/link_table.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 
 #include <fmt/format.h>

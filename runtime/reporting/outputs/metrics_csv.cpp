@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 
 #include "actors/observation/metric_columns.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

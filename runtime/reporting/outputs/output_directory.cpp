@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/safe_paths.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/chrono.h>

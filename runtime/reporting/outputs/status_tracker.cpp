@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/status_tracker.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "models/kernels/norms.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "runtime/reporting/report/chart.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/report/gnuplot_figure.hpp"
 
 #include <fmt/format.h>

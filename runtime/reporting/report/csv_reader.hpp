@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/io/csv_records.hpp"
+#include "messages/base/csv_records.hpp"
 
 #include <cstdint>
 #include <filesystem>

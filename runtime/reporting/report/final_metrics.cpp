@@ -45,9 +45,8 @@ std::vector<metrics_row> cost_rows(const finished_run& run) {
   auto rows = run.rows;
   if (run.unit != progress_unit::round)
     return rows;
-  std::ranges::stable_sort(rows, {}, [](const metrics_row& x) {
-    return std::pair{x.time, x.node};
-  });
+  std::ranges::stable_sort(
+    rows, {}, [](const metrics_row& x) { return std::pair{x.time, x.node}; });
   std::map<node_id, uint64_t> sent;
   uint64_t total = 0;
   std::vector<metrics_row> result;

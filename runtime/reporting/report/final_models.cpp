@@ -1,7 +1,7 @@
 #include "runtime/reporting/report/final_models.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/consensus/distance.hpp"
+#include "messages/base/errors.hpp"
+#include "models/rules/distance.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/report/snapshot_vector.hpp"

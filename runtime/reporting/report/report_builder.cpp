@@ -1,6 +1,6 @@
 #include "runtime/reporting/report/report_builder.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/report/event_statistics.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/protocol_curves.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/reporting/report/report_table.hpp"
 
-#include "models/base/options.hpp"
-#include "models/io/csv_text.hpp"
+#include "messages/base/csv_text.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"

@@ -1,8 +1,8 @@
 #include "runtime/reporting/report/run_reader.hpp"
 
 #include "actors/observation/metric_columns.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/file_text.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/recording/format/query.hpp"

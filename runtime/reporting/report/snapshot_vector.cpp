@@ -1,6 +1,6 @@
 #include "runtime/reporting/report/snapshot_vector.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 
 #include <ATen/ops/empty.h>

@@ -1,6 +1,6 @@
 #include "runtime/reporting/report/time_section.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/report/gnuplot_figure.hpp"
 #include "runtime/reporting/report/markup.hpp"
 #include "runtime/reporting/report/page_sections.hpp"

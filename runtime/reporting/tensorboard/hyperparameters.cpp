@@ -1,7 +1,7 @@
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.pb.h"
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
 #include "runtime/scenario/aliases.hpp"

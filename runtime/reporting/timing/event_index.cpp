@@ -1,6 +1,6 @@
 #include "runtime/reporting/timing/event_index.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 
 #include <fmt/format.h>

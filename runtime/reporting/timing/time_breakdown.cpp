@@ -1,6 +1,6 @@
 #include "runtime/reporting/timing/time_breakdown.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

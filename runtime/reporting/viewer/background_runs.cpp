@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/background_runs.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
 #include <fmt/format.h>

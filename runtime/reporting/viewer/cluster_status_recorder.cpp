@@ -1,7 +1,7 @@
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"
 
 #include "actors/observation/metric_columns.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/format/schema.hpp"
 

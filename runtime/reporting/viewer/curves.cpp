@@ -1,7 +1,7 @@
 #include "runtime/reporting/viewer/curves.hpp"
 
 #include "actors/observation/metric_columns.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/viewer/derived_metrics.hpp"

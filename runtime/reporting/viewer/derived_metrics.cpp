@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"

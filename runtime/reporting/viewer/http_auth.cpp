@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/http_auth.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 #include <openssl/crypto.h>

@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 

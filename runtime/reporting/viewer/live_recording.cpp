@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/live_recording.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 
 #include <charconv>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/predictions.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/training/classification.hpp"
 #include "runtime/engine/cluster.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/run_overview.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/task_options.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/view_api.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 #include "runtime/reporting/viewer/run_overview.hpp"

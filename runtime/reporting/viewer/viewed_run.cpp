@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/viewed_run.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/words.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/viewer.hpp"
 
-#include "models/base/options.hpp"
+#include "messages/base/options.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 #include "runtime/os/scratch_directory.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/control/child_process.hpp"
 #include "runtime/os/common_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"

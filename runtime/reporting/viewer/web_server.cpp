@@ -1,6 +1,6 @@
 #include "runtime/reporting/viewer/web_server.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/http/http_server.hpp"
 #include "runtime/reporting/viewer/embedded_assets.hpp"
 #include "runtime/reporting/viewer/http_auth.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "messages/base/errors.hpp"
 #include "messages/types.hpp"
-#include "models/base/errors.hpp"
 
 #include <caf/actor_system_config.hpp>
 

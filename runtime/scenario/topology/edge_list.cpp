@@ -1,7 +1,7 @@
 #include "runtime/scenario/topology/edge_list.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/pinned_file.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/pinned_file.hpp"
 
 #include <fmt/format.h>
 
@@ -113,9 +113,10 @@ void check_node_ids(const std::vector<listed_edge>& edges, int64_t nodes,
   auto is_consecutive = !ids.empty() && *ids.rbegin() == std::ssize(ids) - 1;
   auto advice
     = !is_consecutive ? std::string{relabel_advice}
-      : is_declared   ? fmt::format(
-            "set the count in the file and nodes.count to {}", ids.size())
-                    : fmt::format("set nodes.count = {}", ids.size());
+      : is_declared
+        ? fmt::format("set the count in the file and nodes.count to {}",
+                      ids.size())
+        : fmt::format("set nodes.count = {}", ids.size());
   auto is_beyond
     = [nodes](const listed_edge& x) { return std::max(x.from, x.to) >= nodes; };
   if (auto x = std::ranges::find_if(edges, is_beyond); x != edges.end()) {

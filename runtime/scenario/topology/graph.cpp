@@ -1,6 +1,6 @@
 #include "runtime/scenario/topology/graph.hpp"
 
-#include "models/consensus/mixing.hpp"
+#include "models/mixing/mixing.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "models/base/options.hpp"
-#include "models/base/random_stream.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/options.hpp"
+#include "messages/base/random_stream.hpp"
+#include "messages/base/registry.hpp"
 
 #include <cstdint>
 #include <vector>

@@ -4,8 +4,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/links/delay_injector.hpp"
-#include "models/base/errors.hpp"
-#include "models/base/time_trace.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/time_trace.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

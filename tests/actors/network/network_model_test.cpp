@@ -4,7 +4,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/network/network_model.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 
 #include <cmath>

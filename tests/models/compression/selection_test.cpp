@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/compression/packed_indices.hpp"
 #include "models/compression/selection.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/image_dataset.hpp"
 #include "models/io/safetensors.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/row_dataset.hpp"
 #include "tests/models/data/partition_support.hpp"
 

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/checksums.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/checksums.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
 #include "tests/models/io/support.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/optim/optimizer.hpp"
 #include "models/tensor/random_state.hpp"

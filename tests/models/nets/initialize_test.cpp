@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "tests/models/nets/support.hpp"
 
 #include <ATen/ops/equal.h>

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/nets/least_squares.hpp"
 #include "models/nets/logistic.hpp"
 #include "models/nets/mlp.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/nets/least_squares.hpp"
 #include "models/nets/net_summary.hpp"
 #include "models/nets/resnet.hpp"

@@ -5,8 +5,8 @@
 #include "tests/support/memory_state.hpp"
 #include "tests/support/set_options.hpp"
 
-#include "models/consensus/averaging.hpp"
 #include "models/optim/optimizer.hpp"
+#include "models/rules/averaging.hpp"
 
 #include <ATen/ops/arange.h>
 #include <ATen/ops/empty_like.h>

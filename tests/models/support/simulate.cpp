@@ -1,14 +1,14 @@
 #include "tests/models/support/simulation.hpp"
 
-#include "models/consensus/averaging.hpp"
-#include "models/consensus/c_admm.hpp"
-#include "models/consensus/gossip.hpp"
-#include "models/consensus/isvr.hpp"
-#include "models/consensus/pdmm_sgd.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/optim/adam.hpp"
 #include "models/optim/lars.hpp"
 #include "models/optim/sgd.hpp"
+#include "models/rules/averaging.hpp"
+#include "models/rules/c_admm.hpp"
+#include "models/rules/gossip.hpp"
+#include "models/rules/isvr.hpp"
+#include "models/rules/pdmm_sgd.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/zeros_like.h>

@@ -1,17 +1,17 @@
 #include "tests/models/support/simulation.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "models/compression/selection.hpp"
 #include "models/compression/sparse_indexing.hpp"
-#include "models/consensus/averaging.hpp"
-#include "models/consensus/d_squared.hpp"
-#include "models/consensus/elastic.hpp"
-#include "models/consensus/mixing.hpp"
 #include "models/kernels/difference.hpp"
+#include "models/mixing/mixing.hpp"
 #include "models/optim/adam.hpp"
 #include "models/optim/delayed_nesterov.hpp"
 #include "models/optim/outer_step.hpp"
 #include "models/optim/sgd.hpp"
+#include "models/rules/averaging.hpp"
+#include "models/rules/d_squared.hpp"
+#include "models/rules/elastic.hpp"
 
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/zeros_like.h>

@@ -1,7 +1,7 @@
 // Protocols that must fail the conformance suite.
 
 #include "actors/protocols/base/peer_protocol.hpp"
-#include "models/consensus/averaging.hpp"
+#include "models/rules/averaging.hpp"
 #include "runtime/scenario/plugin/plugin.hpp"
 
 #include <chrono>

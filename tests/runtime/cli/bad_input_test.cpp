@@ -128,11 +128,10 @@ TEST_CASE("unknown components are rejected with a list of valid names",
 }
 
 TEST_CASE("an option the protocol does not have is rejected", "[bad_input]") {
-  check_scenario(
-    "[protocol]\nname = \"dsgd\"\nwarp = 9\n",
-    "scenario.toml:3:1: unknown key 'protocol.warp'; valid keys: "
-    "aggregation, clip_iterations, clip_radius, compressor, "
-    "consensus_step_size, mix, name, trim");
+  check_scenario("[protocol]\nname = \"dsgd\"\nwarp = 9\n",
+                 "scenario.toml:3:1: unknown key 'protocol.warp'; valid keys: "
+                 "aggregation, clip_iterations, clip_radius, compressor, "
+                 "consensus_step_size, mix, name, trim");
 }
 
 TEST_CASE("a graph that is not connected is rejected", "[bad_input]") {

@@ -3,7 +3,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "runtime/scenario/plugin/components.hpp"

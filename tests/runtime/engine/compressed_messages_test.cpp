@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/writer.hpp"

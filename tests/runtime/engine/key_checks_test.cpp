@@ -2,7 +2,8 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

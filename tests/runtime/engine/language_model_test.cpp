@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/io/weights.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/parameter_shards.hpp"
 #include "tests/models/nets/support.hpp"

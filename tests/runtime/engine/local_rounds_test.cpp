@@ -5,7 +5,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/run_estimate.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

@@ -3,6 +3,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "models/optim/sgd.hpp"
 #include "models/training/gradient.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 

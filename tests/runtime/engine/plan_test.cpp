@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/device.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

@@ -1,5 +1,6 @@
 #include "tests/support/catch.hpp"
 
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/commands/commands.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/debugger/table.hpp"
 

@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/commands/commands.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/io/atomic_file.hpp"
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/exports.hpp"
 #include "runtime/recording/debugger/gnuplot.hpp"
 #include "runtime/recording/debugger/series.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/commands/commands.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/options.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/table.hpp"
 

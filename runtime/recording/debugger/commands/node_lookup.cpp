@@ -1,7 +1,7 @@
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/registry.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 
 #include <fmt/format.h>
 

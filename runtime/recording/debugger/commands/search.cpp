@@ -3,7 +3,7 @@
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/state_condition.hpp"

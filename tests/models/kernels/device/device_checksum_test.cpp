@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/far_device.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "models/kernels/device/device_checksum.hpp"
 
 #include <ATen/ops/arange.h>

@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/far_device.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/data/device_samples.hpp"
 #include "models/data/image_dataset.hpp"
 #include "models/data/row_dataset.hpp"

@@ -80,10 +80,7 @@ TEST_CASE("a kernel counts in each of its ranges", "[kernels]") {
       [](auto a, auto b) { return a != b; }, take);
     caps::counting_pass(
       ranges, caps::into(y), caps::from(x, y),
-      [](auto a, auto b) {
-        return std::tuple{a + b, a == b};
-      },
-      take);
+      [](auto a, auto b) { return std::tuple{a + b, a == b}; }, take);
     result.push_back(static_cast<int64_t>(1e6 * y.cpu().sum().item<double>()));
     return result;
   };

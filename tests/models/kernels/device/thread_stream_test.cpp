@@ -2,7 +2,7 @@
 #include "tests/support/far_device.hpp"
 #include "tests/support/stream_order.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "models/kernels/device/thread_stream.hpp"
 
 #include <ATen/ops/ones.h>

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/actors.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "runtime/cluster/transport/clock_offset_estimator.hpp"
 #include "runtime/cluster/transport/latency_histogram.hpp"
 #include "tests/messages/support.hpp"

@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/actors.hpp"
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
 #include "tests/messages/support.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/experiments/study/run_study.hpp"
 #include "runtime/experiments/study/study.hpp"
 #include "runtime/reporting/outputs/sample.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/exports.hpp"
 #include "runtime/recording/debugger/gnuplot.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"

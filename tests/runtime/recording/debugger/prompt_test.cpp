@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/line_editor.hpp"
 #include "runtime/recording/debugger/prompt.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
-#include "models/base/random_stream.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/random_stream.hpp"
 #include "runtime/recording/format/delta_codec.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
 
 #include <cmath>

@@ -1,6 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
+#include "runtime/engine/built_in_components.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/store/recording_budget.hpp"

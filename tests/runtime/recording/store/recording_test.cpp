@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/checksums.hpp"
+#include "messages/base/checksums.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 #include <fmt/format.h>

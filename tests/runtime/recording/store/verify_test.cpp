@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/random_stream.hpp"
+#include "messages/base/random_stream.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"

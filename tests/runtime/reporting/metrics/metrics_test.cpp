@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 #include "runtime/reporting/metrics/metrics_server.hpp"

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 #include "tests/runtime/support/event_reader.hpp"
 #include "tests/support/files.hpp"

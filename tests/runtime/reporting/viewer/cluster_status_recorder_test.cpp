@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"

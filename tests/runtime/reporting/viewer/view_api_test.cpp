@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/viewer/view_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/base/errors.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/reporting/viewer/http_auth.hpp"
 #include "runtime/reporting/viewer/web_server.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "models/consensus/mixing.hpp"
+#include "models/mixing/mixing.hpp"
 #include "runtime/scenario/topology/graph.hpp"
 #include "tests/support/set_options.hpp"
 

@@ -1,0 +1,91 @@
+#include "messages/base/atomic_file.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+namespace caps {
+
+namespace {
+
+error refused(const char* what, const std::filesystem::path& path) {
+  return error(
+    fmt::format("cannot {} {}: {}", what, path.string(), std::strerror(errno)));
+}
+
+/// Calls `sync` on a directory. `fsync` makes its entries durable.
+void sync_directory(const std::filesystem::path& folder, int (*sync)(int)) {
+  auto path = folder.empty() ? std::filesystem::path{"."} : folder;
+  auto descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0)
+    throw refused("open", path);
+  auto failed = sync(descriptor) != 0;
+  ::close(descriptor);
+  if (failed)
+    throw refused("sync", path);
+}
+
+} // namespace
+
+void sync_file_system(const std::filesystem::path& folder) {
+  sync_directory(folder, ::syncfs);
+}
+
+atomic_file::atomic_file(std::filesystem::path path)
+  : path_(std::move(path)), temporary_(path_) {
+  temporary_ += temporary_suffix;
+  descriptor_ = create_file(temporary_);
+  if (descriptor_ < 0)
+    throw refused("create", temporary_);
+}
+
+atomic_file::~atomic_file() {
+  close();
+  if (!committed_)
+    ::unlink(temporary_.c_str());
+}
+
+void atomic_file::write(std::span<const std::byte> bytes) {
+  while (!bytes.empty()) {
+    auto n = ::write(descriptor_, bytes.data(), bytes.size());
+    if (n < 0 && errno == EINTR)
+      continue;
+    if (n < 0)
+      throw refused("write", temporary_);
+    bytes = bytes.subspan(static_cast<size_t>(n));
+  }
+}
+
+void atomic_file::commit(fsync_mode when) {
+  if (when == fsync_mode::now && ::fsync(descriptor_) != 0)
+    throw refused("sync", temporary_);
+  close();
+  if (std::rename(temporary_.c_str(), path_.c_str()) != 0)
+    throw refused("rename", temporary_);
+  committed_ = true;
+  if (when == fsync_mode::now)
+    sync_directory(path_.parent_path(), ::fsync);
+}
+
+void atomic_file::close() noexcept {
+  if (descriptor_ >= 0)
+    ::close(descriptor_);
+  descriptor_ = -1;
+}
+
+void write_file(const std::filesystem::path& file, std::string_view content,
+                fsync_mode when) {
+  atomic_file out{file};
+  out.write(std::as_bytes(std::span{content}));
+  out.commit(when);
+}
+
+} // namespace caps

@@ -1,0 +1,15 @@
+#include "messages/base/exception_message.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+std::string message_of(const std::exception& e) {
+  std::string result = e.what();
+  // The stack trace starts with one of two markers.
+  result.resize(std::min({result.size(), result.find("\nException raised from"),
+                          result.find("\nframe #")}));
+  return result;
+}
+
+} // namespace caps

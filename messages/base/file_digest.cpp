@@ -1,0 +1,51 @@
+#include "messages/base/file_digest.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/base/file_text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/evp.h>
+
+#include <array>
+#include <filesystem>
+#include <span>
+
+namespace caps {
+
+void file_digest::describe(option_visitor& visitor, std::string_view name,
+                           std::string_view file_option,
+                           const std::string& file) {
+  std::error_code unknown;
+  if (value_.empty() && std::filesystem::is_regular_file(file, unknown))
+    if (auto content = text_of_file(file); !content.empty())
+      value_ = sha256_text(content);
+  visitor.text(name, value_,
+               fmt::format("expected SHA-256 of {}, as sha256sum prints it; "
+                           "empty: accept any content",
+                           file_option));
+  if (file.empty())
+    visitor.contradicts(name, fmt::format("{} is not set", file_option));
+}
+
+void file_digest::check(std::string_view content,
+                        const std::string& file) const {
+  if (value_.empty() || content.empty())
+    return; // unreadable files are reported elsewhere
+  if (auto found = sha256_text(content); found != value_)
+    throw input_error(fmt::format(
+      "{}: content does not match the scenario: its SHA-256 is {}, expected {}",
+      file, found, value_));
+}
+
+std::string sha256_text(std::string_view content) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> bytes{};
+  unsigned int size = 0;
+  if (EVP_Digest(content.data(), content.size(), bytes.data(), &size,
+                 EVP_sha256(), nullptr)
+      != 1)
+    throw error("OpenSSL cannot compute SHA-256");
+  return fmt::format("{:02x}", fmt::join(std::span{bytes}.first(size), ""));
+}
+
+} // namespace caps

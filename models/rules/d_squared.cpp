@@ -1,0 +1,29 @@
+#include "models/rules/d_squared.hpp"
+
+#include "models/kernels/fused_pass.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void d_squared(const at::Tensor& weights, const at::Tensor& local,
+               const at::Tensor& memory, const at::Tensor& half) {
+  fused_pass(into(half, memory), from(weights, local, memory),
+             [](auto x, auto s, auto before) {
+               return std::make_tuple(s + (x - before), s);
+             });
+}
+
+void check_d_squared(const mixing_matrix& weights) {
+  check_doubly_stochastic(weights);
+  check_symmetric(weights);
+  auto smallest = smallest_eigenvalue(weights);
+  // An even ring with weights 1/3 has an eigenvalue of exactly -1/3.
+  if (!(smallest > -1.0 / 3 + 1e-9))
+    throw input_error(fmt::format(
+      "the mixing matrix has the eigenvalue {:.6g}, but D^2 requires all "
+      "eigenvalues above -1/3; set topology.lazy = true to use (I + W)/2",
+      smallest));
+}
+
+} // namespace caps

@@ -1,0 +1,15 @@
+#include "models/rules/gradient_tracking.hpp"
+
+#include "models/kernels/fused_pass.hpp"
+
+namespace caps {
+
+void track_gradient(const at::Tensor& mixed, const at::Tensor& gradient,
+                    const at::Tensor& previous, const at::Tensor& tracker) {
+  fused_pass(into(tracker, previous), from(mixed, gradient, previous),
+             [](auto y, auto g, auto before) {
+               return std::make_tuple(y + (g - before), g);
+             });
+}
+
+} // namespace caps

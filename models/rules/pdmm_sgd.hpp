@@ -1,0 +1,56 @@
+#pragma once
+
+#include "models/rules/dual_edge.hpp"
+#include "models/tensor/parameter_layout.hpp"
+
+namespace caps {
+
+/// Options of `pdmm_sgd` and `admm_sgd`; the defaults are the published ones.
+struct pdmm_sgd_options {
+  /// Reference inverse learning rate, mu_0.
+  double mu = 200;
+  /// Weight of the duals at learning rate 1/mu. The effective weight scales
+  /// with the inverse learning rate.
+  double eta = 1;
+  /// Weight of the proximal term. If 0, neighbors need not send their
+  /// parameters.
+  double rho = 0.1;
+};
+
+/// Throws `input_error` unless mu and eta are positive and rho is not
+/// negative, all finite.
+void check(const pdmm_sgd_options& options, double learning_rate);
+
+/// Edge sign a_ij: +1 for i < j, else -1.
+constexpr double pdmm_sgd_sign(int64_t i, int64_t j) {
+  return i < j ? 1 : -1;
+}
+
+/// Applies one step of PDMM-SGD (Niwa et al., "Edge-consensus learning: deep
+/// learning on P2P networks with nonhomogeneous data", KDD 2020) at a node with
+/// E neighbors:
+///
+///     m = 1/lr,  e = m eta/mu,  s = sqrt(fan_in) of each parameter
+///     w = (m w - g + sum_j (s e/E) a_ij z_ij + sum_j (s rho/E) r_j)
+///         / (m + s (e + rho))
+///
+/// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. If rho > 0, the
+/// caller must send w too. Without neighbors, this is an SGD step. Makes one
+/// pass over tensors of shape [P].
+/// @param next output; may alias `weights`
+/// @throws input_error if an option is out of range or the learning rate is not
+///   positive
+/// @throws error if the tensors do not match the layout
+void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
+              const parameter_layout& layout, const at::Tensor& weights,
+              const at::Tensor& gradient, std::span<const dual_edge> edges,
+              const at::Tensor& next);
+
+/// Like `pdmm_sgd`, but sums the averaged duals instead of z_ij. Outgoing duals
+/// still use z_ij.
+void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
+              const parameter_layout& layout, const at::Tensor& weights,
+              const at::Tensor& gradient, std::span<const dual_edge> edges,
+              const at::Tensor& next);
+
+} // namespace caps

@@ -1,0 +1,40 @@
+# The C++ side of Python workers, which run users' tasks and protocols.
+caps_library(bridge OPTIMIZE -O1
+  LINK caps::scenario)
+
+caps_sources(bridge GROUP protocols
+  method_call.cpp
+  protocol_class.cpp
+  protocol_worker.cpp
+  python_federated.cpp
+  python_peer.cpp
+  python_protocol.cpp
+  shared_arena.cpp)
+
+caps_sources(bridge GROUP tasks
+  python_task.cpp
+  python_worker.cpp
+  worker_channel.cpp
+  worker_pool.cpp)
+
+# The program embeds the worker's code, so the two always match and tasks and
+# protocols run without the Python package.
+set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
+set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
+set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
+set(worker_files
+  __init__.py checkpoint.py data.py declarations.py errors.py generators.py
+  hidden_state.py inventory.py loading.py node_link.py objective.py
+  protocol_worker.py reproducibility.py roles.py slots.py tensors.py
+  torchscript.py vectors.py wire.py worker.py)
+list(TRANSFORM worker_files PREPEND _worker/)
+list(APPEND worker_files nodes.py protocol.py task.py)
+list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
+add_custom_command(OUTPUT ${archive}
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"
+    -P ${embed}
+  DEPENDS ${embed} ${worker_paths}
+  WORKING_DIRECTORY ${package}
+  VERBATIM)
+target_sources(caps_bridge PRIVATE ${archive})
+set_source_files_properties(${archive} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,0 +1,84 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+#include "runtime/bridge/protocol_worker.hpp"
+#include "runtime/bridge/python_protocol.hpp"
+
+#include <initializer_list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace caps {
+
+/// A Python protocol class with the options of one scenario. Calls are
+/// thread-safe.
+class protocol_class {
+public:
+  protocol_class(std::shared_ptr<protocol_worker> worker,
+                 python_protocol_source source);
+
+  const std::string& name() const noexcept { return name_; }
+
+  /// Declares the options, and instantiates the class with their values.
+  /// @throws input_error if the class refuses them or is invalid
+  void describe(option_visitor& visitor);
+
+  /// A trait of the instance, by the name of its attribute.
+  /// @pre `describe` was called, as for the functions below
+  const nlohmann::json& trait(const std::string& name) const {
+    return instance_.at(name);
+  }
+
+  /// The state that an attribute of the instance declares.
+  std::vector<state_field> state(const std::string& attribute) const;
+
+  /// Whether the class overrides a method of its base class.
+  bool overrides(std::string_view method) const;
+
+  /// Starts the worker if necessary, so that the first step need not wait.
+  void start() const;
+
+  /// Runs a method that returns nothing.
+  /// @param position identifies the call within the run; seeds its generators
+  void run(method_call& call, const node_context& node,
+           std::initializer_list<int64_t> position) const;
+
+  /// Like `run`, for a method that returns a message.
+  named_values message(method_call& call, const node_context& node,
+                       std::initializer_list<int64_t> position) const;
+
+  /// Runs the method "validate".
+  void validate(const node_setting& node) const;
+
+private:
+  struct option {
+    /// An entry of "options" in the worker's description.
+    const nlohmann::json* declaration;
+    std::variant<bool, int64_t, double, std::string> value;
+  };
+
+  void configure();
+  void use_worker(
+    const std::function<void(worker_channel&, shared_arena&)>& job) const;
+  named_values invoke(method_call& call, uint64_t seed, bool returns) const;
+
+  std::shared_ptr<protocol_worker> worker_;
+  python_protocol_source source_;
+  std::string name_;
+  std::vector<option> options_;
+  /// The options of `instance_`, as a JSON object.
+  std::string configuration_;
+  /// The worker's reply to "configure".
+  nlohmann::json instance_;
+  /// Once the worker is lost, other nodes fail at once instead of in turn.
+  mutable std::optional<worker_lost_error> loss_;
+  /// By method; see `method_call::run`.
+  mutable std::map<std::string, std::vector<std::string>> first_reads_;
+  mutable std::mutex mutex_;
+};
+
+} // namespace caps

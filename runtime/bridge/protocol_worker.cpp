@@ -1,0 +1,80 @@
+#include "runtime/bridge/protocol_worker.hpp"
+
+#include "messages/base/file_text.hpp"
+#include "runtime/scenario/task_options.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+std::shared_ptr<protocol_worker>
+protocol_worker::of(const std::string& entry_point, duration timeout) {
+  // Commands parse a scenario many times, and importing PyTorch takes seconds.
+  static std::mutex mutex;
+  static std::map<std::pair<std::string, std::string>,
+                  std::shared_ptr<protocol_worker>>
+    workers;
+  auto file = entry_point_file(entry_point);
+  std::error_code unknown;
+  auto is_file = std::filesystem::is_regular_file(file, unknown);
+  std::lock_guard lock{mutex};
+  auto& result = workers[{entry_point, is_file ? text_of_file(file) : ""}];
+  if (result == nullptr)
+    result = std::make_shared<protocol_worker>(entry_point, timeout);
+  return result;
+}
+
+protocol_worker::protocol_worker(std::string entry_point, duration timeout)
+  : entry_point_(std::move(entry_point)),
+    load_timeout_(timeout.count() == 0
+                    ? timeout
+                    : std::max<duration>(timeout, std::chrono::minutes{2})),
+    description_(start()) {}
+
+protocol_worker::~protocol_worker() {
+  abandon_if_inherited();
+}
+
+nlohmann::json protocol_worker::start() {
+  worker_message request, reply;
+  request.fields["entry_point"] = entry_point_;
+  retry_on_worker_exit([&] {
+    auto started = std::make_unique<process>();
+    reply = started->channel.call("load", request, load_timeout_);
+    process_ = std::move(started);
+  });
+  parent_ = ::getpid();
+  return std::move(reply.fields);
+}
+
+/// The destructor of `process` would end the worker of the parent process.
+void protocol_worker::abandon_if_inherited() noexcept {
+  if (parent_ != ::getpid())
+    std::ignore = process_.release();
+}
+
+void protocol_worker::use(
+  const std::function<void(worker_channel&, shared_arena&)>& job) {
+  std::lock_guard lock{mutex_};
+  abandon_if_inherited();
+  retry_on_worker_exit([&] {
+    if (process_ == nullptr && start() != description_) {
+      process_.reset();
+      throw input_error("the code of protocol.python has changed since it was "
+                        "loaded; do not edit it during a run");
+    }
+    try {
+      job(process_->channel, process_->arena);
+    } catch (const worker_lost_error&) {
+      process_.reset();
+      throw;
+    }
+  });
+}
+
+} // namespace caps

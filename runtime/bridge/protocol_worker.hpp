@@ -1,0 +1,53 @@
+#pragma once
+
+#include "runtime/bridge/method_call.hpp"
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <sys/types.h>
+
+namespace caps {
+
+/// The Python process that runs one protocol class for all nodes and runs of
+/// this process. It holds no state, so it is replaced if it was lost, or was
+/// inherited through `fork`. Thread-safe; calls are serialized.
+class protocol_worker {
+public:
+  using duration = std::chrono::nanoseconds;
+
+  /// Returns the worker of "file.py:Class" or "module:Class". The first use of
+  /// a file's content starts it. Throws like `worker_channel::call`.
+  static std::shared_ptr<protocol_worker> of(const std::string& entry_point,
+                                             duration timeout);
+
+  protocol_worker(std::string entry_point, duration timeout);
+  ~protocol_worker();
+
+  /// The reply to "load"; see _worker/protocol_worker.py.
+  const nlohmann::json& description() const noexcept { return description_; }
+
+  /// Calls `job` with exclusive use of a running process, under
+  /// `retry_on_worker_exit`.
+  void use(const std::function<void(worker_channel&, shared_arena&)>& job);
+
+private:
+  struct process {
+    shared_arena arena;
+    worker_channel channel{worker_role::protocol, arena.file()};
+  };
+
+  /// Returns the description.
+  nlohmann::json start();
+  void abandon_if_inherited() noexcept;
+
+  std::string entry_point_;
+  duration load_timeout_;
+  std::mutex mutex_;
+  std::unique_ptr<process> process_;
+  pid_t parent_ = -1;
+  nlohmann::json description_;
+};
+
+} // namespace caps

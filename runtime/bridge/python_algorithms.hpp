@@ -1,0 +1,82 @@
+#pragma once
+
+#include "runtime/bridge/protocol_class.hpp"
+
+#include <memory>
+#include <utility>
+
+// The C++ protocol interfaces, implemented by calls of a Python class.
+
+namespace caps {
+
+/// Returns a `peer_algorithm` for a subclass of `caps_runtime.PeerProtocol`.
+std::unique_ptr<protocol_factory>
+make_python_peer(std::unique_ptr<protocol_class> code);
+
+/// Returns a `federated_algorithm` for a subclass of
+/// `caps_runtime.FederatedProtocol`.
+std::unique_ptr<protocol_factory>
+make_python_federated(std::unique_ptr<protocol_class> code);
+
+/// Implements the functions that both interfaces have.
+template <class Algorithm>
+class python_algorithm : public Algorithm {
+public:
+  explicit python_algorithm(std::unique_ptr<protocol_class> code)
+    : Algorithm(code->name()), code_(std::move(code)) {}
+
+  void options(option_visitor& visitor) override { code_->describe(visitor); }
+
+  void validate(const node_setting& node) const override {
+    code_->validate(node);
+  }
+
+  std::unique_ptr<protocol> make(node_context& node) const override {
+    code_->start();
+    return Algorithm::make(node);
+  }
+
+protected:
+  using access = method_call::access;
+
+  std::unique_ptr<protocol_class> code_;
+};
+
+/// Offers the members of `Node` in nodes.py, and returns its attributes.
+template <class Node>
+nlohmann::json bind_node(method_call& call, Node& node) {
+  using json = nlohmann::json;
+  using result = method_call::result;
+  call.bind(
+    "node.weights", [&] { return node.weights(); },
+    [&](const at::Tensor& x) { node.set_weights(x); });
+  call.define("optimizer_step", [&](const json&, const named_values& x) {
+    node.optimizer_step(x["direction"]);
+    return result{};
+  });
+  call.define_query("layout", [&](const json&, const named_values&) {
+    auto shapes = json::array();
+    for (const auto& x : node.context().parameters().layout().entries())
+      shapes.push_back(json::array({x.name, x.shape}));
+    return result{.value = std::move(shapes)};
+  });
+  call.define_query("shared_seed", [&](const json& x, const named_values&) {
+    auto purpose = x.at("purpose").get<std::string>();
+    return result{.value = node.context().shared_seed(purpose)};
+  });
+  json attributes;
+  attributes["id"] = node.id();
+  attributes["learning_rate"] = node.learning_rate();
+  attributes["state"] = call.bind("node.state", node.state());
+  return attributes;
+}
+
+/// Offers `node.gradient`.
+inline void bind_gradient(method_call& call, node_context& node) {
+  auto& gradient = node.parameters().gradient();
+  call.bind(
+    "node.gradient", [&] { return gradient.read(); },
+    [&](const at::Tensor& x) { gradient.adopt(x); });
+}
+
+} // namespace caps

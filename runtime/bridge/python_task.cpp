@@ -1,0 +1,276 @@
+#include "runtime/bridge/python_task.hpp"
+
+#include "models/data/private_data.hpp"
+#include "runtime/bridge/remote_dataset.hpp"
+#include "runtime/bridge/worker_pool.hpp"
+#include "runtime/scenario/parameter_roles.hpp"
+
+#include <fmt/format.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <functional>
+#include <numeric>
+#include <sstream>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+std::vector<named_tensor> tensors_of_batch(const batch& x) {
+  return {{"input", x.input}, {"target", x.target}};
+}
+
+/// Refers to samples by index if the worker has them, and otherwise attaches
+/// the result of `gather()`.
+template <class Gather>
+worker_message batch_request(const dataset& data,
+                             std::span<const int64_t> samples, uint64_t seed,
+                             Gather gather) {
+  worker_message result;
+  result.fields["seed"] = seed;
+  if (const auto* remote = dynamic_cast<const remote_dataset*>(&data)) {
+    result.fields["split"] = remote->split();
+    result.fields["samples"] = samples;
+  } else {
+    result.tensors = tensors_of_batch(gather());
+  }
+  return result;
+}
+
+/// Reads a `gradient_summary` or `evaluation_sum`, except for its sample count.
+/// The values come as a tensor, because JSON has no NaN.
+template <class Scores>
+Scores scores_of_reply(const worker_message& reply) {
+  Scores result;
+  const auto* value = reply.tensor("values").data_ptr<double>();
+  result.loss = *value++;
+  for (const auto& name : reply.fields.at("metrics"))
+    result.metrics[name.get<std::string>()] = *value++;
+  reply.fields.at("correct").get_to(result.correct);
+  return result;
+}
+
+bool have_same_bits(const at::Tensor& host, const at::Tensor& other) {
+  return std::memcmp(host.data_ptr(), other.to(host.options()).data_ptr(),
+                     host.nbytes())
+         == 0;
+}
+
+class python_task final : public task {
+public:
+  python_task(task_description description, python_worker_config config,
+              std::unique_ptr<python_worker> first)
+    : task(std::move(description)), pool_(std::move(config), std::move(first)) {
+  }
+
+  void reserve(size_t threads) const override { pool_.reserve(threads); }
+
+  gradient_summary gradient(gradient_tensors& tensors,
+                            const gradient_request& request) const override {
+    auto message
+      = batch_request(request.data, request.samples, request.dropout_seed, [&] {
+          return request.gather(tensors.weights.options().device(at::kCPU));
+        });
+    gradient_summary result;
+    pool_.run("gradient", [&](python_worker& worker) {
+      worker.assign(tensors.weights, tensors.buffers);
+      auto reply = worker.call("gradient", message);
+      result = scores_of_reply<gradient_summary>(reply);
+      auto count = reply.fields.at("count").get<double>();
+      result.samples = static_cast<int64_t>(std::ceil(count));
+      if (count != result.weight())
+        result.fractional_count = count;
+      tensors.gradient.copy_(worker.gradient());
+      if (layout().buffer_numel() > 0)
+        tensors.buffers.copy_(worker.buffers());
+      if (!have_same_bits(worker.weights(), tensors.weights))
+        tensors.weights
+          = worker.weights().clone().to(tensors.weights.options());
+    });
+    return result;
+  }
+
+  evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
+                          const dataset& data, std::span<const int64_t> samples,
+                          int64_t top) const override {
+    if (samples.empty())
+      return {};
+    auto message = batch_request(
+      data, samples, static_cast<uint64_t>(samples.front()),
+      [&] { return data.gather(samples, weights.scalar_type()); });
+    message.fields["top"] = top;
+    auto reply = query("evaluate", weights, buffers, message);
+    auto result = scores_of_reply<evaluation_sum>(reply);
+    reply.fields.at("count").get_to(result.count);
+    return result;
+  }
+
+  model_prediction predict(const at::Tensor& weights, const at::Tensor& buffers,
+                           const batch& samples) const override {
+    auto reply = query("predict", weights, buffers,
+                       {.tensors = tensors_of_batch(samples)});
+    return {reply.tensor("output"), samples.target};
+  }
+
+  tensor_file state_dict(const at::Tensor& weights,
+                         const at::Tensor& buffers) const override {
+    auto reply = query("state_dict", weights, buffers, {});
+    tensor_file result{std::move(reply.tensors), {}};
+    reply.fields.get_to(result.metadata);
+    return result;
+  }
+
+  void load_state_dict(const tensor_file& contents, const std::string& origin,
+                       const at::Tensor& weights,
+                       const at::Tensor& buffers) const override {
+    pool_.run("load_state_dict", [&](python_worker& worker) {
+      // Non-persistent buffers are not in the file.
+      worker.assign(describe().start.weights, describe().start.buffers);
+      worker.call("load_state_dict",
+                  {{{"origin", origin}, {"metadata", contents.metadata}},
+                   contents.tensors});
+      weights.copy_(worker.weights());
+      buffers.copy_(worker.buffers());
+    });
+  }
+
+  /// Implements `dataset::load_node`. Other workers load the node on first use.
+  node_data_summary load_node(int64_t node) const {
+    node_data_summary result;
+    pool_.run("load_node", [&](python_worker& worker) {
+      worker_message request;
+      request.fields["node"] = node;
+      auto reply = worker.call("load_node", request);
+      reply.fields.at("digest").get_to(result.digest);
+      reply.fields.at("warnings").get_to(result.warnings);
+    });
+    return result;
+  }
+
+private:
+  /// Calls a method that only reads the shared vectors.
+  worker_message query(const std::string& method, const at::Tensor& weights,
+                       const at::Tensor& buffers,
+                       const worker_message& request) const {
+    worker_message reply;
+    pool_.run(method, [&](python_worker& worker) {
+      worker.assign(weights, buffers);
+      reply = worker.call(method, request);
+    });
+    return reply;
+  }
+
+  mutable python_worker_pool pool_;
+};
+
+task_description describe_worker_task(const python_worker& worker,
+                                      const scenario& content) {
+  const auto& fields = worker.description().fields;
+  parameter_layout layout;
+  for (const auto& x : fields.at("parameters")) {
+    auto index
+      = layout.add(x.at("name"), x.at("shape"),
+                   parse_parameter_role(x.at("role").get<std::string>()));
+    for (const auto& alias : x.at("aliases"))
+      layout.add_alias(alias, index);
+  }
+  for (const auto& x : fields.at("buffers"))
+    layout.add_buffer(x.at("name"), x.at("shape"), 0);
+  layout.local_buffer_numel(fields.at("local_buffer_numel"));
+  return {.layout
+          = with_parameter_roles(std::move(layout), content.parameter_roles),
+          .start = {worker.weights().clone(), worker.buffers().clone()},
+          .is_dynamic = true,
+          .is_fork_safe = false};
+}
+
+python_worker_config common_worker_config(const scenario& x) {
+  return {.settings = {{"seed", x.seed},
+                       {"nodes", x.nodes},
+                       {"batch_size", x.batch_size},
+                       {"dtype", x.dtype},
+                       {"autocast", x.task.autocast},
+                       {"init_from", x.init_from}},
+          .timeout = x.task.timeout};
+}
+
+loaded_task adopt_worker(const scenario& x,
+                         std::unique_ptr<python_worker> first,
+                         python_worker_config config, dataset_pair data) {
+  for (const auto& text : first->description().fields.at("warnings"))
+    data.warnings.push_back(text);
+  auto description = describe_worker_task(*first, x);
+  auto needs_float64 = first->weights().scalar_type() == at::kDouble;
+  return {std::make_shared<python_task>(std::move(description),
+                                        std::move(config), std::move(first)),
+          std::move(data), needs_float64};
+}
+
+/// Converts to Python's dialect of JSON, which has Infinity and NaN.
+std::string inline_table_to_json(const std::string& text) {
+  auto document = toml::parse("x = " + text);
+  std::ostringstream result;
+  result << toml::json_formatter{document.at("x"),
+                                 toml::format_flags::allow_unicode_strings};
+  return result.str();
+}
+
+} // namespace
+
+loaded_task start_python_task(const scenario& x) {
+  auto config = common_worker_config(x);
+  config.settings["entry_point"] = x.task.python;
+  config.settings["options"] = inline_table_to_json(x.task.arguments);
+  config.settings["node_sizes"] = x.node_sizes;
+  auto first = start_python_worker(config);
+  auto description = first->description();
+  auto result = adopt_worker(x, std::move(first), std::move(config), {});
+  std::function<node_data_summary(int64_t)> load_node;
+  if (!x.node_sizes.empty())
+    load_node = std::bind_front(
+      &python_task::load_node,
+      std::static_pointer_cast<const python_task>(result.model));
+  auto& data = result.data;
+  data.train = std::make_shared<remote_dataset>(
+    description, "train",
+    fmt::format("or the code or initial model of {}", x.task.python),
+    std::move(load_node));
+  if (description.fields.contains("test"))
+    data.test
+      = std::make_shared<remote_dataset>(description, "test", x.task.python);
+  description.fields.at("node_sizes").get_to(data.node_sizes);
+  for (int64_t size : description.fields.at("test_node_sizes")) {
+    auto& [ids, train, test] = data.clients;
+    test.insert(test.end(), static_cast<size_t>(size), std::ssize(ids));
+    ids.push_back(std::to_string(ids.size()));
+  }
+  return result;
+}
+
+loaded_task start_torchscript_task(const scenario& x,
+                                   const torchscript_options& script,
+                                   dataset_pair data) {
+  auto config = common_worker_config(x);
+  auto shape = data.train->shape();
+  config.settings["torchscript"]
+    = {{"file", script.file},
+       {"initialization", script.fresh ? x.initialization : ""},
+       {"classes", shape.classes},
+       {"vocabulary", shape.vocabulary},
+       {"loss", x.loss.kind},
+       {"label_smoothing", x.loss.label_smoothing}};
+  auto probe = probe_data(data);
+  std::vector<int64_t> trial(static_cast<size_t>(
+    std::min(probe->size(), std::max<int64_t>(x.batch_size, 2))));
+  std::iota(trial.begin(), trial.end(), 0);
+  config.trial_batch = tensors_of_batch(
+    probe->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
+  auto first = start_python_worker(config);
+  return adopt_worker(x, std::move(first), std::move(config), std::move(data));
+}
+
+} // namespace caps

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "models/nets/torchscript.hpp"
+#include "models/training/task.hpp"
+#include "runtime/scenario/scenario.hpp"
+
+// Loads a user's PyTorch model, data and loss (a task) in Python subprocesses,
+// which then compute its gradients and evaluations for all nodes.
+
+namespace caps {
+
+/// Starts a subprocess for `task.python`. The samples stay there, so the
+/// returned datasets have sizes and labels but do not support `gather`.
+/// @throws input_error with the traceback if the task cannot be loaded
+loaded_task start_python_task(const scenario& x);
+
+/// Starts a subprocess for a TorchScript file, to which batches of `data` are
+/// sent.
+/// @throws input_error if the file is invalid or does not fit the data
+loaded_task start_torchscript_task(const scenario& x,
+                                   const torchscript_options& script,
+                                   dataset_pair data);
+
+} // namespace caps

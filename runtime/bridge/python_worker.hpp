@@ -1,0 +1,68 @@
+#pragma once
+
+#include "runtime/bridge/worker_channel.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+namespace caps {
+
+/// Launch settings shared by all workers of a task.
+struct python_worker_config {
+  /// The fields of `Settings` in _worker/loading.py.
+  nlohmann::json settings;
+  /// Sample data for the trial steps, unless the task has its own.
+  std::vector<named_tensor> trial_batch{};
+  /// Time limit of one request; zero for none.
+  std::chrono::nanoseconds timeout{0};
+};
+
+/// A Python process with a loaded task, and the vectors that it shares with
+/// this process. Not thread-safe.
+class python_worker {
+public:
+  /// Starts the process and waits until it has loaded the task. The shared
+  /// vectors then hold the initial values. Throws like `worker_channel::call`.
+  explicit python_worker(const python_worker_config& config);
+
+  /// The worker's reply to "describe".
+  const worker_message& description() const noexcept { return description_; }
+
+  /// Shared memory of shapes [P], [P] and [B].
+  const at::Tensor& weights() const noexcept { return weights_; }
+  const at::Tensor& gradient() const noexcept { return gradient_; }
+  const at::Tensor& buffers() const noexcept { return buffers_; }
+
+  /// Copies a node's values into shared memory. `buffers` may be undefined if
+  /// the model has none.
+  void assign(const at::Tensor& weights, const at::Tensor& buffers);
+
+  /// See `worker_channel::call`.
+  worker_message call(const std::string& method,
+                      const worker_message& request) {
+    return channel_.call(method, request, timeout_);
+  }
+
+  /// Tells the process to exit, without waiting.
+  void close() noexcept { channel_.close(); }
+
+private:
+  void map_vectors();
+
+  std::chrono::nanoseconds timeout_;
+  unique_fd memory_;
+  worker_channel channel_;
+  worker_message description_;
+  at::Tensor weights_;
+  at::Tensor gradient_;
+  at::Tensor buffers_;
+};
+
+/// Constructs a worker under `retry_on_worker_exit`.
+std::unique_ptr<python_worker>
+start_python_worker(const python_worker_config& config);
+
+} // namespace caps

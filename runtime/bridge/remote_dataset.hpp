@@ -1,0 +1,70 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "models/data/dataset.hpp"
+#include "runtime/bridge/worker_channel.hpp"
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+/// The metadata of a dataset split whose samples exist only in the Python
+/// subprocesses of a task.
+class remote_dataset final : public dataset {
+public:
+  /// @param description a worker's reply to "describe"
+  /// @param split "train" or "test"
+  /// @param load_node makes a worker load a node's samples; empty unless they
+  /// are private
+  remote_dataset(const worker_message& description, std::string split,
+                 std::string origin,
+                 std::function<node_data_summary(int64_t)> load_node = {})
+    : split_(std::move(split)), origin_(std::move(origin)),
+      load_node_(std::move(load_node)) {
+    const auto& own = description.fields.at(split_);
+    own.at("size").get_to(size_);
+    own.at("digest").get_to(digest_);
+    description.fields.at("perplexity").get_to(shape_.has_perplexity);
+    if (auto x = description.tensor(split_ + ".labels"); x.defined())
+      labels_.assign(x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel());
+  }
+
+  const std::string& split() const noexcept { return split_; }
+
+  int64_t size() const override { return size_; }
+  data_shape shape() const override { return shape_; }
+  std::span<const int64_t> labels() const override { return labels_; }
+  uint64_t digest() const override { return digest_; }
+  std::string origin() const override { return origin_; }
+  bool is_private() const override { return load_node_ != nullptr; }
+
+  node_data_summary load_node(int64_t node) const override {
+    std::lock_guard lock{mutex_};
+    if (!loaded_.contains(node))
+      loaded_.emplace(node, load_node_(node));
+    return loaded_.at(node);
+  }
+
+  batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
+               random_stream*) const override {
+    throw input_error("the samples of a Python task cannot be displayed");
+  }
+
+private:
+  std::string split_;
+  std::string origin_;
+  std::function<node_data_summary(int64_t)> load_node_;
+  mutable std::mutex mutex_;
+  mutable std::map<int64_t, node_data_summary> loaded_;
+  int64_t size_ = 0;
+  uint64_t digest_ = 0;
+  data_shape shape_;
+  std::vector<int64_t> labels_;
+};
+
+} // namespace caps

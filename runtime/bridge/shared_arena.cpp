@@ -1,0 +1,43 @@
+#include "runtime/bridge/shared_arena.hpp"
+
+#include "messages/base/errors.hpp"
+#include "runtime/os/memory_file.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+namespace caps {
+
+shared_arena::shared_arena() : file_(make_memory_file("Python protocol")) {}
+
+shared_arena::~shared_arena() {
+  if (address_ != nullptr)
+    ::munmap(address_, size_);
+}
+
+std::byte* shared_arena::at(size_t offset, size_t size) {
+  // At least one byte, so that the address is never null.
+  if (auto end = offset + size + 1; end > size_) {
+    auto wanted = static_cast<off_t>(2 * end);
+    auto* address = MAP_FAILED;
+    if (::lseek(file(), 0, SEEK_END) >= wanted
+        || ::ftruncate(file(), wanted) == 0)
+      address = ::mmap(nullptr, 2 * end, PROT_READ | PROT_WRITE, MAP_SHARED,
+                       file(), 0);
+    if (address == MAP_FAILED)
+      throw error(fmt::format("cannot share {} bytes with a Python worker: {}",
+                              wanted, std::strerror(errno)));
+    if (address_ != nullptr)
+      ::munmap(address_, size_);
+    address_ = address;
+    size_ = 2 * end;
+  }
+  return static_cast<std::byte*>(address_) + offset;
+}
+
+} // namespace caps

@@ -1,0 +1,182 @@
+#include "runtime/bridge/worker_channel.hpp"
+
+#include "messages/base/options.hpp"
+#include "models/tensor/threads.hpp"
+#include "runtime/bridge/worker_archive.hpp"
+#include "runtime/os/memory_file.hpp"
+#include "runtime/os/socket_pair.hpp"
+#include "runtime/os/standard_streams.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace caps {
+
+namespace {
+
+/// Imports the archive as a package. The descriptors are those of the socket,
+/// the shared memory and the archive.
+constexpr auto worker_bootstrap
+  = "import sys; sys.path[:] = filter(None, sys.path); "
+    "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
+    "package.__path__ = ['/proc/self/fd/5']; "
+    "from _caps_runtime._worker import main; main(3, 4, sys.argv[1])";
+
+constexpr std::chrono::seconds python_exit_grace{3};
+
+std::string python_interpreter() {
+  const auto* chosen = std::getenv("CAPS_PYTHON");
+  return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
+}
+
+const char* role_name(worker_role role) {
+  return role == worker_role::task ? "task" : "protocol";
+}
+
+} // namespace
+
+at::Tensor worker_message::tensor(std::string_view name) const {
+  auto i = std::ranges::find(tensors, name, &named_tensor::name);
+  return i != tensors.end() ? i->value : at::Tensor{};
+}
+
+void retry_on_worker_exit(const std::function<void()>& attempt) {
+  constexpr int attempts_max = 4;
+  for (int count = 1;; ++count) {
+    try {
+      return attempt();
+    } catch (const worker_exit_error& e) {
+      if (count == attempts_max)
+        throw worker_lost_error(fmt::format(
+          "{}; giving up, because {} workers in a row ended during the same "
+          "request; check the Python code for a crash or an exit, and the "
+          "host for a lack of memory",
+          e.what(), count));
+      print_diagnostic("warning: {}; repeating the request in a new worker\n",
+                       e.what());
+    }
+  }
+}
+
+worker_channel::worker_channel(worker_role role, int memory)
+  : role_(role), interpreter_(python_interpreter()) {
+  auto [here, remote]
+    = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
+  socket_ = std::move(here);
+  auto archive = make_memory_file("Python worker", python_worker_archive());
+  auto threads = std::to_string(intra_op_threads());
+  subprocess_options options{
+    .files = {remote.get(), memory, archive.get()},
+    // Results must depend neither on the core count nor on the order of sets.
+    .environment
+    = {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
+       "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
+       // Keep freed activations instead of faulting them in at every step.
+       "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
+    .dies_with_parent = true};
+  try {
+    process_.emplace(std::vector<std::string>{interpreter_, "-u", "-c",
+                                              worker_bootstrap,
+                                              role_name(role)},
+                     options);
+  } catch (const error& e) {
+    throw input_error(fmt::format(
+      "{}; set CAPS_PYTHON to a Python interpreter with PyTorch and NumPy",
+      e.what()));
+  }
+}
+
+worker_channel::~worker_channel() {
+  close();
+  if (process_)
+    process_->wait(python_exit_grace);
+}
+
+void worker_channel::close() noexcept {
+  socket_ = {};
+}
+
+worker_message worker_channel::call(const std::string& method,
+                                    const worker_message& request,
+                                    std::chrono::nanoseconds timeout) {
+  timeout_ = timeout;
+  auto body = to_safetensors(
+    {request.tensors, {{"method", method}, {"fields", request.fields.dump()}}});
+  uint64_t size = body.size();
+  send(body.insert(0, reinterpret_cast<const char*>(&size), sizeof size));
+  std::memcpy(&size, receive(sizeof size).data(), sizeof size);
+  auto reply = from_safetensors(receive(size), "the reply of a Python worker",
+                                checksums::verified_if_present);
+  if (auto i = reply.metadata.find("error"); i != reply.metadata.end())
+    throw input_error(i->second);
+  if (auto i = reply.metadata.find("fatal"); i != reply.metadata.end())
+    throw worker_lost_error(i->second, exit_code::failure);
+  return {nlohmann::json::parse(reply.metadata.at("fields")),
+          std::move(reply.tensors)};
+}
+
+void worker_channel::send(std::string_view bytes) {
+  while (!bytes.empty()) {
+    auto count = ::send(socket_.get(), bytes.data(), bytes.size(),
+                        MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (count >= 0)
+      bytes.remove_prefix(static_cast<size_t>(count));
+    else if (errno == EAGAIN)
+      await(POLLOUT);
+    else
+      fail_with_exit_status();
+  }
+}
+
+std::string worker_channel::receive(size_t size) {
+  std::string result(size, '\0');
+  for (size_t done = 0; done < size;) {
+    auto count
+      = ::recv(socket_.get(), result.data() + done, size - done, MSG_DONTWAIT);
+    if (count > 0)
+      done += static_cast<size_t>(count);
+    else if (count < 0 && errno == EAGAIN)
+      await(POLLIN);
+    else
+      fail_with_exit_status();
+  }
+  return result;
+}
+
+void worker_channel::await(short events) {
+  // Counting intervals excludes the time for which this process is suspended.
+  constexpr std::chrono::milliseconds interval{100};
+  pollfd watched{socket_.get(), events, 0};
+  for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;
+       waited += interval) {
+    if (process_->ended()) // its children may keep the socket open
+      fail_with_exit_status();
+    if (timeout_.count() > 0 && waited >= timeout_)
+      fail_with_timeout();
+  }
+}
+
+void worker_channel::fail_with_timeout() {
+  process_.reset(); // the worker prints its stack on SIGTERM
+  throw worker_lost_error(fmt::format(
+    "the Python worker did not respond within {}; if the {} is only slow, "
+    "increase {}",
+    to_text(timeout_), role_name(role_),
+    role_ == worker_role::task ? "task.timeout" : "protocol.python_timeout"));
+}
+
+void worker_channel::fail_with_exit_status() {
+  process_->wait(python_exit_grace);
+  throw worker_exit_error(fmt::format(
+    "the Python worker ({}) {}", interpreter_,
+    process_->ended() ? process_->exit_text() : "closed its connection"));
+}
+
+} // namespace caps

@@ -1,0 +1,94 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "models/io/safetensors.hpp"
+#include "runtime/os/subprocess.hpp"
+#include "runtime/os/unique_fd.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+/// A request or reply. On the socket, it is a 64-bit length followed by a
+/// safetensors file with the fields in its metadata.
+struct worker_message {
+  nlohmann::json fields = nlohmann::json::object();
+  std::vector<named_tensor> tensors{};
+
+  /// Returns the tensor called `name`; undefined if there is none.
+  at::Tensor tensor(std::string_view name) const;
+};
+
+/// A Python worker has crashed, timed out or become unusable.
+class worker_lost_error : public error {
+public:
+  explicit worker_lost_error(const std::string& what,
+                             exit_code status = exit_code::lost)
+    : error(what, status) {}
+};
+
+/// A Python worker has exited or was killed.
+class worker_exit_error : public worker_lost_error {
+public:
+  using worker_lost_error::worker_lost_error;
+};
+
+/// Calls `attempt` again, with a warning, whenever it throws
+/// `worker_exit_error`. A repeated attempt must start a new worker. Timeouts
+/// and exceptions of Python code are not repeated.
+/// @throws worker_lost_error if four attempts have lost their worker
+void retry_on_worker_exit(const std::function<void()>& attempt);
+
+/// The kind of user code that a worker runs.
+enum class worker_role : uint8_t { task, protocol };
+
+/// Owns a Python interpreter that runs `caps_runtime._worker`, and the socket
+/// to it. The interpreter and its children die with this process, even after
+/// SIGKILL. Not thread-safe.
+class worker_channel {
+public:
+  /// Starts `CAPS_PYTHON`, or else `python3`.
+  /// @param memory a file that the worker inherits as shared memory
+  /// @throws input_error if the interpreter cannot be started
+  worker_channel(worker_role role, int memory);
+
+  /// Gives the interpreter a moment to flush its files and exit.
+  ~worker_channel();
+
+  /// Calls a method of the worker and waits for the reply.
+  /// @param timeout zero for none
+  /// @throws input_error with the traceback if the method raises an exception
+  /// @throws worker_lost_error, after which the channel is unusable
+  worker_message call(const std::string& method, const worker_message& request,
+                      std::chrono::nanoseconds timeout);
+
+  /// Tells the worker to exit, without waiting.
+  void close() noexcept;
+
+  /// Ends a worker that has exceeded the time limit of the latest call.
+  /// @throws worker_lost_error
+  [[noreturn]] void fail_with_timeout();
+
+private:
+  void send(std::string_view bytes);
+  std::string receive(size_t size);
+  /// Waits until the socket is ready for the `poll` events.
+  void await(short events);
+  [[noreturn]] void fail_with_exit_status();
+
+  worker_role role_;
+  std::string interpreter_;
+  std::optional<subprocess> process_;
+  unique_fd socket_;
+  /// The time limit of the current call.
+  std::chrono::nanoseconds timeout_{0};
+};
+
+} // namespace caps

@@ -1,0 +1,30 @@
+#include "runtime/engine/built_in_components.hpp"
+
+#include "runtime/bridge/python_protocol.hpp"
+
+namespace caps {
+
+namespace {
+
+template <class Factory>
+auto shared(registry<Factory> x) {
+  return std::make_shared<registry<Factory>>(std::move(x));
+}
+
+} // namespace
+
+components built_in_components() {
+  components result;
+  result.topologies = shared(built_in_topologies());
+  result.exchange_schedules = shared(built_in_exchange_schedules());
+  result.datasets = shared(built_in_datasets());
+  result.partitions = shared(built_in_partitions());
+  result.models = shared(built_in_nets());
+  result.optimizers = shared(built_in_optimizers());
+  result.schedules = shared(built_in_schedules());
+  result.protocols = shared(built_in_protocols());
+  result.load_python_protocol = with_python_protocol;
+  return result;
+}
+
+} // namespace caps

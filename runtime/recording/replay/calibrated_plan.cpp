@@ -1,0 +1,109 @@
+#include "runtime/recording/replay/calibrated_plan.hpp"
+
+#include "messages/base/atomic_file.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/recording/replay/run_timings.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Longer traces are subsampled at a fixed stride.
+constexpr size_t times_max = 50'000;
+
+using times = std::vector<int64_t>;
+
+/// Writes the times in seconds and returns the path to use in the scenario.
+std::string write_trace(const fs::path& folder, const std::string& name,
+                        const times& all, const std::string& what) {
+  auto file = folder / name;
+  auto text = fmt::format("# {}, in seconds\n", what);
+  auto every = (all.size() + times_max - 1) / times_max;
+  for (size_t i = 0; i < all.size(); i += every)
+    text += fmt::format(
+      "{:.9f}\n", static_cast<double>(std::max<int64_t>(0, all[i])) / 1e9);
+  write_file(file, text, fsync_mode::later);
+  return file.string();
+}
+
+template <class Map>
+times pooled(const Map& all) {
+  times result;
+  for (const auto& [key, x] : all)
+    result.insert(result.end(), x.begin(), x.end());
+  return result;
+}
+
+compute_model compute_with_trace(const std::string& trace) {
+  compute_model result;
+  result.trace = trace;
+  return result;
+}
+
+/// Returns `link` with its delay model replaced by a trace.
+link_model link_with_trace(link_model link, const std::string& trace) {
+  link_model fresh;
+  link.latency = fresh.latency;
+  link.jitter = fresh.jitter;
+  link.distribution = fresh.distribution;
+  link.bandwidth = fresh.bandwidth;
+  link.trace = trace;
+  return link;
+}
+
+/// The measurements include the delays that the scenario injected, so these are
+/// removed. Drop, duplication and reordering settings are preserved.
+scenario with_traces(scenario run, const run_timings& measured,
+                     const fs::path& traces) {
+  require_gradients(measured);
+  std::error_code problem;
+  fs::create_directories(traces, problem);
+  if (problem)
+    throw error(fmt::format("{}: cannot create directory: {}", traces.string(),
+                            problem.message()));
+  run.name += "-calibrated";
+  run.clock = "virtual";
+  run.node_overrides.clear();
+  run.link_overrides.clear();
+  run.network = {};
+  run.compute = compute_with_trace(write_trace(
+    traces, "steps.txt", pooled(measured.step_times), "steps of all nodes"));
+  auto latencies = pooled(measured.latencies);
+  if (!latencies.empty())
+    run.link = link_with_trace(run.link,
+                               write_trace(traces, "latencies.txt", latencies,
+                                           "latencies of all edges"));
+  for (const auto& [id, all] : measured.step_times)
+    run.node_overrides.push_back(
+      {id,
+       {},
+       compute_with_trace(write_trace(traces, fmt::format("steps-{}.txt", id),
+                                      all,
+                                      fmt::format("steps of node {}", id)))});
+  return run;
+}
+
+} // namespace
+
+run_plan make_calibrated_plan(run_plan original, recording_file& file,
+                              const std::filesystem::path& times,
+                              const components& known, setup_phase* setup) {
+  auto calibrated
+    = with_traces(std::move(original.content), measure_run(file), times);
+  auto loaded
+    = load_recorded(to_toml(calibrated), "the calibrated scenario", known);
+  auto result = make_plan(std::move(loaded), setup);
+  result.warnings = std::move(original.warnings);
+  return result;
+}
+
+} // namespace caps

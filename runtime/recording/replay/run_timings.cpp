@@ -1,0 +1,69 @@
+#include "runtime/recording/replay/run_timings.hpp"
+
+#include "actors/observation/event_sink.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <algorithm>
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+node_id node_in(query& row, int column) {
+  return static_cast<node_id>(row.integer(column).value_or(no_node));
+}
+
+} // namespace
+
+double run_throughput::mean_staleness() const {
+  double sum = 0, count = 0;
+  for (auto [late, messages] : staleness) {
+    sum += static_cast<double>(late) * static_cast<double>(messages);
+    count += static_cast<double>(messages);
+  }
+  return count > 0 ? sum / count : 0;
+}
+
+run_timings measure_run(recording_file& file) {
+  run_timings result;
+  std::optional<int64_t> first;
+  int64_t last = 0;
+  double busy = 0;
+  query rows{file, "SELECT kind, source, destination, time, sent, staleness "
+                   "FROM event ORDER BY sequence"};
+  while (rows.next()) {
+    auto source = node_in(rows, 1);
+    auto destination = node_in(rows, 2);
+    auto time = rows.integer(3).value_or(0);
+    auto sent = rows.integer(4);
+    first = first.value_or(time);
+    if (auto staleness = rows.integer(5))
+      ++result.throughput.staleness[*staleness];
+    if (rows.text(0) == event_kind::gradient_ready) {
+      ++result.throughput.gradients;
+      last = time;
+      if (sent) {
+        result.step_times[destination].push_back(time - *sent);
+        busy += static_cast<double>(time - *sent);
+      }
+    } else if (sent && source >= 0 && source != destination) {
+      result.latencies[{source, destination}].push_back(time - *sent);
+    }
+  }
+  auto length = static_cast<double>(last - first.value_or(last));
+  result.throughput.seconds = length / 1e9;
+  if (length > 0 && !result.step_times.empty())
+    result.throughput.waiting
+      = 1 - busy / (length * static_cast<double>(result.step_times.size()));
+  return result;
+}
+
+void require_gradients(const run_timings& measured) {
+  if (measured.step_times.empty())
+    throw input_error("cannot calibrate: no gradient was computed in this run");
+}
+
+} // namespace caps

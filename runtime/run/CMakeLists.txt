@@ -1,0 +1,22 @@
+# The library's entry points: run, check, resume and fork.
+caps_library(run OPTIMIZE -Og
+  LINK caps::reporting)
+
+caps_sources(run GROUP run
+  execution.cpp
+  fork_run.cpp
+  optional_outputs.cpp
+  reported_run.cpp
+  resume_run.cpp
+  run_options.cpp
+  run_scenario.cpp
+  shard_merging.cpp
+  validate_scenario.cpp)
+
+caps_sources(run GROUP estimate
+  resource_estimate.cpp
+  step_probe.cpp)
+
+caps_sources(run GROUP failover
+  elected_run.cpp
+  term_directory.cpp)

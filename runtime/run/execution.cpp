@@ -1,0 +1,175 @@
+#include "runtime/run/execution.hpp"
+
+#include "messages/base/atomic_file.hpp"
+#include "models/data/private_data.hpp"
+#include "models/kernels/device/device.hpp"
+#include "models/tensor/threads.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/control/link_config.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/node_data.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/metrics/live_status_tracker.hpp"
+#include "runtime/reporting/metrics/metrics_server.hpp"
+#include "runtime/run/reported_run.hpp"
+#include "runtime/run/resource_estimate.hpp"
+
+#include <cstdio>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// Entry point of a process created by the fork server, which inherits the
+/// plan.
+exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
+                            size_t threads,
+                            const std::filesystem::path& scenario_file) {
+  // LibTorch recreates its thread pool after `fork`, which must not happen in
+  // two threads at once.
+  init_math_threads();
+  run_settings settings;
+  settings.threads = threads;
+  settings.processes = order.where.processes();
+  settings.interrupted = &watch_interrupts(false);
+  auto parent_heartbeat = start_parent_heartbeat(order);
+  return run_launched_worker(plan, settings, order, scenario_file);
+}
+
+/// Creates a fork server, so that workers need not reload the dataset. Returns
+/// null if forking is not possible.
+std::shared_ptr<fork_server> make_fork_server(run_plan& plan) {
+  // OpenMP's threads do not survive a fork.
+  if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe
+      || intra_op_threads() > 1)
+    return nullptr;
+  try {
+    return std::make_shared<fork_server>(
+      std::bind_front(run_forked_worker, std::ref(plan)));
+  } catch (const error&) {
+    return nullptr;
+  }
+}
+
+/// Tells the merge that a process recorded nothing, so no shard is missing.
+void write_empty_shard(run_plan& plan, const recording_shard_paths& shards,
+                       launch_spec spec) {
+  if (!shards)
+    return;
+  spec.part = shards.file(spec.process);
+  auto own = plan.environment->events;
+  make_shard_recorder(plan, spec)->notify(run_end{});
+  plan.environment->events = own;
+}
+
+} // namespace
+
+execution::execution(run_plan& plan, run_settings& settings, size_t processes,
+                     std::optional<hosts_file> hosts)
+  : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
+  settings.processes = hosts_ ? hosts_->all().size() : processes;
+  if (auto warning = skipped_run_snapshots(plan))
+    plan.warnings.push_back(*warning);
+  if (!hosts_)
+    require_memory(plan, processes);
+  if (hosts_) {
+    check_placement(plan, *hosts_);
+    pin_data_schema(plan);
+    if (auto text = transfer_timeout_warning(plan))
+      plan.warnings.push_back(std::move(*text));
+  } else if (processes > 1) {
+    settings.setup->without_thread(
+      [&] { forkserver_ = make_fork_server(plan); });
+  } else {
+    load_all_node_data(plan);
+  }
+}
+
+run_end execution::run(const std::filesystem::path& out, run_observer& observer,
+                       memory_meter& memory,
+                       std::optional<uint16_t> metrics_port) {
+  live_status_tracker tracker{observer, plan_.content.name,
+                              plan_.environment->nodes,
+                              plan_.environment->unit};
+  std::optional<metrics_server> metrics;
+  if (metrics_port)
+    metrics.emplace(*metrics_port, [&] { return tracker.current_status(); });
+  auto scenario_file = out / "scenario.toml";
+  if (hosts_)
+    return run_on_hosts(
+      plan_, settings_, *hosts_, scenario_file, tracker, memory,
+      [&] { return to_json(tracker.current_status()); },
+      std::bind_front(write_empty_shard, std::ref(plan_), settings_.parts));
+  if (settings_.processes > 1)
+    return run_processes(plan_, settings_, scenario_file,
+                         std::move(forkserver_), tracker);
+  if (plan_.content.clock == "virtual")
+    return run_virtual(plan_, settings_, tracker);
+  return run_real(plan_, settings_, tracker);
+}
+
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
+  return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
+    print_diagnostic(
+      "process {}: error: no heartbeat from the launching process for {} s\n",
+      i, heartbeat::limit.count());
+    ::_exit(static_cast<int>(exit_code::lost));
+  });
+}
+
+void write_exit_reason(const launch_spec& order,
+                       const std::filesystem::path& scenario_file,
+                       const error& reason) {
+  // These two name only paths that the head has sent.
+  auto is_public
+    = !order.policy.is_enforced
+      || dynamic_cast<const policy_refusal*>(&reason) != nullptr
+      || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
+  if (!order.network)
+    return;
+  try {
+    write_file(scenario_file.parent_path() / exit_reason_file,
+               is_public ? reason.what() : withheld_text, fsync_mode::later);
+  } catch (const error&) {
+    // The caller reports `reason` in this host's log.
+  }
+}
+
+exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+                              const launch_spec& order,
+                              const std::filesystem::path& scenario_file) {
+  auto nodes = order.where.nodes_of(order.process);
+  // The head does not know this host's memory.
+  if (order.network && !nodes.empty())
+    require_memory(plan, 1, nodes);
+  for (const auto& x : load_node_data(plan, nodes))
+    print_diagnostic("process {}: warning: {}\n", order.process, x);
+  auto recording = make_shard_recorder(plan, order);
+  auto end = run_worker_process(plan, settings, order);
+  plan.environment->states.reset(); // the saved states are no longer needed
+  if (recording)
+    recording->notify(end);
+  if (!end.text.empty()) {
+    print_diagnostic("process {}: error: {}\n", order.process, end.text);
+    write_exit_reason(order, scenario_file, error{end.text});
+  }
+  return end.code;
+}
+
+exit_code join_head(const job& where, const scheduler_options& options) {
+  host_service_settings how;
+  how.once = true;
+  how.connect_timeout = std::chrono::minutes{2};
+  how.interrupted = &watch_interrupts(false);
+  ignore_sigpipe();
+  join_job(where, options, how);
+  return *how.interrupted ? exit_code::interrupted : exit_code::success;
+}
+
+} // namespace caps

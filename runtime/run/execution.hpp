@@ -1,0 +1,64 @@
+#pragma once
+
+#include "runtime/cluster/control/fork_server.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/heartbeat.hpp"
+#include "runtime/os/memory_meter.hpp"
+#include "runtime/run/run_options.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+
+// The roles that a process takes in a new or resumed run: head, worker process
+// or worker host.
+
+namespace caps {
+
+/// Executes a plan in this process, in local processes or on hosts.
+class execution {
+public:
+  /// Checks the placement and sets `settings.processes`. Call before starting
+  /// threads. Both references must outlive this object.
+  /// @param hosts the result of `hosts_of`
+  /// @throws input_error if the nodes cannot be placed or exceed the memory
+  execution(run_plan& plan, run_settings& settings, size_t processes,
+            std::optional<hosts_file> hosts);
+
+  /// Runs the plan to its end.
+  /// @param out the output directory, which holds the resolved scenario
+  /// @param memory receives the peak memory of other hosts
+  /// @param metrics_port local port of the Prometheus endpoint
+  run_end run(const std::filesystem::path& out, run_observer& observer,
+              memory_meter& memory,
+              std::optional<uint16_t> metrics_port = std::nullopt);
+
+private:
+  run_plan& plan_;
+  const run_settings& settings_;
+  std::optional<hosts_file> hosts_;
+  /// Null unless local workers can be forked.
+  std::shared_ptr<fork_server> forkserver_;
+};
+
+/// Starts a worker's heartbeat with its parent process over standard input.
+/// This process exits if the parent is lost.
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order);
+
+/// Runs this process as a worker of the process that launched it.
+exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+                              const launch_spec& order,
+                              const std::filesystem::path& scenario_file);
+
+/// Writes a worker's error to a file that the host service forwards to the
+/// head. Under a host policy, withholds any text that could quote a file.
+void write_exit_reason(const launch_spec& order,
+                       const std::filesystem::path& scenario_file,
+                       const error& reason);
+
+/// Serves one run as a worker host of a scheduler job.
+exit_code join_head(const job& where, const scheduler_options& options);
+
+} // namespace caps

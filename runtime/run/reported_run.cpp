@@ -1,0 +1,457 @@
+#include "runtime/run/reported_run.hpp"
+
+#include "actors/node/initial_weights.hpp"
+#include "messages/base/safe_paths.hpp"
+#include "models/kernels/norms.hpp"
+#include "runtime/cluster/control/host_policy.hpp"
+#include "runtime/cluster/pki/certificate.hpp"
+#include "runtime/engine/client_data.hpp"
+#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/recording/store/recording_metadata.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/reporting/outputs/checkpoint_files.hpp"
+#include "runtime/reporting/outputs/client_report.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/csv_outputs.hpp"
+#include "runtime/reporting/outputs/metrics_csv.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/run_log.hpp"
+#include "runtime/reporting/outputs/status_tracker.hpp"
+#include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/reporting/outputs/weights_files.hpp"
+#include "runtime/run/external_observer.hpp"
+#include "runtime/run/optional_outputs.hpp"
+#include "runtime/run/resource_estimate.hpp"
+#include "runtime/run/shard_merging.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <cmath>
+#include <cstdio>
+
+namespace caps {
+
+namespace {
+
+summary_metadata summary_facts(const run_plan& plan,
+                               const run_settings& settings) {
+  const auto& x = plan.content;
+  return {x.name,
+          static_cast<uint64_t>(x.seed),
+          x.clock,
+          x.protocol.name(),
+          x.model_name(),
+          settings.threads,
+          settings.processes,
+          plan.model->layout().numel(),
+          x.nodes,
+          x.evaluation_metric,
+          declared_metrics(plan),
+          x.unit()};
+}
+
+/// Returns the factor by which mixing alone shrinks the consensus distance
+/// between two rows of rounds.csv. Defined only if every edge mixes after every
+/// step.
+std::optional<double> predicted_contraction(const run_plan& plan) {
+  const auto& gap = plan.mixing_properties.spectral_gap;
+  const auto& schedule = *plan.environment->communication.schedule;
+  if (!gap || schedule.round() != 1 || schedule.averages_in_groups())
+    return std::nullopt;
+  return std::pow(1 - *gap, plan.content.rounds_every);
+}
+
+double initial_weight_norm(const node_environment& environment) {
+  auto weights = initial_weights{}.of(environment, 0).weights;
+  return caps::norm(weights, {0, weights.numel()});
+}
+
+console::options console_options(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  auto nodes = plan.content.nodes;
+  auto counted = e.unit == progress_unit::round ? 1 : nodes;
+  return {nodes, e.length(), counted * e.steps_total(), !e.servers.empty(),
+          e.unit};
+}
+
+std::string count(size_t n, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", n, n == 1 ? one : many);
+}
+
+std::string header(const run_plan& plan, const run_settings& settings,
+                   const std::filesystem::path& out) {
+  const auto& x = plan.content;
+  auto nodes = static_cast<size_t>(x.nodes);
+  auto servers = plan.environment->servers.size();
+  auto roles
+    = servers == 0 ? fmt::format("{} ({})", count(nodes, "node", "nodes"),
+                                 x.topology.name())
+      : x.unit() == progress_unit::round
+        ? count(nodes, "client", "clients") + ", 1 server"
+        : fmt::format("{}, {}", count(nodes, "worker", "workers"),
+                      count(servers, "parameter server", "parameter servers"));
+  auto where = settings.processes > 1
+                 ? count(settings.processes, "process", "processes")
+                 : count(settings.threads, "thread", "threads");
+  if (settings.processes > 1)
+    where += plan.membership ? ", elastic membership" : ", fixed membership";
+  return fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
+                     "results in {}\n",
+                     x.name, roles, x.protocol.name(), x.model_name(),
+                     plan.model->layout().numel(), x.data_name(), x.clock,
+                     where, out.string());
+}
+
+/// Fails early if the final weights would not fit on disk. They are written
+/// last, so hours of training could otherwise be lost.
+void check_space_for_weights(const run_plan& plan,
+                             const std::filesystem::path& folder) {
+  auto needed = weights_bytes(plan);
+  auto free = static_cast<double>(std::filesystem::space(folder).available);
+  if (needed > free)
+    throw error(fmt::format("{}: not enough disk space: the weights of {} "
+                            "nodes need {}, but only {} are free",
+                            folder.string(), plan.nodes.size(),
+                            human_bytes(needed), human_bytes(free)));
+}
+
+/// Replaces the earlier results with the new ones once the run has started or,
+/// when resuming, has caught up with them.
+class output_committer final : public run_observer {
+public:
+  output_committer(output_directory& folder, const report_options& options,
+                   size_t nodes)
+    : folder_(folder), resumes_(options.original != nullptr),
+      caught_up_(options.caught_up) {
+    if (!caught_up_)
+      return;
+    retained_files_ = weight_file_names(nodes);
+    retained_files_.emplace_back("summary.json");
+  }
+
+  void watch(const recorder* recording) { recording_ = recording; }
+
+  void notify(const run_event& event) override {
+    match(
+      event,
+      [&](const run_started&) {
+        if (!resumes_)
+          mark_training();
+      },
+      [&](const run_resumed&) { mark_training(); },
+      [&](const step_progress&) {
+        if (!committed_ && has_caught_up()) {
+          committed_ = true;
+          folder_.commit_carrying(retained_files_);
+        }
+      });
+  }
+
+  /// Call after the run has ended and all output is written.
+  void end(const run_end& x) {
+    if (!caught_up_)
+      return;
+    if (x.code == exit_code::interrupted && !has_caught_up())
+      throw error(
+        fmt::format(
+          "interrupted before the resumed run caught up; {} is unchanged",
+          folder_.path().string()),
+        x.code);
+    if (!is_training_)
+      throw error(
+        fmt::format("{}; {} is unchanged", x.text, folder_.path().string()),
+        x.code);
+    folder_.keep();
+    folder_.drop_carried();
+  }
+
+private:
+  void mark_training() {
+    is_training_ = true;
+    if (!caught_up_)
+      folder_.keep();
+  }
+
+  bool has_caught_up() const {
+    return is_training_ && caught_up_ && recording_ != nullptr
+           && caught_up_(recording_->written());
+  }
+
+  output_directory& folder_;
+  bool resumes_;
+  std::function<bool(int64_t)> caught_up_;
+  std::vector<std::string> retained_files_;
+  const recorder* recording_ = nullptr;
+  /// Whether the nodes run, and any restored history has been reported.
+  bool is_training_ = false;
+  bool committed_ = false;
+};
+
+/// Returns the output directory of the run being resumed or forked; empty if
+/// there is none.
+std::filesystem::path
+previous_results_directory(const output_directory& results,
+                           const report_options& options) {
+  if (options.caught_up)
+    return results.earlier();
+  return options.original != nullptr
+           ? std::filesystem::absolute(options.original->path()).parent_path()
+           : std::filesystem::path{};
+}
+
+/// A trace is usually longer than the run, so only its first change must occur.
+void watch_availability(const run_plan& plan, status_tracker& status) {
+  if (plan.membership == nullptr)
+    return;
+  constexpr auto never = fault::duration::max();
+  auto first = never;
+  for (const auto& x : plan.membership->faults)
+    if (x.kind == fault_kind::unavailable)
+      first
+        = std::min(first, x.starts_offline() ? x.lasts.value_or(never) : x.at);
+  if (first != never)
+    status.warn_unless_reached(
+      to_seconds(first),
+      fmt::format("training ended before the first change in availability.file "
+                  "at {}; check availability.unit",
+                  to_text(first)));
+}
+
+void watch_faults(const run_plan& plan, status_tracker& status) {
+  watch_availability(plan, status);
+  if (plan.changes)
+    return; // A fork may have replaced the faults.
+  for (const auto& x : plan.content.faults)
+    status.warn_unless_reached(
+      to_seconds(x.at), fmt::format("[[fault]] entries at {} or later had no "
+                                    "effect: training had already ended",
+                                    to_text(x.at)));
+}
+
+/// Returns the scenario's recording options, without an output file.
+recorder_options recording_options(const run_plan& plan) {
+  recorder_options result;
+  result.level = parse_recording_level(plan.content.recording);
+  result.snapshots = intervals_of(plan).snapshots;
+  result.snapshot_steps = plan.content.recording_steps;
+  result.budget = plan.content.recording_budget;
+  result.takes_run_snapshots = !skipped_run_snapshots(plan);
+  return result;
+}
+
+/// On the virtual clock, the scenario itself specifies every straggler.
+void watch_stragglers(const run_plan& plan, status_tracker& status) {
+  const auto& x = plan.content;
+  auto needs = x.protocol.factory()->servers();
+  auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
+                && plan.data.clients.train.empty();
+  if (x.clock == "real" && needs.servers > 0 && !needs.shared_steps && !is_iid)
+    status.watch_stragglers(static_cast<node_id>(x.nodes));
+}
+
+/// Adds the recorder that the scenario requests; returns null if recording is
+/// off.
+recorder* record(run_plan& plan, const run_settings& settings,
+                 const report_options& options,
+                 const std::shared_ptr<spdlog::logger>& log, observers& all) {
+  auto keep = recording_options(plan);
+  keep.file = options.out / "run.caps";
+  keep.on_failure = [log](const std::string& why) {
+    log->error("recording stopped: {}", why);
+    print_diagnostic("error: recording stopped: {}; the run continues\n", why);
+  };
+  if (settings.from != nullptr) {
+    keep.original = options.original;
+    keep.after = settings.from->position;
+  }
+  if (keep.level == recording_level::off)
+    return nullptr;
+  if (settings.processes > 1 && keep.level > recording_level::metrics) {
+    keep.level = recording_level::metrics;
+    keep.file = settings.parts.file(settings.processes);
+    keep.part = shard_descriptor(settings.parts.run, settings.processes,
+                                 settings.processes, {});
+  }
+  if (keep.original != nullptr)
+    carry_over_latest_snapshot(*keep.original, *settings.from, keep.file);
+  auto facts = recording_metadata_of(plan);
+  if (!options.changes.empty())
+    facts.meta["changes"] = to_json(options.changes);
+  if (!plan.warnings.empty())
+    facts.meta["warnings"]
+      = nlohmann::json(plan.warnings)
+          .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  if (options.prefix_length > 0)
+    facts.meta["told"] = std::to_string(options.prefix_length);
+  auto& result = all.add<recorder>(std::move(keep), std::move(facts));
+  // The head of a multi-process run has no nodes, but its coordinator and
+  // evaluator are part of run snapshots.
+  if (result.wants_events() || settings.parts)
+    plan.environment->events = &result;
+  return &result;
+}
+
+} // namespace
+
+recording_shard_paths plan_recording_shards(const run_plan& plan,
+                                            size_t processes,
+                                            const std::filesystem::path& out) {
+  auto has_events
+    = parse_recording_level(plan.content.recording) >= recording_level::events;
+  if (processes == 1 || !has_events)
+    return {};
+  return {out, random_secret(8)};
+}
+
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+                                              const launch_spec& order) {
+  if (order.part.empty())
+    return nullptr;
+  auto keep = recording_options(plan);
+  auto processes = order.where.processes();
+  keep.file = order.part;
+  keep.part = shard_descriptor(order.run, order.process, processes,
+                               order.where.nodes_of(order.process));
+  keep.nodes = order.where.nodes_of(order.process);
+  keep.resumes = order.incarnation > 0;
+  keep.start_time = order.resume_time;
+  keep.budget /= static_cast<int64_t>(processes);
+  keep.on_failure = [i = order.process](const std::string& why) {
+    print_diagnostic(
+      "process {}: error: recording stopped: {}; the run continues\n", i, why);
+  };
+  auto metadata = recording_metadata_of(plan);
+  if (order.policy.is_enforced) {
+    keep.replacement_text = withheld_text;
+    metadata.meta.erase(preprocessing_key); // lists the values of text columns
+  }
+  auto result
+    = std::make_unique<recorder>(std::move(keep), std::move(metadata));
+  plan.environment->events = result.get();
+  return result;
+}
+
+exit_code run_and_report(run_plan& plan, const run_settings& settings,
+                         const report_options& options,
+                         const run_driver& execute) {
+  auto& x = plan.content;
+  const auto& out = options.out;
+  load_client_test_sets(plan);
+  output_directory results{out, options.force};
+  check_space_for_weights(plan, out);
+  results.claim(result_file_names(plan.nodes.size()));
+  if (settings.parts)
+    results.claim(shard_file_names(settings.parts, settings.processes));
+  write_file(out / "scenario.toml", to_toml(x));
+  if (options.caught_up
+      && std::filesystem::exists(results.earlier() / "log.txt"))
+    std::filesystem::copy_file(path_beneath(results.earlier(), "log.txt"),
+                               out / "log.txt");
+  auto log = open_log(out / "log.txt", options.log_level);
+  log->info("{} runs scenario {} with {} threads", version_text(),
+            options.origin, settings.threads);
+  if (settings.from != nullptr)
+    log->info("resuming from the run snapshot after event {}",
+              settings.from->position);
+  if (!plan.mixing_properties.not_doubly_stochastic.empty())
+    log->warn("the mixing weights are not doubly stochastic: {}",
+              plan.mixing_properties.not_doubly_stochastic);
+
+  memory_meter memory;
+  status_tracker all{[&] { return initial_weight_norm(*plan.environment); }};
+  for (const auto& text : plan.warnings) {
+    log->warn("{}", text);
+    all.warn(text);
+  }
+  if (const auto& why = plan.mixing_properties.not_doubly_stochastic;
+      !why.empty()
+      && x.protocol.factory()->uses(plan.environment->communication).mixing)
+    all.warn("the mixing weights are not doubly stochastic: " + why);
+  watch_faults(plan, all);
+  watch_stragglers(plan, all);
+  auto& earlier
+    = all.add<output_committer>(results, options, plan.nodes.size());
+  auto recording = record(plan, settings, options, log, all);
+  earlier.watch(recording);
+  all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan), x.unit());
+  add_edges_csv(all, out / "edges.csv", x.unit());
+  if (x.rounds_every > 0)
+    add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
+  const availability* availability_stats = nullptr;
+  if (plan.membership != nullptr) {
+    add_views_csv(all, out / "views.csv");
+    if (x.unit() != progress_unit::round) // an idle client loses no goodput
+      availability_stats = &all.add<availability>(
+        x.nodes, plan.membership->absent, !plan.environment->servers.empty());
+  }
+  add_protocol_csv(all, out / "protocol.csv", x.unit());
+  auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
+                                     : nullptr;
+  auto run_metadata = data_metadata(plan);
+  run_metadata["scenario"] = x.name;
+  add_weights_files(all, out, plan.model, run_metadata);
+  if (checkpoint_options keep{intervals_of(plan).checkpoint,
+                              intervals_of(plan).evaluation, x.checkpoint_keep,
+                              x.checkpoint_best, plan.nodes.size(),
+                              x.evaluation_metric, x.unit()};
+      keep.wanted())
+    all.add<checkpoint_files>(out, previous_results_directory(results, options),
+                              keep, plan.model, run_metadata);
+  auto& outcome = all.add<summary>(out / "summary.json",
+                                   summary_facts(plan, settings), memory);
+  if (recording != nullptr)
+    outcome.attach(*recording);
+  if (availability_stats != nullptr)
+    outcome.attach(*availability_stats);
+  auto clients
+    = x.evaluation_per_client ? &all.add<client_report>(plan) : nullptr;
+  add_run_log(all, log, x.unit());
+  if (options.extra_observer != nullptr)
+    all.add(options.extra_observer->observer);
+  if (!options.quiet && !options.json) {
+    auto& terminal = all.add<console>(stdout, console_options(plan));
+    if (availability_stats != nullptr)
+      terminal.attach(*availability_stats);
+    terminal.attach(memory);
+    terminal.print(header(plan, settings, out));
+  }
+  auto end = all.assess(execute(all, memory));
+  if (settings.parts && recording != nullptr)
+    outcome.set_merged_recording(merge_run_shards(
+      settings.parts, settings.processes, out / "run.caps",
+      parse_recording_level(x.recording), *log, options.quiet));
+  earlier.end(end);
+  if (clients != nullptr && end.code == exit_code::success) {
+    clients->evaluate(settings.threads);
+    write_file(out / "clients.csv", clients->csv());
+    outcome.set_clients(*clients);
+    if (!options.quiet && !options.json)
+      print("{}", clients->text());
+  }
+  if (events != nullptr)
+    add_staleness(*events, out, *log);
+  if (x.report_html)
+    write_report(plan, settings, options, *log);
+  auto was_canceled = end.code == exit_code::interrupted
+                      && options.extra_observer != nullptr
+                      && options.extra_observer->cancel_requested;
+  if (!end.text.empty() && !was_canceled)
+    print_diagnostic("error: {}\n", end.text);
+  if (options.json) {
+    print("{}", outcome.json());
+    flush_standard_output();
+  }
+  return end.code;
+}
+
+} // namespace caps

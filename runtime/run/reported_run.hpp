@@ -1,0 +1,71 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "runtime/cluster/control/launch_spec.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/engine/scenario_change.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recorder.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+class memory_meter;
+struct external_observer;
+
+/// Controls the output files and console output of a run.
+struct report_options {
+  /// Output directory; created if missing.
+  std::filesystem::path out;
+  bool force = false;
+  /// Source of the scenario, for the log.
+  std::string origin;
+  /// Scenario changes applied during the run.
+  std::vector<scenario_change> changes;
+  /// Last event replayed in recorded order before the clock takes over; 0 for
+  /// none.
+  int64_t prefix_length = 0;
+  /// When restoring a run snapshot (`run_settings::from`): the recording to
+  /// copy up to that snapshot.
+  recording_file* original = nullptr;
+  /// When resuming in place: returns whether the run has caught up with the
+  /// earlier results, given the number of recorded events. Until then the
+  /// earlier results are backed up, and they are restored if the run stops
+  /// short. Empty for other runs.
+  std::function<bool(int64_t recorded)> caught_up{};
+  std::string log_level = "info";
+  bool quiet = false;
+  bool json = false;
+  /// May be null.
+  external_observer* extra_observer = nullptr;
+};
+
+/// Returns where the local processes of a run write their recording shards.
+/// Empty for a single process, or if events are not recorded.
+recording_shard_paths plan_recording_shards(const run_plan& plan,
+                                            size_t processes,
+                                            const std::filesystem::path& out);
+
+/// Creates a worker process's shard recorder and installs it as the plan's
+/// event sink. Returns null if the process does not record.
+std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+                                              const launch_spec& order);
+
+/// Executes a plan and returns the outcome. Events go to the sink in the plan's
+/// environment, and the peak memory of other hosts to the meter.
+using run_driver = std::function<run_end(run_observer&, memory_meter&)>;
+
+/// Runs a plan with all outputs: result files, recording, log and console.
+/// @returns the exit code of the run
+/// @throws error if a resumed run is interrupted before it catches up with the
+///   earlier results
+exit_code run_and_report(run_plan& plan, const run_settings& settings,
+                         const report_options& options,
+                         const run_driver& execute);
+
+} // namespace caps

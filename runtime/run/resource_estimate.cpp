@@ -1,0 +1,440 @@
+#include "runtime/run/resource_estimate.hpp"
+
+#include "models/tensor/memory.hpp"
+#include "models/training/state_size.hpp"
+#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/memory_meter.hpp"
+#include "runtime/recording/store/recorder.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/run/step_probe.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Empirical constants from measured runs.
+constexpr double seconds_per_event = 20e-6;
+constexpr double seconds_per_byte_sent = 1e-9;
+constexpr double memory_per_process = 50e6;
+constexpr double memory_per_node = 30e3;
+constexpr double memory_per_idle_client = 12e3;
+constexpr double recorded_bytes_per_event = 110;
+constexpr double recorded_bytes_per_evaluation = 1e3;
+/// A node's part of a run snapshot besides its vectors. It compresses well.
+constexpr double stored_bytes_per_node = 8e3;
+/// Compressed size of a snapshot relative to its raw size.
+constexpr double snapshot_compression_ratio = 0.65;
+
+/// The estimate may be this much too high before a run is refused.
+constexpr double refusal_margin = 1.1;
+
+/// Number of evaluations per model, including the final one.
+int64_t evaluation_count(const run_plan& plan) {
+  const auto& every = plan.environment->evaluation_intervals;
+  auto last = plan.environment->length() - 1;
+  auto a = every.front(), b = every.back();
+  auto common = last / a / (b / std::gcd(a, b));
+  return last / a + last / b - common + 1;
+}
+
+/// Total samples evaluated during a run.
+double evaluated_samples(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto test = plan.data.test ? plan.data.test->size() : 0;
+  if (x.test_samples > 0)
+    test = std::min(test, x.test_samples);
+  auto measured = plan.environment->servers.empty() ? x.nodes : 1;
+  auto models = measured + (x.evaluation_mean_model ? 1 : 0);
+  return static_cast<double>(evaluation_count(plan) * models)
+         * static_cast<double>(test + std::ssize(plan.validation));
+}
+
+/// Number of nodes that hold a model at the same time.
+int64_t resident_models(const run_plan& plan) {
+  auto rounds = plan.environment->protocol->servers().rounds;
+  return rounds ? rounds->concurrency_of(plan.content.nodes) + 1
+                : std::ssize(plan.nodes);
+}
+
+// -- node state ---------------------------------------------------------------
+
+/// The copies of the scenario's optimizer that a node holds on average.
+double optimizer_share(const run_plan& plan, const node_config& node) {
+  auto needs = plan.environment->protocol->servers();
+  if (node.role == node_role::peer)
+    return 1;
+  if ((node.role == node_role::worker) != needs.workers_update)
+    return 0;
+  if (node.role == node_role::parameter_server)
+    return 1 / static_cast<double>(needs.servers);
+  // A client drops its optimizer state in the event of its last step.
+  if (needs.rounds
+      && steps_of_all(plan)
+           <= static_cast<double>(needs.rounds->uploads_of(plan.content.nodes))
+                * static_cast<double>(plan.environment->length()))
+    return 0;
+  return static_cast<double>(resident_models(plan))
+         / static_cast<double>(plan.nodes.size());
+}
+
+/// One node for each role and in-degree among `nodes`, or among all if that is
+/// empty, with the number of such nodes. Protocols measure their components,
+/// which is too slow to repeat for every node.
+std::vector<std::pair<const node_config*, double>>
+node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
+  std::vector<std::pair<const node_config*, double>> result;
+  auto kind = [](const node_config* x) {
+    return std::pair{x->role, x->in_neighbors.size()};
+  };
+  for (const auto& node : plan.nodes) {
+    if (!nodes.empty() && std::ranges::find(nodes, node.id) == nodes.end())
+      continue;
+    auto known = std::ranges::find(
+      result, kind(&node), [&](const auto& x) { return kind(x.first); });
+    if (known == result.end())
+      result.emplace_back(&node, 1);
+    else
+      ++known->second;
+  }
+  return result;
+}
+
+/// Sums the memory of `nodes`, or of all if it is empty, optimizers included.
+/// `compression` is the mean over all nodes. The functions below take the
+/// result as `state`, because computing it runs the optimizer and compressor.
+memory_cost memory_of_nodes(const run_plan& plan,
+                            std::span<const node_id> nodes = {}) {
+  const auto& e = *plan.environment;
+  auto optimizer = optimizer_vectors_of(*e.optimizer, &plan.model->layout());
+  memory_cost result{.compression = 0};
+  for (const auto& [node, count] : node_kinds(plan, nodes)) {
+    auto own = e.protocol->memory(setting_of(plan, *node, 0));
+    auto moments = optimizer * optimizer_share(plan, *node);
+    if (node->device.value_or(at::kCPU).is_cpu())
+      result.resident += count * (own.resident + moments);
+    // Federated runs are saved as a round begins, before any local step.
+    result.stored
+      += count * (own.stored + (e.unit == progress_unit::round ? 0 : moments));
+    result.compression += count * own.compression / e.nodes;
+  }
+  return result;
+}
+
+// -- snapshots ----------------------------------------------------------------
+
+bool records_events(const run_plan& plan) {
+  return parse_recording_level(plan.content.recording)
+         >= recording_level::events;
+}
+
+/// The size of the models that nodes report: all peers', or the servers' one.
+double reported_bytes(const run_plan& plan) {
+  auto has_peers = plan.environment->servers.empty();
+  return static_cast<double>(has_peers ? plan.nodes.size() : 1)
+         * vector_bytes(plan);
+}
+
+/// How often nodes offer their parameters to the recorder before the end.
+int64_t snapshot_rounds(const run_plan& plan) {
+  const auto& e = *plan.environment;
+  auto frequency = intervals_of(plan).snapshots;
+  if (frequency.per_epoch > 0)
+    return (e.steps_total() - 1)
+           * std::min(frequency.per_epoch, e.steps_per_epoch)
+           / e.steps_per_epoch;
+  return frequency.every > 0 ? (e.length() - 1) / frequency.every : 0;
+}
+
+double run_snapshot_bytes(const run_plan& plan, const memory_cost& state) {
+  return state.stored * vector_bytes(plan)
+         + stored_bytes_per_node * static_cast<double>(plan.nodes.size());
+}
+
+double sent_bytes(const run_plan& plan, const memory_cost& state) {
+  auto compression = state.compression;
+  // Servers reply with uncompressed parameters.
+  if (!plan.environment->servers.empty())
+    compression = (compression + 1) / 2;
+  return compression * traffic_of(plan).bytes;
+}
+
+/// The number of run snapshots according to `run_snapshot_policy`.
+double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
+  using policy = run_snapshot_policy;
+  if (!records_events(plan))
+    return 0;
+  auto rounds = static_cast<double>(snapshot_rounds(plan));
+  if (rounds == 0 || intervals_of(plan).snapshots.is_required)
+    return rounds;
+  auto allowance = policy::base_allowance_bytes
+                   + sent_bytes(plan, state) * rounds / (rounds + 1)
+                       / policy::message_bytes_per_state_byte;
+  if (allowance < policy::assumed_vectors_per_node * reported_bytes(plan))
+    return 0;
+  return std::clamp(std::floor(allowance / run_snapshot_bytes(plan, state)),
+                    1.0, rounds);
+}
+
+bool skips_run_snapshots(const run_plan& plan, const memory_cost& state) {
+  return !intervals_of(plan).snapshots.is_required
+         && run_snapshot_bytes(plan, state)
+              > static_cast<double>(memory_limit_bytes()) / 8
+         && due_run_snapshots(plan, state) > 0;
+}
+
+double run_snapshots(const run_plan& plan, const memory_cost& state) {
+  return skips_run_snapshots(plan, state) ? 0 : due_run_snapshots(plan, state);
+}
+
+/// The raw size of the parameter snapshots in the recording.
+double node_snapshot_bytes(const run_plan& plan) {
+  const auto& x = plan.content;
+  recording_budget budget{static_cast<size_t>(x.recording_budget), 0};
+  if (!records_events(plan)
+      || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
+    return 0;
+  auto rounds = snapshot_rounds(plan);
+  if (auto frequency = intervals_of(plan).snapshots;
+      frequency.per_epoch == 0 && !frequency.is_required)
+    rounds = std::min(rounds, (steps_per_node(plan) - 1)
+                                / std::max<int64_t>(1, x.recording_steps));
+  // Equal initial parameters are stored once.
+  auto first = x.shared_init ? vector_bytes(plan) : reported_bytes(plan);
+  return first + static_cast<double>(rounds + 1) * reported_bytes(plan);
+}
+
+// -- disk ---------------------------------------------------------------------
+
+/// The number of run snapshots that fit into the recording.
+double recorded_run_snapshots(const run_plan& plan, const memory_cost& state) {
+  auto quarter = static_cast<double>(plan.content.recording_budget) / 4;
+  return std::min(run_snapshots(plan, state),
+                  std::floor(quarter / run_snapshot_bytes(plan, state)));
+}
+
+double recording_bytes(const run_plan& plan, const memory_cost& state) {
+  const auto& x = plan.content;
+  if (x.recording == "off")
+    return 0;
+  auto messages = traffic_of(plan).messages;
+  // Federated clients report each round that they take part in.
+  auto rows = x.unit() == progress_unit::round
+                ? messages / 2
+                : static_cast<double>(evaluation_count(plan) * x.nodes);
+  auto result = recorded_bytes_per_evaluation * rows;
+  if (!records_events(plan))
+    return result;
+  result += recorded_bytes_per_event * (steps_of_all(plan) + messages);
+  if (x.recording == "payloads")
+    result += sent_bytes(plan, state);
+  auto snapshots
+    = node_snapshot_bytes(plan)
+      + recorded_run_snapshots(plan, state) * state.stored * vector_bytes(plan);
+  return result
+         + std::min(snapshot_compression_ratio * snapshots,
+                    static_cast<double>(x.recording_budget));
+}
+
+/// The size of the weight files, checkpoints and the latest run snapshot.
+double other_file_bytes(const run_plan& plan, const memory_cost& state) {
+  const auto& x = plan.content;
+  auto every = intervals_of(plan).checkpoint;
+  auto checkpoints = every > 0 ? plan.environment->length() / every : 0;
+  if (x.checkpoint_keep > 0)
+    checkpoints = std::min(checkpoints, x.checkpoint_keep);
+  auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
+  auto overflows
+    = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
+  return static_cast<double>(copies) * reported_bytes(plan)
+         + (overflows ? run_snapshot_bytes(plan, state) : 0);
+}
+
+// -- memory -------------------------------------------------------------------
+
+/// The peak memory of a run in bytes, without the compute threads.
+struct memory_items {
+  /// The program, the data and the plan.
+  double program = 0;
+  double nodes = 0;
+  /// Messages and models in flight.
+  double transport = 0;
+  /// Evaluation, recording and run snapshots.
+  double outputs = 0;
+
+  double total() const noexcept {
+    return program + nodes + transport + outputs;
+  }
+};
+
+double resident_bytes() {
+  auto own = resident_memory_of(getpid());
+  // Beyond the libraries, mapped files are data, which the kernel can evict.
+  constexpr int64_t library_bytes_max = 200'000'000;
+  return static_cast<double>(own.anonymous
+                             + std::min(own.file, library_bytes_max));
+}
+
+double output_memory(const run_plan& plan, const memory_cost& state) {
+  auto result = 0.0;
+  if (plan.content.evaluation_mean_model && plan.environment->servers.empty())
+    result += vector_bytes(plan);
+  if (auto snapshots = node_snapshot_bytes(plan); snapshots > 0) {
+    constexpr auto bases_max
+      = static_cast<double>(snapshot_encoder::base_bytes_max);
+    // Queued versions, delta bases, and the buffers of one row.
+    result += std::min(reported_bytes(plan), 2.0 * recorder::queued_bytes_max)
+              + std::min(reported_bytes(plan), bases_max)
+              + 3 * vector_bytes(plan);
+  }
+  if (run_snapshots(plan, state) > 0)
+    result += 1.1 * run_snapshot_bytes(plan, state);
+  return result;
+}
+
+/// The size of the distinct tensors that a node sends in one exchange, in
+/// parameter vectors.
+double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
+  const auto& protocol = *plan.environment->protocol;
+  auto setting = setting_of(plan, node, 0);
+  auto sent = protocol.cost(setting);
+  if (sent.messages == 0)
+    return 0;
+  if (node.role == node_role::worker || protocol.forms_ring())
+    return std::min(1.0, sent.vectors);
+  auto own = protocol.memory(setting);
+  // With state for each neighbor, each presumably gets its own tensor.
+  setting.in_neighbors.clear();
+  auto is_per_edge = protocol.memory(setting).resident < own.resident;
+  auto receivers
+    = is_per_edge ? static_cast<double>(node.out_neighbors.size()) : 1;
+  return own.compression * receivers * sent.vectors / sent.messages;
+}
+
+double distinct_bytes_sent(const run_plan& plan) {
+  double vectors = 0;
+  for (const auto& [node, count] : node_kinds(plan))
+    vectors += count * distinct_vectors_sent(plan, *node);
+  return vectors * vector_bytes(plan);
+}
+
+double transport_memory(const run_plan& plan, size_t processes) {
+  if (processes == 1)
+    return 0;
+  // A peer may be one exchange ahead of a neighbor that still holds the last.
+  const auto& e = *plan.environment;
+  auto is_pipelined = e.servers.empty() && e.protocol->local_steps() == 1
+                      && !e.protocol->forms_ring();
+  return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
+         + reported_bytes(plan);
+}
+
+/// The messages that are in flight because peers do not wait for them.
+double unawaited_message_memory(const run_plan& plan) {
+  const auto& x = plan.content;
+  if (plan.environment->communication.mode != communication_mode::overlap)
+    return 0;
+  auto exchanges
+    = std::min(to_seconds(x.link.latency)
+                 / std::max(1e-3, to_seconds(x.compute.step_time)),
+               static_cast<double>(steps_per_node(plan)))
+      / static_cast<double>(plan.environment->protocol->local_steps());
+  return exchanges * distinct_bytes_sent(plan);
+}
+
+memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
+                           size_t processes) {
+  auto nodes = static_cast<double>(plan.nodes.size());
+  auto models = static_cast<double>(resident_models(plan));
+  return {.program = resident_bytes()
+                     + (processes > 1
+                          ? memory_per_process * static_cast<double>(processes)
+                          : 0),
+          .nodes = state.resident * vector_bytes(plan)
+                   + memory_per_node * models
+                   + memory_per_idle_client * (nodes - models),
+          .transport
+          = transport_memory(plan, processes) + unawaited_message_memory(plan),
+          .outputs = output_memory(plan, state)};
+}
+
+// -- time ---------------------------------------------------------------------
+
+double wall_seconds(const run_plan& plan, const step_profile& step,
+                    size_t threads) {
+  const auto& x = plan.content;
+  auto sent = traffic_of(plan);
+  auto steps = steps_of_all(plan);
+  auto training
+    = steps * static_cast<double>(x.accumulation_steps) * step.gradient_seconds;
+  auto evaluation = evaluated_samples(plan) * step.seconds_per_evaluated_sample;
+  // The probe has used all intra-op threads, and a node computes one gradient
+  // at a time.
+  auto jobs = std::max(1.0, static_cast<double>(threads)
+                              / static_cast<double>(x.intra_op_threads));
+  auto nodes = static_cast<double>(std::min(resident_models(plan), x.nodes));
+  auto result = std::max((training + evaluation) / jobs, training / nodes)
+                + seconds_per_event * (steps + sent.messages)
+                + seconds_per_byte_sent * sent.bytes;
+  if (x.clock == "real")
+    result += steps / nodes * to_seconds(x.compute.delay);
+  return result;
+}
+
+} // namespace
+
+resource_estimate estimate_resources(const run_plan& plan, size_t threads,
+                                     size_t processes) {
+  threads = std::max<size_t>(1, threads);
+  auto state = memory_of_nodes(plan);
+  auto memory = memory_of_run(plan, state, processes).total();
+  auto step = probe_step(plan);
+  auto recording = recording_bytes(plan, state);
+  return {.memory_bytes = memory + step.library_bytes
+                          + static_cast<double>(std::max(threads, processes))
+                              * step.working_bytes,
+          .recording_bytes = recording,
+          .disk_bytes = recording + other_file_bytes(plan, state),
+          .wall_seconds = wall_seconds(plan, step, threads)};
+}
+
+void require_memory(const run_plan& plan, size_t processes,
+                    std::span<const node_id> nodes) {
+  auto state = memory_of_nodes(plan, nodes);
+  auto x = nodes.empty() ? memory_of_run(plan, state, processes)
+                         : memory_items{resident_bytes(),
+                                        state.resident * vector_bytes(plan)};
+  auto limit = static_cast<double>(memory_limit_bytes(processes));
+  if (x.total() <= refusal_margin * limit)
+    return;
+  throw input_error(fmt::format(
+    "the run needs about {} of memory, but this machine allows {}: {} nodes "
+    "hold {:.0f} copies of a {} model ({}), messages in flight take {}, "
+    "evaluation and recording {}, and the program and data {}; use fewer "
+    "nodes, a smaller model or more hosts",
+    human_bytes(x.total()), human_bytes(limit),
+    nodes.empty() ? plan.nodes.size() : nodes.size(), state.resident,
+    human_bytes(vector_bytes(plan)), human_bytes(x.nodes),
+    human_bytes(x.transport), human_bytes(x.outputs), human_bytes(x.program)));
+}
+
+std::optional<std::string> skipped_run_snapshots(const run_plan& plan) {
+  auto state = memory_of_nodes(plan);
+  if (!skips_run_snapshots(plan, state))
+    return std::nullopt;
+  return fmt::format(
+    "run snapshots are off, because each would take about {} of memory, so "
+    "'resume' and 'fork' will recompute the run from its start; to take them "
+    "anyway, set recording.snapshot_every_steps",
+    human_bytes(run_snapshot_bytes(plan, state)));
+}
+
+} // namespace caps

@@ -1,0 +1,261 @@
+#include "runtime/run/resume_run.hpp"
+
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/format/lock_probe.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/run_extension.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
+#include "runtime/run/execution.hpp"
+#include "runtime/run/external_observer.hpp"
+#include "runtime/run/reported_run.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto recording_name = "run.caps";
+
+/// Whether the file is named like a recording shard: "part-1.caps" or
+/// "f6550007df0f2080-part-1.caps".
+bool is_shard_file(const fs::path& file) {
+  auto name = file.stem().string();
+  auto i = name.rfind("part-");
+  return file.extension() == ".caps" && i != name.npos
+         && (i == 0 || name[i - 1] == '-');
+}
+
+std::vector<fs::path> shards_in(const fs::path& folder) {
+  std::vector<fs::path> result;
+  std::error_code missing;
+  for (const auto& x : fs::directory_iterator{folder, missing})
+    if (is_shard_file(x.path()))
+      result.push_back(x.path());
+  return result;
+}
+
+/// Merges the recording shards left by a killed run.
+void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
+  auto report = merge_recordings(shards_in(folder), to);
+  if (!quiet)
+    for (const auto& x : report.remarks)
+      print_diagnostic("note: {}\n", x);
+}
+
+/// Returns the run directory for `given` (the directory or its recording).
+/// Checks that it is not in use, restores backed-up results and merges shards.
+fs::path results_of(const fs::path& given, bool quiet) {
+  auto folder = given;
+  if (!fs::is_directory(given)) {
+    if (given.filename() != recording_name)
+      throw input_error(
+        fmt::format("{}: expected a run directory or the {} in it",
+                    given.string(), recording_name));
+    folder = given.has_parent_path() ? given.parent_path() : fs::path{"."};
+  }
+  auto file = folder / recording_name;
+  throw_if_in_use(file);
+  for (const auto& x : shards_in(folder))
+    throw_if_in_use(x);
+  restore_earlier_results(folder);
+  auto shards = shards_in(folder);
+  auto has_shards = !fs::exists(file) && !shards.empty();
+  if (!has_shards && !fs::exists(file))
+    throw data_error(
+      fmt::format("{}: cannot resume without {}; run the scenario again",
+                  folder.string(), recording_name));
+  auto is_listed = [&](const fs::path& x) {
+    return is_in_manifest(folder, x.filename().string());
+  };
+  if (has_shards ? std::ranges::none_of(shards, is_listed) : !is_listed(file))
+    throw input_error(
+      fmt::format("{}: not a run directory ({} does not list {}); use 'fork' "
+                  "to continue in a new directory",
+                  folder.string(), "files.txt",
+                  (has_shards ? shards.front() : file).filename().string()));
+  if (has_shards) {
+    for (std::string suffix : {"", latest_snapshot_suffix})
+      add_to_manifest(folder, recording_name + suffix);
+    merge_shards_in(folder, file, quiet);
+  }
+  return folder;
+}
+
+/// Whether a run directory shows that its head will not need any hosts.
+bool has_final_summary(const fs::path& given) {
+  auto summary
+    = read_run_summary(fs::is_directory(given) ? given : given.parent_path());
+  return summary && is_final(summary->end.code);
+}
+
+/// Throws `input_error` unless the run can continue where `options` say.
+void check_placement(const resume_options& options, const run_plan& plan) {
+  if (options.processes == 1 && !options.on_hosts())
+    return;
+  if (plan.content.clock != "real")
+    throw input_error(fmt::format(
+      "{}: the run used the virtual clock, which cannot run on several {}; "
+      "resume it in one process",
+      options.recording.string(), options.on_hosts() ? "hosts" : "processes"));
+  check_process_count(options, plan.content);
+  if (options.processes > 1)
+    ensure_files_for_launch(options.processes);
+}
+
+exit_code report_already_finished(const recording_file& file,
+                                  const run_end& end, bool json) {
+  if (json) {
+    print_json({{"recording", file.path().string()},
+                {"ended", true},
+                {"exit_code", static_cast<int>(end.code)},
+                {"error", end.text.empty() ? json_object(nullptr)
+                                           : json_object(end.text)}});
+    return end.code;
+  }
+  auto how = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
+  print("{}: the run has already finished{}\n", file.path().string(), how);
+  flush_standard_output();
+  return end.code;
+}
+
+/// Describes the resume point in one line, for the console and the log.
+std::string describe_resume_point(recording_file& file,
+                                  const run_snapshot* from, int64_t last) {
+  auto level = file.meta("level").value_or("?");
+  if (from != nullptr)
+    return fmt::format("resuming from the run snapshot after event {} of {}",
+                       from->position, last);
+  if (level == "metrics")
+    return "the recording has no events (level \"metrics\"): restarting from "
+           "the beginning";
+  return fmt::format(
+    "no run snapshot before event {}: restarting from the beginning", last);
+}
+
+} // namespace
+
+exit_code resume_run(const resume_options& options, const components& known) {
+  auto where = job_of(options, !options.hosts.empty());
+  if (where && !where->is_head())
+    return options.settings.empty() && has_final_summary(options.recording)
+             ? exit_code::success
+             : join_head(*where, options);
+  auto hosts = hosts_of(options, where);
+  auto others = options.settings;
+  auto length = take_length_settings(others);
+  if (!others.empty())
+    throw input_error(
+      fmt::format("--set {}: resume can change only training.steps or "
+                  "training.rounds; use 'fork' instead",
+                  others.front()));
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.interrupted = &watch_interrupts();
+  settings.cancel_requested = options.extra_observer != nullptr
+                                ? &options.extra_observer->cancel_requested
+                                : nullptr;
+  ignore_sigpipe();
+  setup_phase setup{{settings.interrupted, !options.quiet}};
+  settings.setup = &setup;
+  report_options reports;
+  reports.out = results_of(options.recording, options.quiet || options.json);
+  recording_file file{reports.out / recording_name};
+  setup.begin("verifying the recording");
+  auto intact = find_intact_prefix(file);
+  // The run is complete only if its last output was written too.
+  auto end = intact.ended ? read_run_end(file) : std::nullopt;
+  if (end && is_final(end->code) && length.empty()
+      && fs::exists(reports.out / "summary.json")) {
+    setup.end();
+    return report_already_finished(file, *end, options.json);
+  }
+  auto differs = select_kernels_for(file);
+  if (differs && !options.quiet)
+    print_diagnostic("warning: {}\n", *differs);
+  if (!intact.corruption.empty() && !options.quiet)
+    print_diagnostic(
+      "warning: {}; treating the recording as truncated after event {}\n",
+      intact.corruption, std::min(intact.rows.events, file.last()));
+  file.end_at(intact.rows);
+  setup.begin(""); // loading plugins may prompt the user
+  auto plan = plan_without_events_of(file, known, &setup);
+  check_placement(options, plan);
+  setup.begin("finding the resume point");
+  auto has_failed
+    = end && !is_final(end->code) && end->code != exit_code::interrupted;
+  auto last = has_failed ? last_before_failure(file, end->text)
+                         : last_before_stop(file);
+  auto on_real_clock = plan.content.clock == "real";
+  if (!length.empty())
+    last = std::min(last, extend_run(file, plan, length, known));
+  if (differs)
+    plan.warnings.push_back(*differs);
+  // Forked workers inherit the plan, so it must be final by now.
+  execution training{plan, settings, options.processes, std::move(hosts)};
+  settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
+  std::optional<run_snapshot> from;
+  // A finished simulation repeats at least its last event, which ends the run.
+  auto repeats_last = !on_real_clock && end && is_final(end->code);
+  if (!options.from_start)
+    from = run_snapshot_before(file, repeats_last ? last : last + 1);
+  if (from) {
+    reports.original = &file;
+    settings.from = &*from;
+  }
+  auto spec = fork_spec(file, plan, last, settings.from);
+  if (!on_real_clock)
+    reports.prefix_length = spec.order_until;
+  auto resume_point = describe_resume_point(file, settings.from, last);
+  reports.changes = changes_of(file);
+  reports.force = true;
+  reports.origin = fmt::format("from the incomplete recording {}; {};",
+                               file.path().string(), resume_point);
+  reports.log_level = options.log_level;
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  reports.extra_observer = options.extra_observer;
+  // Without events to compare, only a finished run replaces the earlier
+  // results.
+  auto has_events = file.meta("level") != "metrics";
+  std::optional<resimulation> replay;
+  reports.caught_up = [&](int64_t recorded) {
+    // The head of several processes records only the copied events.
+    if (settings.processes > 1)
+      return has_events && recorded >= (from ? from->position : 0);
+    return has_events && recorded >= last
+           && (on_real_clock || (replay && replay->matched() >= last));
+  };
+  if (auto processes = file.meta("processes");
+      processes && settings.processes == 1)
+    resume_point += fmt::format(", in one process (originally {})", *processes);
+  if (!options.quiet && !options.json)
+    print("{}: {}\n", file.path().string(), resume_point);
+  return run_and_report(
+    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+      if (on_real_clock)
+        return training.run(reports.out, observer, memory,
+                            options.metrics_port);
+      return replay.emplace(file, plan, settings, spec).run(observer);
+    });
+}
+
+} // namespace caps

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "runtime/run/run_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+struct external_observer;
+
+struct resume_options : placement_options {
+  /// The run directory, or the run.caps in it.
+  std::filesystem::path recording;
+  /// Scenario overrides (key=value); only `training.steps` can be raised.
+  std::vector<std::string> settings;
+  /// Re-execute from the first event instead of restoring a run snapshot.
+  bool from_start = false;
+  std::string log_level = "info";
+  /// Local port of the Prometheus endpoint, on the real clock.
+  std::optional<uint16_t> metrics_port;
+  /// Receives the run's events and may cancel it; may be null.
+  external_observer* extra_observer = nullptr;
+};
+
+/// Whether resuming a run that ended with `code` could not change its outcome.
+constexpr bool is_final(exit_code code) {
+  return code == exit_code::success || code == exit_code::diverged;
+}
+
+/// Continues an interrupted, killed or failed run in its own directory. A
+/// real-clock run can continue on any number of processes or hosts. A finished
+/// or diverged run is left unchanged, unless `settings` extend it.
+/// @returns the outcome of the run
+/// @throws data_error if the run has no usable recording
+exit_code resume_run(const resume_options& options, const components& known);
+
+} // namespace caps

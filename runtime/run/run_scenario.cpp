@@ -1,0 +1,114 @@
+#include "runtime/run/run_scenario.hpp"
+
+#include "runtime/cluster/control/host_policy.hpp"
+#include "runtime/cluster/control/launch.hpp"
+#include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/node_data.hpp"
+#include "runtime/engine/run.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/store/recording_level.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/viewer/viewer.hpp"
+#include "runtime/run/execution.hpp"
+#include "runtime/run/external_observer.hpp"
+#include "runtime/run/reported_run.hpp"
+
+#include <optional>
+#include <utility>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// @param order the launch specification from the parent; empty if the user
+///   started this process
+exit_code run_with_launch_spec(const run_options& options,
+                               const components& known,
+                               const std::optional<job>& where,
+                               const launch_spec& order) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.processes = options.processes;
+  // A worker process exits together with its launcher.
+  auto joins = options.launch_spec_fd >= 0;
+  settings.interrupted = &watch_interrupts(!joins);
+  ignore_sigpipe();
+  auto parent_heartbeat = joins ? start_parent_heartbeat(order) : nullptr;
+  setup_phase setup{
+    {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
+  settings.setup = &setup;
+  setup.begin("reading the scenario");
+  auto hosts = hosts_of(options, where);
+  auto loaded = load_run(options, with_host_policy(known, order));
+  check_host_scenario(loaded.content, order, known);
+  // Loading may re-execute the program, which then reads the file again.
+  if (joins)
+    ::close(options.launch_spec_fd);
+  if (!joins && options.processes > 1)
+    ensure_files_for_launch(options.processes);
+  if (joins)
+    omit_test_set(loaded.content);
+  auto plan = make_plan(std::move(loaded), &setup);
+  check_primary_metric(plan);
+  if (joins) {
+    setup.end();
+    return run_launched_worker(plan, settings, order, options.scenario);
+  }
+  if (options.view
+      && parse_recording_level(plan.content.recording) == recording_level::off)
+    throw input_error(
+      "--view requires a recording, but recording.level is \"off\"");
+  execution training{plan, settings, options.processes, std::move(hosts)};
+  if (!options.quiet)
+    for (const auto& x : plan.warnings)
+      print_diagnostic("warning: {}\n", x);
+  setup.begin("opening the output directory");
+  auto out = options.out.empty() ? default_output_directory(plan.content.name)
+                                 : options.out;
+  settings.parts = plan_recording_shards(plan, settings.processes, out);
+  report_options reports;
+  reports.out = out;
+  reports.force = options.force;
+  reports.origin = options.scenario.string();
+  reports.log_level = options.log_level;
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  reports.extra_observer = options.extra_observer;
+  settings.cancel_requested = options.extra_observer != nullptr
+                                ? &options.extra_observer->cancel_requested
+                                : nullptr;
+  std::optional<viewer_process> page;
+  auto code = run_and_report(
+    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+      // Earlier results have been moved aside by now.
+      if (options.view)
+        page.emplace(out, options.json);
+      return training.run(out, observer, memory, options.metrics_port);
+    });
+  if (page)
+    page->wait_for_interrupt();
+  return code;
+}
+
+} // namespace
+
+exit_code run_scenario(const run_options& options, const components& known) {
+  auto where = job_of(options, !options.hosts.empty());
+  if (where && !where->is_head())
+    return join_head(*where, options);
+  auto order = options.launch_spec_fd >= 0
+                 ? read_launch_spec(options.launch_spec_fd)
+                 : launch_spec{};
+  try {
+    return run_with_launch_spec(options, known, where, order);
+  } catch (const error& e) {
+    write_exit_reason(order, options.scenario, e);
+    throw;
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#include "runtime/run/shard_merging.hpp"
+
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/store/latest_snapshot.hpp"
+#include "runtime/recording/store/recording_shard.hpp"
+
+#include <fmt/format.h>
+
+#include <exception>
+
+namespace caps {
+
+std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
+                                          size_t processes) {
+  std::vector<std::string> result;
+  for (size_t i = 0; i <= processes; ++i) {
+    auto name = parts.file(i).filename().string();
+    for (auto ending : {"", "-journal", "-shm", "-wal", latest_snapshot_suffix})
+      result.push_back(name + ending);
+    for (auto ending : write_ahead_log_suffixes)
+      result.push_back(name + ending);
+  }
+  return result;
+}
+
+recording_outcome merge_run_shards(const recording_shard_paths& parts,
+                                   size_t processes,
+                                   const std::filesystem::path& to,
+                                   recording_level level, spdlog::logger& log,
+                                   bool quiet) {
+  std::vector<std::filesystem::path> files;
+  for (size_t i = 0; i <= processes; ++i)
+    if (shard_exists(parts.file(i)))
+      files.push_back(parts.file(i));
+  recording_outcome result;
+  result.level = level;
+  result.file = to.filename();
+  try {
+    setup_phase progress{{nullptr, !quiet}};
+    progress.begin("merging recording shards");
+    auto report = merge_recordings(files, to);
+    progress.end();
+    result.events = report.events;
+    result.warnings = report.remarks;
+    result.bytes = report.bytes;
+    result.snapshots_left_out = report.snapshots_left_out;
+    for (const auto& x : report.clocks)
+      log.info("recording: {}", x);
+    for (const auto& x : report.remarks) {
+      log.warn("recording: {}", x);
+      print_diagnostic("warning: recording: {}\n", x);
+    }
+    if (files.size() == processes + 1 && report.parts == processes) {
+      for (const auto& x : shard_file_names(parts, processes))
+        std::filesystem::remove(parts.folder / x);
+    } else {
+      auto text = fmt::format("the available shards are kept in {} so that "
+                              "they can be merged with the missing ones",
+                              parts.folder.string());
+      log.warn("recording: {}", text);
+      print_diagnostic("note: {}\n", text);
+    }
+  } catch (const std::exception& e) {
+    result.failure = e.what();
+    auto text = fmt::format(
+      "cannot merge the recording shards, which are kept in {}: {}",
+      parts.folder.string(), e.what());
+    log.error("{}", text);
+    print_diagnostic("error: {}\n", text);
+  }
+  return result;
+}
+
+} // namespace caps

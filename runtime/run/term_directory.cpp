@@ -1,0 +1,64 @@
+#include "runtime/run/term_directory.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <map>
+#include <thread>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int copy_attempts_max = 60;
+constexpr std::chrono::milliseconds copy_retry_interval{250};
+
+/// Returns the size and modification time of each file.
+auto file_versions_in(const fs::path& folder) {
+  std::map<fs::path, std::pair<uintmax_t, fs::file_time_type>> result;
+  for (const auto& x : fs::recursive_directory_iterator{folder})
+    if (x.is_regular_file())
+      result[x.path()] = {x.file_size(), x.last_write_time()};
+  return result;
+}
+
+} // namespace
+
+fs::path term_directory(const fs::path& out, int64_t term) {
+  return path_beneath(out, fmt::format("term-{}", term));
+}
+
+void copy_term_directory(const fs::path& from, const fs::path& to) {
+  std::string problem;
+  for (int i = 0; i < copy_attempts_max; ++i) {
+    try {
+      auto before = file_versions_in(from);
+      fs::copy(from, to,
+               fs::copy_options::recursive | fs::copy_options::copy_symlinks);
+      if (file_versions_in(from) == before)
+        return;
+      problem = "the previous head is still writing";
+    } catch (const fs::filesystem_error& e) {
+      problem = e.what();
+    }
+    fs::remove_all(to);
+    std::this_thread::sleep_for(copy_retry_interval);
+  }
+  throw error(fmt::format("cannot copy {} to {}: {}", from.string(),
+                          to.string(), problem));
+}
+
+void link_final_term(const fs::path& out, int64_t term) {
+  // Every candidate tries, because the leader may die right after its commit.
+  std::error_code exists;
+  fs::create_directory_symlink(term_directory(out, term).filename(),
+                               out / "final", exists);
+}
+
+} // namespace caps

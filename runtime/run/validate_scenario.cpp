@@ -1,0 +1,428 @@
+#include "runtime/run/validate_scenario.hpp"
+
+#include "models/data/partition.hpp"
+#include "models/data/private_data.hpp"
+#include "models/tensor/memory.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/loaded_task.hpp"
+#include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/network_plan.hpp"
+#include "runtime/engine/node_data.hpp"
+#include "runtime/engine/run_estimate.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/reporting/outputs/console.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/run/resource_estimate.hpp"
+#include "runtime/scenario/topology/degrees.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <regex>
+#include <sstream>
+
+namespace caps {
+
+namespace {
+
+/// Maximum number of data shards listed individually.
+constexpr size_t shards_shown_max = 16;
+
+void print_servers(const run_plan& plan) {
+  const auto& servers = plan.environment->servers;
+  print(
+    "# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
+    "of {} to {} parameters; [topology] and [communication] kind and mode are "
+    "not used\n",
+    plan.content.nodes, plan.content.nodes - 1, servers.size(),
+    servers.size() == 1 ? "" : "s", servers.front().server,
+    servers.back().server, servers.front().part.numel,
+    servers.back().part.numel);
+}
+
+void print_clients(const run_plan& plan, const federated_rounds& rounds) {
+  auto clients = plan.content.nodes;
+  print("# nodes: {} clients (0 to {}), of which {} train at a time, and a "
+        "server ({})\n",
+        clients, clients - 1, rounds.concurrency_of(clients), clients);
+}
+
+void print_graph(const run_plan& plan) {
+  auto [low, high] = degrees_of(plan.topology);
+  print("# nodes: {}, {}: {} {}, degree {} to {}, connected\n",
+        plan.topology.nodes(), plan.content.topology.name(),
+        plan.topology.edges(),
+        plan.topology.directed ? "directed edges" : "edges", low, high);
+  const auto& facts = plan.mixing_properties;
+  print("# mixing: {}, {}, spectral gap {}\n", plan.content.mixing,
+        facts.not_doubly_stochastic.empty()
+          ? "doubly stochastic"
+          : "not doubly stochastic (" + facts.not_doubly_stochastic + ")",
+        facts.spectral_gap ? fmt::format("{:.4g}", *facts.spectral_gap)
+                           : "unknown");
+}
+
+void print_estimate(const run_options& options, const resource_estimate& x) {
+  auto threads = options.thread_count();
+  print("# estimate: {} of memory, a recording of {} ({} with all files), {} "
+        "on {} thread{}\n",
+        human_bytes(x.memory_bytes), human_bytes(x.recording_bytes),
+        human_bytes(x.disk_bytes), human_seconds(x.wall_seconds), threads,
+        threads == 1 ? "" : "s");
+  auto limit = static_cast<double>(memory_limit_bytes(options.processes));
+  if (x.memory_bytes > limit)
+    print("# warning: only {} of memory available\n", human_bytes(limit));
+  auto free = static_cast<double>(std::filesystem::space(".").available);
+  if (x.disk_bytes > free)
+    print("# warning: only {} of disk space available\n", human_bytes(free));
+}
+
+std::string batch_text(const scenario& x) {
+  return fmt::format("batch size {}{}", x.batch_size,
+                     x.accumulation_steps > 1
+                       ? fmt::format(" x {} accumulated", x.accumulation_steps)
+                       : "");
+}
+
+void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
+  auto length = plan.environment->length();
+  auto uploads = rounds.uploads_of(plan.content.nodes);
+  print("# rounds: {}, each with {} uploads after {:.4g} local steps on "
+        "average, {}\n",
+        length, uploads,
+        steps_of_all(plan) / static_cast<double>(length)
+          / static_cast<double>(uploads),
+        batch_text(plan.content));
+  auto sent = traffic_of(plan);
+  print("# traffic: {:.0f} messages and {} per round, {} in total\n",
+        sent.messages_per_round, human_bytes(sent.bytes_per_round),
+        human_bytes(sent.bytes));
+}
+
+void print_steps(const run_plan& plan) {
+  const auto& x = plan.content;
+  auto shared = plan.environment->protocol->servers().shared_steps;
+  auto per_epoch = plan.environment->steps_per_epoch;
+  auto epochs = x.steps > 0
+                  ? fmt::format("{:.4g}", static_cast<double>(x.steps)
+                                            / static_cast<double>(per_epoch))
+                  : std::to_string(x.epochs);
+  print("# steps: {} per {}{} ({} epochs of {}), {}\n", steps_per_node(plan),
+        plan.environment->servers.empty() ? "node" : "worker",
+        shared ? " on average, more on faster workers" : "", epochs, per_epoch,
+        batch_text(x));
+  auto sent = traffic_of(plan);
+  print("# traffic: {} messages and {} per round of {} step{}, {} in total\n",
+        to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
+        sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
+        human_bytes(sent.bytes));
+}
+
+void print_cost(const run_plan& plan) {
+  const auto& x = plan.content;
+  const auto& layout = plan.model->layout();
+  auto multiply_adds = plan.model->describe().multiply_adds;
+  print("# model: {}, {} parameters ({}), {} buffers{}\n", x.model_name(),
+        layout.numel(), human_bytes(vector_bytes(plan)), layout.buffer_numel(),
+        multiply_adds > 0
+          ? fmt::format(", {} multiply-adds per sample", multiply_adds)
+          : "");
+  if (auto rounds = plan.environment->protocol->servers().rounds)
+    print_rounds(plan, *rounds);
+  else
+    print_steps(plan);
+}
+
+/// Sizes of the data splits. `train` excludes the validation samples.
+struct sample_counts {
+  int64_t train = 0;
+  int64_t validation = 0;
+  int64_t test = 0;
+};
+
+sample_counts samples_of(const run_plan& plan) {
+  auto held_out = std::ssize(plan.validation);
+  return {plan.data.train->size() - held_out, held_out,
+          plan.data.test ? plan.data.test->size() : 0};
+}
+
+/// The samples of each class, by node; empty if the classes are unknown.
+using class_counts = std::vector<std::vector<int64_t>>;
+
+/// Also validates the private data on this host. Missing data is only a
+/// warning, because its node may run on another host.
+class_counts count_classes(run_plan& plan) {
+  class_counts result;
+  const auto& data = *plan.data.train;
+  for (const auto& shard : plan.shard_of_node) {
+    auto node = std::ssize(result);
+    auto& counts = result.emplace_back();
+    if (!data.is_private()) {
+      counts = class_histogram(data, shard);
+      continue;
+    }
+    try {
+      auto own = data.load_node(node);
+      counts = std::move(own.class_counts);
+      plan.warnings.insert(plan.warnings.end(), own.warnings.begin(),
+                           own.warnings.end());
+    } catch (const missing_node_data& e) {
+      plan.warnings.emplace_back(e.what());
+    } catch (const error& e) {
+      // A task can report missing data with any exception.
+      if (plan.content.task.python.empty())
+        throw;
+      plan.warnings.push_back(
+        fmt::format("node {} cannot run on this host: {}", node, e.what()));
+    }
+  }
+  return result;
+}
+
+void print_shards(const run_plan& plan, const class_counts& classes) {
+  auto samples = samples_of(plan);
+  print("# samples: {} training, {} validation, {} test\n", samples.train,
+        samples.validation, samples.test);
+  for (size_t i = 0; i < plan.shard_of_node.size(); ++i) {
+    if (i == shards_shown_max) {
+      print("# ... and {} more nodes\n",
+            plan.shard_of_node.size() - shards_shown_max);
+      break;
+    }
+    const auto& shard = plan.shard_of_node[i];
+    const auto& histogram = classes[i];
+    auto limit = plan.content.samples_per_node;
+    print("# node {}: {} samples{}{}\n", i, shard.size(),
+          limit > 0 && limit < std::ssize(shard)
+            ? fmt::format(" ({} used)", limit)
+            : "",
+          histogram.empty()
+            ? ""
+            : fmt::format(", by class: {}", fmt::join(histogram, " ")));
+  }
+}
+
+/// Prints each parameter's role. Names that differ only in a layer's index
+/// share a line.
+void print_roles(const parameter_layout& layout) {
+  static const std::regex index{R"((^|\.)\d+(?=\.))"};
+  using group = std::vector<const parameter_entry*>;
+  std::vector<std::pair<std::string, group>> groups;
+  for (const auto& x : layout.entries()) {
+    auto pattern = std::regex_replace(x.name, index, "$1*");
+    auto i = std::ranges::find_if(groups, [&](const auto& other) {
+      const auto& y = *other.second.front();
+      return other.first == pattern && y.shape == x.shape && y.role == x.role
+             && y.default_role == x.default_role;
+    });
+    (i == groups.end() ? groups.emplace_back(pattern, group{}) : *i)
+      .second.push_back(&x);
+  }
+  print("# parameter roles (model.parameter_roles overrides them):\n");
+  for (const auto& [pattern, members] : groups) {
+    const auto& x = *members.front();
+    print("#   {:<13}{} {}{}{}\n", to_text(x.role),
+          members.size() > 1 ? pattern : x.name, shape_text(x.shape),
+          members.size() > 1 ? fmt::format(", {} tensors", members.size()) : "",
+          x.role == x.default_role
+            ? ""
+            : fmt::format(", instead of {}", to_text(x.default_role)));
+  }
+}
+
+json_object graph_json(const run_plan& plan) {
+  auto [low, high] = degrees_of(plan.topology);
+  const auto& facts = plan.mixing_properties;
+  return {{"edges", plan.topology.edges()},
+          {"directed", plan.topology.directed},
+          {"degree_min", low},
+          {"degree_max", high},
+          {"doubly_stochastic", facts.not_doubly_stochastic.empty()},
+          {"spectral_gap", json_number(facts.spectral_gap)}};
+}
+
+/// Returns the resolved scenario as JSON.
+json_object scenario_json(scenario& x) {
+  auto table = toml::parse(to_toml(x));
+  std::ostringstream text;
+  text << toml::json_formatter(table);
+  return json_object::parse(text.str());
+}
+
+json_object plan_json(run_plan& plan, const class_counts& classes,
+                      const resource_estimate& costs,
+                      const run_options& options) {
+  const auto& layout = plan.model->layout();
+  auto sent = traffic_of(plan);
+  auto samples = samples_of(plan);
+  auto shards = json_object::array();
+  for (size_t i = 0; i < classes.size(); ++i)
+    shards.push_back(
+      {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
+  auto roles = json_object::array();
+  for (const auto& x : layout.entries())
+    roles.push_back({{"name", x.name}, {"role", to_text(x.role)}});
+  auto servers = plan.environment->servers.size();
+  json_object result{
+    {"file", options.scenario.string()},
+    {"nodes", plan.content.nodes},
+    {"servers", servers},
+    {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
+    {"parameters", layout.numel()},
+    {"parameter_bytes", vector_bytes(plan)},
+    {"parameter_roles", roles},
+    {"buffers", layout.buffer_numel()},
+    {"multiply_adds", plan.model->describe().multiply_adds},
+    {"steps", steps_per_node(plan)},
+    {"steps_per_epoch", plan.environment->steps_per_epoch},
+    {"messages_a_round", sent.messages_per_round},
+    {"bytes_a_round", sent.bytes_per_round},
+    {"steps_a_round", sent.steps_per_round},
+    {"bytes_sent", sent.bytes},
+    {"train_samples", samples.train},
+    {"validation_samples", samples.validation},
+    {"test_samples", samples.test},
+    {"shards", shards},
+    {"warnings", plan.warnings},
+    {"skipped", json_object::array()},
+    {"estimate",
+     {{"memory_bytes", costs.memory_bytes},
+      {"recording_bytes", costs.recording_bytes},
+      {"disk_bytes", costs.disk_bytes},
+      {"wall_seconds", costs.wall_seconds}}},
+    {"scenario", scenario_json(plan.content)}};
+  if (plan.environment->unit == progress_unit::round) {
+    result["rounds"] = plan.environment->length();
+    result["steps"]
+      = steps_of_all(plan) / static_cast<double>(plan.content.nodes);
+    result["steps_per_epoch"] = result["steps_a_round"] = nullptr;
+  }
+  return result;
+}
+
+/// Returns a policy that adds the code that `policy` refuses to `skipped`.
+access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
+  return [policy = std::move(policy), &skipped](const resource& x) {
+    try {
+      return !policy || policy(x);
+    } catch (const input_error&) {
+      if (x.type != resource::kind::code)
+        throw;
+      skipped.push_back(x);
+      return false;
+    }
+  };
+}
+
+/// Runs the steps of `make_plan` that do not depend on the skipped code, and
+/// prints what is left.
+void validate_without_code(loaded_scenario loaded,
+                           const std::vector<resource>& code,
+                           const run_options& options) {
+  auto& x = loaded.content;
+  const auto& places = loaded.places;
+  std::vector<std::string> skipped;
+  for (const auto& y : code) {
+    auto file = entry_point_file(y.name);
+    std::error_code unknown;
+    if (y.name.starts_with('/')
+        && !std::filesystem::is_regular_file(file.empty() ? y.name : file,
+                                             unknown))
+      throw input_error(fmt::format("{}: {}: {}: is not a regular file",
+                                    y.where, y.key,
+                                    file.empty() ? y.name : file));
+    skipped.push_back(
+      fmt::format("the code in {} = {}", y.key, toml_string(y.name)));
+  }
+  for (const auto& table : places.unread_tables())
+    skipped.push_back(fmt::format("the keys of [{}]", table));
+  auto has_read = [&](std::initializer_list<std::string> tables) {
+    return std::ranges::find_first_of(places.unread_tables(), tables)
+           == places.unread_tables().end();
+  };
+  if (!uses_python(x) && has_read({"data", "model"}))
+    load_task(x, places);
+  else
+    skipped.emplace_back("the data and the model");
+  if (has_read({"topology", "communication", "protocol"})) {
+    plan_communication(x, places);
+    plan_network(x.network, x.nodes + x.protocol.factory()->servers().servers,
+                 places);
+  } else {
+    skipped.emplace_back("the topology and the network");
+  }
+  skipped.emplace_back("the remaining checks across tables, and the estimate");
+  if (options.json)
+    return print_json({{"file", options.scenario.string()},
+                       {"warnings", places.warnings()},
+                       {"skipped", skipped}});
+  print("# {} was checked in part, without running its code; pass --trust if "
+        "you trust its source\n",
+        options.scenario.string());
+  for (const auto& text : places.warnings())
+    print("# warning: {}\n", text);
+  for (const auto& text : skipped)
+    print("# skipped: {}\n", text);
+  flush_standard_output();
+}
+
+} // namespace
+
+exit_code validate_scenario(const run_options& options,
+                            const components& known) {
+  setup_phase setup{{}};
+  setup.begin("reading the scenario");
+  auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
+  std::vector<resource> skipped;
+  auto cautious = known;
+  cautious.policy = skipping(known.policy, skipped);
+  auto loaded = load_run(options, cautious);
+  if (!skipped.empty()) {
+    setup.end();
+    validate_without_code(std::move(loaded), skipped, options);
+    return exit_code::success;
+  }
+  auto plan = make_plan(std::move(loaded), &setup);
+  check_primary_metric(plan);
+  auto classes = count_classes(plan);
+  pin_data_schema(plan);
+  setup.end();
+  if (hosts)
+    check_placement(plan, *hosts);
+  else
+    require_memory(plan, options.processes);
+  if (auto warning = skipped_run_snapshots(plan))
+    plan.warnings.push_back(*warning);
+  // The estimate computes a gradient, which can still reject the scenario.
+  auto costs
+    = estimate_resources(plan, options.thread_count(), options.processes);
+  if (options.json) {
+    print_json(plan_json(plan, classes, costs, options));
+    return exit_code::success;
+  }
+  print("# {} is a valid scenario\n", options.scenario.string());
+  for (const auto& x : plan.warnings)
+    print("# warning: {}\n", x);
+  if (plan.environment->servers.empty())
+    print_graph(plan);
+  else if (auto rounds = plan.environment->protocol->servers().rounds)
+    print_clients(plan, *rounds);
+  else
+    print_servers(plan);
+  print_cost(plan);
+  print_estimate(options, costs);
+  print_shards(plan, classes);
+  print_roles(plan.model->layout());
+  print("\n{}", to_toml(plan.content));
+  flush_standard_output();
+  return exit_code::success;
+}
+
+} // namespace caps
