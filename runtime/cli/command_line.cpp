@@ -2,6 +2,7 @@
 
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
 

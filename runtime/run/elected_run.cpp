@@ -10,6 +10,7 @@
 #include "runtime/run/resume_run.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/run/term_directory.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 #include "runtime/scenario/reader.hpp"
 
 #include "actors/network/bandwidth.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"

@@ -3,6 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "messages/base/registry.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/toml_location.hpp"
 

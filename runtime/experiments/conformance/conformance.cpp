@@ -13,6 +13,7 @@
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/run_scenario.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

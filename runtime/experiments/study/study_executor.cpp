@@ -9,6 +9,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/run/resume_run.hpp"
 #include "runtime/run/run_scenario.hpp"
+#include "runtime/scenario/access_policy.hpp"
 
 #include <fmt/format.h>
 
