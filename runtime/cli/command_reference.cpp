@@ -53,7 +53,8 @@ std::vector<described_command> describe_commands(const CLI::App& app) {
   std::vector<described_command> result{describe_command(app)};
   result.front().name.clear();
   for (const auto* x : app.get_subcommands({}))
-    result.push_back(describe_command(*x));
+    if (!x->get_group().empty())
+      result.push_back(describe_command(*x));
   return result;
 }
 

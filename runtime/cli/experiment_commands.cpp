@@ -1,13 +1,14 @@
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
+#include "runtime/experiments/analysis/compare_scenarios.hpp"
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 #include "runtime/experiments/chaos/run_chaos.hpp"
 #include "runtime/experiments/conformance/test_protocol.hpp"
 #include "runtime/experiments/scaffold/copy_examples.hpp"
 #include "runtime/experiments/scaffold/new_protocol.hpp"
-#include "runtime/experiments/study/compare_scenarios.hpp"
-#include "runtime/experiments/study/run_study.hpp"
+#include "runtime/experiments/study/run_trial.hpp"
+#include "runtime/experiments/study/scenario_queries.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/task_options.hpp"
 
@@ -33,39 +34,6 @@ void declare_compare(CLI::App& app, compare_options& options) {
                 "scenario's [1]")
     ->check(CLI::Range(1, 1000));
   add_threads_option(app, options);
-  add_plugin_option(app, options);
-  add_json_option(app, options);
-}
-
-void declare_study(CLI::App& app, study_options& options) {
-  app.add_option("study", options.file, "Study file (TOML)")
-    ->transform(local_or_installed)
-    ->required()
-    ->type_name("PATH");
-  add_settings_option(
-    app, options.settings,
-    "Override a key in every scenario (key=value); repeatable");
-  app
-    .add_option(
-      "--out", options.out,
-      "Output directory; completed runs in it are reused [runs/<study>]")
-    ->type_name("PATH");
-  app
-    .add_option("--only", options.only,
-                "Run only cells whose name (table/row/column) contains this "
-                "text; /row/ matches a row exactly; repeatable")
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->allow_extra_args(false);
-  app
-    .add_option("--seeds", options.seeds,
-                "Use only the first N seeds of the study [all]")
-    ->check(CLI::Range(1, 1000));
-  app.add_option("--jobs", options.jobs, "Number of concurrent runs [1]")
-    ->check(CLI::Range(1, 1024));
-  app
-    .add_option("--threads", options.threads,
-                "Compute threads per run [cores / jobs]")
-    ->check(CLI::Range(1, 1024));
   add_plugin_option(app, options);
   add_json_option(app, options);
 }
@@ -186,16 +154,29 @@ void declare_chaos(CLI::App& app, chaos_test_options& options) {
   add_json_option(app, options);
 }
 
+void declare_study_queries(CLI::App& app, scenario_query_options& options) {
+  app.add_option("--scenario", options.scenario)->required();
+  app.add_option("--channel", options.channel)->required();
+  add_plugin_option(app, options);
+}
+
+void declare_study_trial(CLI::App& app, trial_options& options) {
+  app.add_option("--scenario", options.scenario)->required();
+  app.add_option("--channel", options.channel)->required();
+  app.add_option("--out", options.out)->required();
+  app.add_option("--metric", options.metric);
+  app.add_flag("--resume", options.resume);
+  add_settings_option(app, options.settings, "");
+  add_threads_option(app, options);
+  add_plugin_option(app, options);
+}
+
 } // namespace
 
 void add_experiment_commands(command_line& cli) {
   cli.begin_group("Experiments and protocol tests");
   cli.add("compare", "Run several scenarios and tabulate their results.",
           declare_compare, compare_scenarios);
-  cli.add("study",
-          "Run or resume a parameter sweep and tabulate its results next to "
-          "published values.",
-          declare_study, run_study);
   cli.add("topology",
           "Compare topologies by edge count, spectral gap and mixing time.",
           declare_topology, compare_topologies);
@@ -215,6 +196,11 @@ void add_experiment_commands(command_line& cli) {
           "Run a scenario's protocol repeatedly under "
           "random faults and check invariants.",
           declare_chaos, run_chaos);
+  cli.begin_group(""); // hidden: only `study` starts these
+  cli.add("study-queries", "Resolve the scenarios of a study.",
+          declare_study_queries, answer_scenario_queries);
+  cli.add("study-trial", "Execute one run of a study.", declare_study_trial,
+          run_trial);
 }
 
 } // namespace caps

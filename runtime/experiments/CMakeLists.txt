@@ -22,13 +22,7 @@ caps_sources(experiments GROUP experiments
   conformance/fingerprint.cpp
   conformance/isolated_run.cpp
   conformance/least_squares_problem.cpp
-  conformance/option_checks.cpp
-  study/cell_name.cpp
-  study/early_stopping.cpp
-  study/trial_metric_observer.cpp
-  study/search_space.cpp
-  study/study.cpp
-  study/trials.cpp)
+  conformance/option_checks.cpp)
 
 caps_sources(experiments GROUP scaffold
   scaffold/copy_examples.cpp
@@ -42,17 +36,13 @@ target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
 caps_sources(experiments GROUP analysis
   analysis/analyze_races.cpp
+  analysis/compare_scenarios.cpp
   analysis/compare_topologies.cpp
   analysis/evaluate_checkpoints.cpp
   analysis/recording_tools.cpp
   chaos/run_chaos.cpp
   conformance/test_protocol.cpp
-  study/compare_scenarios.cpp
-  study/run_study.cpp
-  study/study_charts.cpp
-  study/study_executor.cpp
-  study/study_objective.cpp
-  study/study_page.cpp
-  study/study_run.cpp
-  study/study_tables.cpp
-  study/successive_halving.cpp)
+  study/run_trial.cpp
+  study/scenario_queries.cpp
+  study/study_channel.cpp
+  study/trial_metric_observer.cpp)

@@ -75,7 +75,6 @@ caps_sources(reporting GROUP report
   report/run_summary.cpp
   report/scenario_differences.cpp
   report/snapshot_vector.cpp
-  report/target_cost.cpp
   report/tensorboard_export.cpp)
 
 caps_sources(reporting GROUP viewer

@@ -4,10 +4,6 @@
 
 namespace caps {
 
-bool trial_metric_observer::knows(const std::string& key) {
-  return metric_of_field(key) && !key.starts_with("mean_train_");
-}
-
 trial_metric_observer::trial_metric_observer(std::string key, size_t measured,
                                              listener on_value,
                                              metric_selection selection)

@@ -16,10 +16,7 @@ class trial_metric_observer final : public run_observer {
 public:
   using listener = std::function<void(int64_t position, double value)>;
 
-  /// Whether `key` is a field of summary.json that every evaluation measures.
-  static bool knows(const std::string& key);
-
-  /// @param key a field for which `knows` is true
+  /// @param key a field that every evaluation measures, such as "mean_val_acc"
   /// @param measured number of nodes per evaluation if none is lost
   /// @param selection determines which node is the worst
   trial_metric_observer(std::string key, size_t measured, listener on_value,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstring>
 
 namespace caps {
 
@@ -103,13 +102,6 @@ metric_set progress_values(const metrics_row& x) {
   result.set("bytes_sent", static_cast<double>(x.bytes_sent));
   result.set("learning_rate", x.learning_rate);
   return result;
-}
-
-std::optional<std::string> metric_of_field(const std::string& key) {
-  for (auto prefix : field_prefixes)
-    if (key.starts_with(prefix))
-      return key.substr(std::strlen(prefix));
-  return std::nullopt;
 }
 
 } // namespace caps

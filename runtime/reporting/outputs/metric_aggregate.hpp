@@ -74,8 +74,4 @@ double train_weight(const metrics_row& row);
 /// averaged like metrics.
 metric_set progress_values(const metrics_row& x);
 
-/// Returns the metric of a summary field, such as "f1" for "mean_test_f1";
-/// `nullopt` for other fields, such as "steps".
-std::optional<std::string> metric_of_field(const std::string& key);
-
 } // namespace caps

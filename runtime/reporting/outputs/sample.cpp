@@ -45,14 +45,4 @@ std::string sample::text(double scale, int digits) const {
   return result;
 }
 
-double pooled_standard_error(const sample& a, const sample& b) {
-  auto m = static_cast<double>(a.size());
-  auto n = static_cast<double>(b.size());
-  if (m + n <= 2)
-    return 0;
-  auto variance
-    = (squares_around_mean(a) + squares_around_mean(b)) / (m + n - 2);
-  return std::sqrt(variance * (1 / m + 1 / n));
-}
-
 } // namespace caps

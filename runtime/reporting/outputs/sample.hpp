@@ -30,9 +30,4 @@ private:
   std::vector<double> values_;
 };
 
-/// Returns the standard error of the difference of two means, using the pooled
-/// variance. Returns 0 for two single values.
-/// @pre neither sample is empty
-double pooled_standard_error(const sample& a, const sample& b);
-
 } // namespace caps

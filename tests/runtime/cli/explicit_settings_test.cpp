@@ -56,36 +56,6 @@ TEST_CASE("settings that would be overridden are rejected",
   expect(cli_sandbox{}, command, 2, text);
 }
 
-TEST_CASE("a study rejects options that it cannot honor",
-          "[explicit_settings]") {
-  cli_sandbox shop;
-  write_text(shop / "s.toml", R"(
-base = "scenario.toml"
-seeds = [1, 2]
-[[table]]
-title = "rates"
-column = [{name = "default", set = []}]
-row = [{name = "slow", set = ["optimizer.lr=0.01"]},
-       {name = "fast", set = ["optimizer.lr=0.1"]}]
-)");
-  expect(shop, "study s.toml --set seed=3", 2, "sets the seed");
-  expect(shop, "study s.toml --seeds 3", 2, "lists only 2");
-  expect(shop, "study s.toml --only slow --only typo", 2, "--only typo:");
-  expect(shop, "study s.toml --set optimizer.lr=0.5", 2, "distinguish");
-}
-
-TEST_CASE("a study without columns names a metric that no run has",
-          "[explicit_settings]") {
-  cli_sandbox shop;
-  write_text(shop / "s.toml", R"(
-base = "scenario.toml"
-seeds = [1]
-secondary = [{metric = "test_loss", title = "Loss"}]
-table = [{title = "protocols", row = [{name = "dsgd"}]}]
-)");
-  expect(shop, "study s.toml", 0, "No run has a value for 'test_loss'");
-}
-
 TEST_CASE("augmentation requires images", "[explicit_settings]") {
   cli_sandbox shop{
     "data = {name = 'text', path = 'a.txt', context_length = 4}\n"

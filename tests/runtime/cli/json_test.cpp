@@ -12,7 +12,6 @@ namespace json_test {
 using caps::test::cli_sandbox;
 using caps::test::process_result;
 using caps::test::read_text;
-using caps::test::write_text;
 
 namespace {
 
@@ -141,40 +140,6 @@ TEST_CASE("compare --json reports a failed run", "[json]") {
   CHECK(x["scenarios"][0]["mean_test_acc"]
         == ordered{{"runs", 0}, {"mean", nullptr}, {"deviation", nullptr}});
   CHECK(x["scenarios"][0]["error"].is_string());
-}
-
-TEST_CASE("study as JSON", "[json]") {
-  cli_sandbox sandbox;
-  write_text(sandbox / "rates.study.toml", R"(base = "scenario.toml"
-seeds = [1, 2]
-[[table]]
-title = "Rates"
-[[table.column]]
-name = "slow"
-[[table.row]]
-name = "all"
-published = [50]
-)");
-  auto study = [&] {
-    return parsed(sandbox.caps({"study", "rates.study.toml", "--json"}));
-  };
-  auto got = study();
-  const std::string two_runs = "{runs:integer mean:number deviation:number}";
-  CHECK(shape(got)
-        == "{study:string folder:string exit_code:integer value:string "
-           "scale:number seeds:[integer] tolerance:number runs_made:integer "
-           "runs_before:integer tables:[{title:string columns:[string] "
-           "rows:[{name:string cells:[{name:string value:"
-             + two_runs
-             + " also:{} stopped:[] diverged:integer failed:integer "
-               "degraded:integer warnings:[] "
-               "published:{values:[number] diverged:integer} "
-               "differs:boolean}]}]}] wall_seconds:"
-             + two_runs + "}");
-  CHECK(got["runs_made"] == 2);
-  auto again = study();
-  CHECK(again["runs_before"] == 2);
-  CHECK(again["tables"] == got["tables"]);
 }
 
 TEST_CASE("test-protocol as JSON", "[json]") {

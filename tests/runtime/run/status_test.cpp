@@ -215,30 +215,3 @@ TEST_CASE_METHOD(status_fixture,
              contains("[[fault]] entries at 15min or later had no effect")
                && contains("communication.steps: a round exceeds"));
 }
-
-TEST_CASE_METHOD(status_fixture, "a study marks runs whose peers drift apart",
-                 "[status]") {
-  write_text(shop / "x.study.toml", R"(base = "scenario.toml"
-seeds = [1]
-[[table]]
-title = "Drift"
-set = ["model={name='logistic'}", "protocol={name='local_sgd', local_steps=6, final_sync=false}"]
-[[table.column]]
-name = "accuracy"
-set = []
-[[table.row]]
-name = "healthy"
-set = ["optimizer.lr=0.1"]
-[[table.row]]
-name = "unstable"
-set = ["optimizer.lr=1000"]
-)");
-  auto rows
-    = json_of({"study", "x.study.toml", "--out", "out"})["tables"][0]["rows"];
-  CHECK(rows[0]["cells"][0]["degraded"] == 0);
-  CHECK(rows[1]["cells"][0]["degraded"] == 1);
-  for (auto file : {"out/study.md", "out/study.html"}) {
-    CHECK_THAT(read_text(shop / file), contains(", 1 degraded"));
-    CHECK_THAT(read_text(shop / file), contains("consensus distance grew to"));
-  }
-}

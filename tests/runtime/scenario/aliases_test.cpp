@@ -2,7 +2,6 @@
 
 #include "models/compression/stream_compressor.hpp"
 #include "runtime/engine/communication_setup.hpp"
-#include "runtime/experiments/study/study.hpp"
 #include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
@@ -145,25 +144,6 @@ TEST_CASE("an old recording has no intercept, also when forked", "[aliases]") {
   CHECK_THAT(recorded("intercept = true"), contains("intercept = true"));
 }
 
-TEST_CASE("deprecated study keys are accepted", "[aliases]") {
-  test::temporary_folder folder;
-  test::write_text(folder / "old.study.toml", R"(
-base = "base.toml"
-seeds = [1]
-value = "steps"
-also = [{value = "wall_seconds"}]
-[[table]]
-title = "search"
-draws = 1
-random = {"optimizer.lr" = [0.1]}
-)");
-  auto got = load_study(folder / "old.study.toml");
-  CHECK(got.metric == "steps");
-  CHECK(got.secondary_metrics.at(0).name == "wall_seconds");
-  CHECK(got.tables.at(0).rows.size() == 1);
-  CHECK(got.deprecations.size() == 4);
-}
-
 TEST_CASE("no shipped scenario or study uses a deprecated key", "[aliases]") {
   auto known = built_in_components();
   const std::vector<std::string> none;
@@ -179,17 +159,12 @@ TEST_CASE("no shipped scenario or study uses a deprecated key", "[aliases]") {
     INFO(name);
     if (name.find("examples/protocols/") != std::string::npos)
       continue; // loading them starts Python
-    if (name.ends_with(".study.toml")) {
-      auto loaded = load_study(file.path());
-      CHECK(loaded.deprecations == none);
-      for (const auto& table : loaded.tables)
-        for (const auto& cell : table.cells)
-          check(loaded.base, cell.settings);
-    } else if (name.ends_with(".toml") && !name.ends_with(".base.toml")) {
+    if (name.ends_with(".toml") && !name.ends_with(".base.toml")
+        && !name.ends_with(".study.toml")) {
       check(file.path(), {}); // also checks the base files that it includes
     }
   }
-  CHECK(checked > 100);
+  CHECK(checked > 50);
 }
 
 TEST_CASE("recordings that predate a key keep their arithmetic", "[aliases]") {

@@ -1,10 +1,8 @@
-#include "runtime/experiments/study/compare_scenarios.hpp"
+#include "runtime/experiments/analysis/compare_scenarios.hpp"
 
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
-#include "runtime/experiments/study/study_executor.hpp"
-#include "runtime/experiments/study/study_tables.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -15,7 +13,8 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/sample.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
-#include "runtime/reporting/report/final_metrics.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
+#include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <fmt/format.h>
@@ -23,7 +22,7 @@
 
 #include <cstdio>
 #include <functional>
-#include <optional>
+#include <map>
 #include <set>
 #include <string>
 
@@ -49,9 +48,19 @@ std::string format_mean_bytes(const sample& x) {
 std::vector<compared_metric> compared_metrics(const metric_names& primary,
                                               const metric_names& tested) {
   std::vector<compared_metric> result;
-  for (const auto& x : result_columns(primary, tested))
-    if (metric_format format{x.metric}; !x.field.starts_with("mean_model_"))
-      result.push_back({x.field, x.header.key, x.header.title,
+  for (const auto& name : primary) {
+    metric_format format{name};
+    auto text = format_scaled(format.scale, format.digits);
+    auto suffix = (primary.size() > 1 ? ' ' + name : "") + format.unit;
+    result.push_back({"mean_test_" + name, "mean_test_" + name,
+                      format.title("mean test"), text});
+    result.push_back({"worst_test_" + name, "worst_test_" + name,
+                      "worst node" + suffix, text});
+  }
+  for (const auto& name : tested)
+    if (metric_format format{name}; !primary.contains(name))
+      result.push_back({"mean_test_" + name, "test_" + name,
+                        format.title("test"),
                         format_scaled(format.scale, format.digits)});
   auto add = [&](const char* key, const char* title, auto format) {
     result.push_back({key, key, title, format});
@@ -71,22 +80,45 @@ std::string unused_name(const std::string& name, std::set<std::string>& used) {
   return result;
 }
 
+/// A row of the table.
+struct compared_scenario {
+  std::string name;
+  std::filesystem::path file;
+  int64_t first_seed = 0;
+  /// By field of summary.json, over the runs that succeeded.
+  std::map<std::string, sample> results{};
+  size_t finished = 0;
+  size_t degraded = 0;
+  /// The error of the last run that failed or diverged.
+  std::string last_error{};
+
+  void add(const run_summary& summary) {
+    ++finished;
+    if (summary.end.degraded)
+      ++degraded;
+    if (summary.end.code != exit_code::success) {
+      last_error = summary.end.text;
+      return;
+    }
+    for (const auto& [key, value] : summary.numbers)
+      results[key].add(value);
+  }
+
+  sample values_of(const compared_metric& column) const {
+    auto found = results.find(column.summary_key);
+    return found != results.end() ? found->second : sample{};
+  }
+};
+
 struct comparison_plan {
-  study definition;
+  std::vector<compared_scenario> rows;
   std::vector<compared_metric> columns;
-  /// By row.
-  std::vector<int64_t> first_seeds;
 };
 
 /// Validates all scenarios up front instead of failing hours later.
 comparison_plan plan_comparison(const compare_options& options,
                                 const components& known) {
   comparison_plan result;
-  // Every run must have the study's metric, whatever its task.
-  result.definition.metric = "wall_seconds";
-  auto& table = result.definition.tables.emplace_back();
-  table.columns.emplace_back();
-
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
   shared_kernels kernels;
   std::set<std::string> names, warnings;
@@ -97,9 +129,7 @@ comparison_plan plan_comparison(const compare_options& options,
     kernels.select_for(loaded.content, file.string());
     reject_overridden_keys(loaded);
     auto name = unused_name(loaded.content.name, names);
-    table.rows.push_back({name, {}});
-    table.cells.push_back({name, {}, {}, file});
-    result.first_seeds.push_back(loaded.content.seed);
+    result.rows.push_back({name, file, loaded.content.seed});
     auto plan = make_plan(std::move(loaded), &setup);
     warnings.insert(plan.warnings.begin(), plan.warnings.end());
     check_primary_metric(plan);
@@ -109,8 +139,6 @@ comparison_plan plan_comparison(const compare_options& options,
   }
   setup.end();
   result.columns = compared_metrics(primary, tested);
-  for (const auto& x : result.columns)
-    result.definition.secondary_metrics.push_back({x.summary_key, x.title});
   for (const auto& x : warnings)
     print_diagnostic("warning: {}\n", x);
   return result;
@@ -127,24 +155,25 @@ std::string comparison_header(const std::vector<compared_metric>& columns) {
 }
 
 std::string comparison_row(const std::vector<compared_metric>& columns,
-                           const study_cell& cell, const cell_result& x) {
-  auto result = "| " + cell.name;
-  if (x.degraded > 0)
-    result += fmt::format(" ({} degraded)", x.degraded);
-  for (size_t i = 0; i < columns.size(); ++i)
-    result += " | " + columns[i].format(x.secondary_metrics[i]);
+                           const compared_scenario& row) {
+  auto result = "| " + row.name;
+  if (row.degraded > 0)
+    result += fmt::format(" ({} degraded)", row.degraded);
+  for (const auto& column : columns)
+    result += " | " + column.format(row.values_of(column));
   return fmt::format("{} |{}\n", result,
-                     x.last_error.empty() ? "" : " failed: " + x.last_error);
+                     row.last_error.empty() ? ""
+                                            : " failed: " + row.last_error);
 }
 
 json_object comparison_json(const std::vector<compared_metric>& columns,
-                            const study_cell& cell, const cell_result& x) {
-  json_object result{{"name", cell.name}, {"scenario", cell.scenario.string()}};
-  for (size_t i = 0; i < columns.size(); ++i)
-    result[columns[i].json_key] = json_sample(x.secondary_metrics[i]);
-  result["degraded"] = x.degraded;
-  result["error"]
-    = x.last_error.empty() ? json_object(nullptr) : json_object(x.last_error);
+                            const compared_scenario& row) {
+  json_object result{{"name", row.name}, {"scenario", row.file.string()}};
+  for (const auto& column : columns)
+    result[column.json_key] = json_sample(row.values_of(column));
+  result["degraded"] = row.degraded;
+  result["error"] = row.last_error.empty() ? json_object(nullptr)
+                                           : json_object(row.last_error);
   return result;
 }
 
@@ -154,13 +183,6 @@ exit_code compare_scenarios(const compare_options& options,
                             const components& known) {
   const auto& interrupted = watch_interrupts();
   auto plan = plan_comparison(options, known);
-  const auto& table = plan.definition.tables.front();
-  study_options shared;
-  shared.settings = options.settings;
-  shared.threads = options.threads;
-  study_executor executor{plan.definition, shared, known};
-  study_tables results{plan.definition};
-
   auto out
     = options.out.empty() ? default_output_directory("compare") : options.out;
   output_directory folder{out, options.force};
@@ -177,31 +199,35 @@ exit_code compare_scenarios(const compare_options& options,
   append(comparison_header(plan.columns));
   auto rows = json_object::array();
   auto code = exit_code::success;
-  for (size_t row = 0; row < table.rows.size(); ++row) {
-    const auto& cell = table.cell(row, 0);
+  for (auto& row : plan.rows) {
     for (int64_t i = 0; i < options.seeds && !interrupted; ++i) {
-      study_run run;
-      run.table = &table;
-      run.cell = &cell;
-      run.seed = plan.first_seeds[row] + i;
+      run_options run;
+      run.scenario = row.file;
+      run.settings = options.settings;
+      run.seed = row.first_seed + i;
       run.out = checked_subdirectory(
-        out, fmt::format("{}-seed{}", cell.name, run.seed));
+        out, fmt::format("{}-seed{}", row.name, *run.seed));
+      run.threads = options.threads;
+      run.force = true;
+      run.quiet = true;
       folder.claim({run.out.filename().string()});
-      executor.make(run, 0);
+      auto run_code = run_scenario(run, known);
+      auto summary = read_run_summary(run.out);
       // A run that failed to start must not replace the earlier results.
-      if (std::filesystem::exists(run.out / "summary.json"))
+      if (summary)
         folder.keep();
-      else if (run.outcome)
-        throw error(run.outcome->failure, run.outcome->code);
-      if (!run.outcome)
-        break; // interrupted
-      results.add(cell, *run.outcome);
-      if (run.outcome->code != exit_code::success)
-        code = run.outcome->code;
+      if (run_code == exit_code::interrupted)
+        break;
+      if (!summary)
+        throw error(fmt::format("{}: the run did not start", row.name),
+                    run_code);
+      row.add(*summary);
+      if (run_code != exit_code::success)
+        code = run_code;
     }
-    if (auto x = results.find(cell)) {
-      append(comparison_row(plan.columns, cell, *x));
-      rows.push_back(comparison_json(plan.columns, cell, *x));
+    if (row.finished > 0) {
+      append(comparison_row(plan.columns, row));
+      rows.push_back(comparison_json(plan.columns, row));
     }
   }
   write_file(out / "table.md", markdown);

@@ -23,8 +23,8 @@ struct compare_options : common_options {
   bool force = false;
 };
 
-/// Runs a one-column study whose rows are scenario files, and prints its
-/// metrics side by side as mean and standard deviation over the seeds.
+/// Runs scenario files and prints their metrics side by side, as mean and
+/// standard deviation over the seeds.
 /// @returns the exit code of a run that failed or diverged, if any
 /// @throws input_error before any run if a scenario is invalid
 exit_code compare_scenarios(const compare_options& options,

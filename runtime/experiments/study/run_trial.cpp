@@ -1,0 +1,112 @@
+#include "runtime/experiments/study/run_trial.hpp"
+
+#include "messages/base/options.hpp"
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/experiments/study/study_channel.hpp"
+#include "runtime/experiments/study/trial_metric_observer.hpp"
+#include "runtime/os/interrupt.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/store/recording_level.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/run/external_observer.hpp"
+#include "runtime/run/resume_run.hpp"
+#include "runtime/run/run_scenario.hpp"
+#include "runtime/scenario/access_policy.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+namespace caps {
+
+namespace {
+
+/// Whether `folder` has a recording of exactly the scenario `resolved`. Any
+/// other could name code that the study does not, and resuming would run it.
+bool has_own_recording(const std::filesystem::path& folder,
+                       const std::string& resolved) {
+  // Resuming would first replace the recording by that of a backup directory.
+  auto expected = result_file_names(0);
+  for (const auto& entry : std::filesystem::directory_iterator{folder})
+    if (entry.is_directory()
+        && std::ranges::count(expected, entry.path().filename().string()) == 0)
+      return false;
+  try {
+    return recording_file{folder / "run.caps"}.meta("scenario") == resolved;
+  } catch (const error&) {
+    return false;
+  }
+}
+
+/// Returns an observer that reports `metric` and lets the study stop the run;
+/// null if there is no metric.
+std::unique_ptr<external_observer> report_to_study(study_channel& study,
+                                                   const std::string& metric,
+                                                   const scenario& resolved) {
+  if (metric.empty())
+    return nullptr;
+  auto result = std::make_unique<external_observer>();
+  auto on_value
+    = [&study, &interrupted = watch_interrupts(),
+       &canceled = result->cancel_requested](int64_t position, double value) {
+        if (canceled || interrupted)
+          return; // ignore the evaluation triggered by stopping
+        study.send({{"position", position}, {"value", to_text(value)}});
+        canceled = study.receive() != "true";
+      };
+  auto has_servers = resolved.protocol.factory()->servers().servers > 0;
+  result->observer = std::make_shared<trial_metric_observer>(
+    metric, has_servers ? 1 : static_cast<size_t>(resolved.nodes), on_value,
+    resolved.evaluation_metric);
+  return result;
+}
+
+exit_code resume_or_start_trial(const trial_options& options,
+                                const components& registry,
+                                study_channel& study) {
+  auto loaded = load_run(options, registry);
+  normalize_scenario(loaded);
+  auto& resolved = loaded.content;
+  auto text = to_toml(resolved);
+  if (options.resume
+      && parse_recording_level(resolved.recording) >= recording_level::events
+      && has_own_recording(options.out, text)) {
+    auto observer = report_to_study(study, options.metric, resolved);
+    resume_options resume;
+    resume.recording = options.out;
+    resume.threads = options.threads;
+    resume.quiet = true;
+    resume.extra_observer = observer.get();
+    // The directory may be somebody else's; only the study's code is trusted.
+    auto cautious = registry;
+    cautious.policy = trust_code_in(text);
+    try {
+      return resume_run(resume, cautious);
+    } catch (const error& e) {
+      if (e.code() == exit_code::interrupted)
+        throw;
+      // The partial run is unusable: start over.
+    }
+  }
+  auto observer = report_to_study(study, options.metric, resolved);
+  run_options start = options;
+  start.force = true;
+  start.quiet = true;
+  start.extra_observer = observer.get();
+  return run_scenario(start, registry);
+}
+
+} // namespace
+
+exit_code run_trial(const trial_options& options, const components& registry) {
+  study_channel study{options.channel};
+  try {
+    return resume_or_start_trial(options, registry, study);
+  } catch (const error& e) {
+    study.send({{"error", e.what()}});
+    return e.code();
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "runtime/run/run_options.hpp"
+#include "runtime/scenario/plugin/components.hpp"
+
+#include <string>
+
+namespace caps {
+
+struct trial_options : run_options {
+  /// Descriptor of the `study_channel`.
+  int channel = -1;
+  /// The field of summary.json to report after each evaluation; may be empty.
+  std::string metric;
+  /// Continue the partial run in `out` if it is one of this scenario.
+  bool resume = false;
+};
+
+/// Executes one run of a study, replacing earlier results in `options.out`.
+///
+/// After each evaluation, also those that a resumed run restores, sends
+/// `position` and `value` (as text, since it may not be finite) and waits for a
+/// line. Anything but `true` stops the run as if it were interrupted. If the
+/// run cannot start, sends `error` instead of throwing.
+exit_code run_trial(const trial_options& options, const components& registry);
+
+} // namespace caps

@@ -1,0 +1,89 @@
+#include "runtime/experiments/study/scenario_queries.hpp"
+
+#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/plan.hpp"
+#include "runtime/experiments/study/study_channel.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
+#include "runtime/scenario/reader.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+json_object describe_scenario(loaded_scenario loaded) {
+  reject_overridden_keys(loaded);
+  normalize_scenario(loaded);
+  auto& resolved = loaded.content;
+  return {{"toml", to_toml(resolved)},
+          {"unit", unit_name(resolved.unit())},
+          {"epochs", resolved.epochs},
+          {"steps", resolved.steps},
+          {"rounds", resolved.rounds},
+          {"evaluation_every_steps", resolved.evaluation_every_steps}};
+}
+
+/// Selecting other kernels would re-execute the program, and no answer depends
+/// on them.
+auto plan_with_native_kernels(loaded_scenario loaded) {
+  loaded.content.cpu_kernels = "native";
+  return make_plan(std::move(loaded));
+}
+
+json_object describe_length(loaded_scenario loaded) {
+  auto plan = plan_with_native_kernels(std::move(loaded));
+  return {{"length", plan.environment->length()},
+          {"steps_per_epoch", plan.environment->steps_per_epoch}};
+}
+
+json_object describe_objective(loaded_scenario loaded,
+                               const json_object& metric) {
+  auto selection = loaded.content.evaluation_metric;
+  auto name = metric.is_null() ? selection.name : metric.get<std::string>();
+  auto objective = name != "auto"
+                     ? selection.objective(name)
+                     : selection.primary(probe_metrics(
+                         plan_with_native_kernels(std::move(loaded))));
+  metric_format format{objective.name};
+  return {{"name", objective.name},
+          {"minimize", objective.minimize},
+          {"scale", format.scale},
+          {"digits", format.digits}};
+}
+
+json_object answer_query(const json_object& query,
+                         const std::filesystem::path& base,
+                         const components& registry) {
+  auto settings = query.at("settings").get<std::vector<std::string>>();
+  auto loaded = load_scenario(base, settings, registry);
+  auto kind = query.at("kind").get<std::string>();
+  if (kind == "objective")
+    return describe_objective(std::move(loaded), query.at("metric"));
+  return kind == "length" ? describe_length(std::move(loaded))
+                          : describe_scenario(std::move(loaded));
+}
+
+} // namespace
+
+exit_code answer_scenario_queries(const scenario_query_options& options,
+                                  const components& registry) {
+  study_channel study{options.channel};
+  while (auto line = study.receive()) {
+    try {
+      study.send(
+        answer_query(json_object::parse(*line), options.scenario, registry));
+    } catch (const error& e) {
+      study.send(
+        {{"error", e.what()}, {"exit_code", static_cast<int>(e.code())}});
+    }
+  }
+  return exit_code::success;
+}
+
+} // namespace caps

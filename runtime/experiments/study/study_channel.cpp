@@ -1,0 +1,38 @@
+#include "runtime/experiments/study/study_channel.hpp"
+
+#include <array>
+#include <cerrno>
+#include <string_view>
+
+#include <sys/socket.h>
+
+namespace caps {
+
+void study_channel::send(const json_object& message) const {
+  auto line
+    = message.dump(-1, ' ', false, json_object::error_handler_t::replace)
+      + '\n';
+  for (std::string_view rest = line; !rest.empty();) {
+    auto sent = ::send(descriptor_, rest.data(), rest.size(), MSG_NOSIGNAL);
+    if (sent >= 0)
+      rest.remove_prefix(static_cast<size_t>(sent));
+    else if (errno != EINTR)
+      return;
+  }
+}
+
+std::optional<std::string> study_channel::receive() {
+  while (received_.find('\n') == std::string::npos) {
+    std::array<char, 4096> part;
+    auto size = ::recv(descriptor_, part.data(), part.size(), 0);
+    if (size > 0)
+      received_.append(part.data(), static_cast<size_t>(size));
+    else if (size == 0 || errno != EINTR)
+      return std::nullopt;
+  }
+  auto line = received_.substr(0, received_.find('\n'));
+  received_.erase(0, line.size() + 1);
+  return line;
+}
+
+} // namespace caps
