@@ -1,7 +1,7 @@
 # caps_bench: measures runtime overhead against baselines from the same run.
 find_package(benchmark REQUIRED)
 
-add_executable(caps_bench
+set(sources
   bench_device.cpp
   compression_bench.cpp
   consensus_bench.cpp
@@ -16,6 +16,7 @@ add_executable(caps_bench
   torch_ring.cpp
   torch_sgd.cpp
   wire_bench.cpp)
+add_executable(caps_bench ${sources})
 caps_use_jemalloc(caps_bench)
 target_link_libraries(caps_bench PRIVATE caps_options caps::runtime benchmark::benchmark)
 
@@ -26,3 +27,8 @@ if(TARGET gloo)
   target_link_libraries(caps_bench PRIVATE gloo)
   target_compile_definitions(caps_bench PRIVATE CAPS_BENCH_GLOO)
 endif()
+
+# Checks that the benchmarks compile, without the time to optimize and link them.
+add_library(compile_bench OBJECT ${sources})
+target_link_libraries(compile_bench PRIVATE caps_options caps::runtime benchmark::benchmark)
+caps_optimize(compile_bench -O0)

@@ -42,3 +42,13 @@ caps_fuzzer(wire LINK caps::actors)
 # Regenerates the corpus of `wire`; not built by default.
 add_executable(wire_corpus EXCLUDE_FROM_ALL wire_corpus.cpp)
 target_link_libraries(wire_corpus PRIVATE caps_options caps::runtime)
+
+# Checks that all of the above compile, as one translation unit in which a macro
+# gives each definition of `fuzz` its own name.
+file(GLOB sources CONFIGURE_DEPENDS *_fuzzer.cpp)
+add_library(compile_fuzzers OBJECT EXCLUDE_FROM_ALL ${sources} fuzzer.cpp wire_corpus.cpp)
+target_link_libraries(compile_fuzzers PRIVATE caps_options caps::runtime)
+caps_optimize(compile_fuzzers -O0)
+set_target_properties(compile_fuzzers PROPERTIES
+  UNITY_BUILD ON UNITY_BUILD_UNIQUE_ID fuzz UNITY_BUILD_CODE_BEFORE_INCLUDE
+  "#include <string_view>\nnamespace caps::test { void fuzz(std::string_view); }")
