@@ -10,6 +10,13 @@ add_test(NAME checks.layer_violations COMMAND
   -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/violations
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test.cmake)
 
+# Versions of clang-format disagree, so python.venv installs a pinned one.
+add_test(NAME checks.format COMMAND find messages models actors runtime scenarios tests
+  -name *.[ch]pp -exec ${caps_test_venv}/bin/clang-format --dry-run --Werror {} +
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(checks.format PROPERTIES LABELS checks FIXTURES_REQUIRED python.venv)
+caps_test_timeout(checks.format 300)
+
 # Checks that headers without a matching source file (see check_layers.cmake)
 # are self-contained. Each gets a generated source file, which the test compiles
 # incrementally.
