@@ -54,7 +54,7 @@ build_thread_caf() {
 
 # Leak detection is off because LibTorch and CAF do not free their globals.
 sanitizer_settings() {
-  export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1
+  export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 CAPS_LONG_TESTS=1
   export ASAN_OPTIONS=detect_leaks=0
   export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
   export TSAN_OPTIONS="suppressions=$root/tests/thread_sanitizer.supp"

@@ -27,7 +27,7 @@ caps_test(PROGRAM tests_cluster FILE late_hosts_test.cpp TIMEOUT 300)
 caps_test(PROGRAM tests_cluster FILE tls_link_test.cpp)
 caps_test(PROGRAM tests_cluster FILE tls_stream_test.cpp)
 caps_test(PROGRAM tests_cluster FILE hosts_test.cpp TIMEOUT 1200)
-caps_test(PROGRAM tests_cluster FILE network_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_cluster FILE network_test.cpp TIMEOUT 300 LABELS long)
 caps_test(PROGRAM tests_cluster FILE recorded_hosts_test.cpp TIMEOUT 300)
 set_tests_properties(cluster.hosts cluster.network cluster.recorded_hosts PROPERTIES
   RESOURCE_LOCK network)

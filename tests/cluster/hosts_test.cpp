@@ -38,7 +38,7 @@ bool wait_for_start(host_cluster& x) {
 } // namespace
 
 TEST_CASE("three hosts produce the same weights as the simulator", "[hosts]") {
-  auto protocol = GENERATE("dsgd", "pdmm_sgd", "sync_sgd");
+  auto protocol = GENERATE_MATRIX(3, "dsgd", "pdmm_sgd", "sync_sgd");
   INFO(protocol);
   std::vector<std::string> setting{"--set",
                                    std::string{"protocol.name="} + protocol};
@@ -142,7 +142,7 @@ TEST_CASE("the head reports a file that is missing on a host", "[hosts]") {
   CHECK(hosts.is_running("b"));
 }
 
-TEST_CASE("hosts serve consecutive runs", "[hosts]") {
+TEST_CASE("hosts serve consecutive runs", "[hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   for (int i = 0; i < 2; ++i) {
@@ -156,7 +156,7 @@ TEST_CASE("hosts serve consecutive runs", "[hosts]") {
              contains("worker process exited with code 0"));
 }
 
-TEST_CASE("the summary lists refused connections", "[hosts]") {
+TEST_CASE("the summary lists refused connections", "[hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.leave("b", SIGKILL);
@@ -209,7 +209,7 @@ TEST_CASE("a new host enrolls with a token", "[hosts]") {
 }
 
 TEST_CASE("hosts are re-enrolled, renewed and revoked during a run",
-          "[hosts]") {
+          "[hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -268,7 +268,7 @@ TEST_CASE("the SSH launcher passes the token on standard input", "[hosts]") {
 }
 
 TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {
-  auto signal = GENERATE(SIGKILL, SIGSTOP);
+  auto signal = GENERATE_MATRIX(2, SIGKILL, SIGSTOP);
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -285,7 +285,7 @@ TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {
   CHECK(wait_for_host_log(hosts, "c", "worker process exited"));
 }
 
-TEST_CASE("a lost host rejoins", "[hosts]") {
+TEST_CASE("a lost host rejoins", "[hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -542,7 +542,7 @@ TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
   hosts.add("b");
   hosts.add("c");
   // Without a budget, only the latest run snapshot is kept.
-  std::string budget = GENERATE("1000000000", "0");
+  std::string budget = GENERATE_MATRIX(2, "1000000000", "0");
   settings.insert(settings.end(),
                   {"--head-only", "--set", "recording.budget=" + budget});
   auto run = hosts.start(settings);

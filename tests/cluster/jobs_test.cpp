@@ -78,7 +78,7 @@ TEST_CASE("srun starts the same command on all hosts", "[jobs]") {
   check_results(all);
 }
 
-TEST_CASE("join --slurm reserves the first host for the head", "[jobs]") {
+TEST_CASE("join --slurm reserves the first host for the head", "[jobs][long]") {
   job_hosts all;
   std::vector<std::string> join{"join", "--slurm", "--port", all.port};
   auto b = all.start(join, slurm("b"));
@@ -119,7 +119,7 @@ TEST_CASE("mpirun starts a run from a hostfile", "[jobs]") {
   check_results(all);
 }
 
-TEST_CASE("pods of a StatefulSet wait for runs", "[jobs]") {
+TEST_CASE("pods of a StatefulSet wait for runs", "[jobs][long]") {
   // Emulate the DNS names of a headless service, for these processes only.
   job_hosts all;
   write_text(all.sandbox / "hosts", "127.0.0.1 localhost\n"

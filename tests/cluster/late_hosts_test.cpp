@@ -70,9 +70,10 @@ nlohmann::json late_summary_of(const host_cluster& hosts) {
 } // namespace
 
 TEST_CASE("a late host joins the running training", "[late_hosts]") {
-  auto protocol = GENERATE("dsgd", "async_sgd");
-  auto keys = GENERATE("min_hosts = 1\nhost = [{name = 'b'}, {name = 'c'}]",
-                       "max_hosts = 2\nhost = [{name = 'b'}]");
+  auto protocol = GENERATE_MATRIX(2, "dsgd", "async_sgd");
+  auto keys
+    = GENERATE_MATRIX(2, "min_hosts = 1\nhost = [{name = 'b'}, {name = 'c'}]",
+                      "max_hosts = 2\nhost = [{name = 'b'}]");
   INFO(protocol << '\n' << keys);
   host_cluster hosts;
   write_hosts_file(hosts, keys);
@@ -103,7 +104,7 @@ TEST_CASE("a run finishes without a host that never joins", "[late_hosts]") {
   check_recording(hosts);
 }
 
-TEST_CASE("an unlisted host replaces one that was lost", "[late_hosts]") {
+TEST_CASE("an unlisted host replaces one that was lost", "[late_hosts][long]") {
   host_cluster hosts;
   write_hosts_file(hosts, "max_hosts = 1");
   hosts.add("b");
@@ -132,7 +133,7 @@ TEST_CASE("an unlisted host replaces one that was lost", "[late_hosts]") {
 }
 
 TEST_CASE("a late host that cannot start does not end the run",
-          "[late_hosts]") {
+          "[late_hosts][long]") {
   host_cluster hosts;
   write_hosts_file(hosts, "max_hosts = 2\nhost = [{name = 'b'}]");
   hosts.add("b");

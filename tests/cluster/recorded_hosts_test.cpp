@@ -49,7 +49,7 @@ std::unique_ptr<process> endless(host_cluster& hosts) {
 } // namespace
 
 TEST_CASE("a cluster run is recorded and replays", "[recorded_hosts]") {
-  auto protocol = GENERATE("dsgd", "pdmm_sgd", "async_sgd");
+  auto protocol = GENERATE_MATRIX(3, "dsgd", "pdmm_sgd", "async_sgd");
   INFO(protocol);
   host_cluster hosts;
   hosts.add("b");
@@ -68,7 +68,8 @@ TEST_CASE("a cluster run is recorded and replays", "[recorded_hosts]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("clock offsets between hosts are corrected", "[recorded_hosts]") {
+TEST_CASE("clock offsets between hosts are corrected",
+          "[recorded_hosts][long]") {
   const host_cluster::place an_hour_ahead{"/usr/bin/unshare", "--fork",
                                           "--time", "--monotonic", "3600"};
   host_cluster hosts;
@@ -97,7 +98,8 @@ TEST_CASE("clock offsets between hosts are corrected", "[recorded_hosts]") {
   CHECK(nlohmann::json::parse(times.out)["seconds"] < 600);
 }
 
-TEST_CASE("shards can be merged after the head is killed", "[recorded_hosts]") {
+TEST_CASE("shards can be merged after the head is killed",
+          "[recorded_hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");
@@ -164,7 +166,8 @@ TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   CHECK_THAT(got.out, contains("in one process (originally 3)"));
 }
 
-TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
+TEST_CASE("a host uploads its shard before it leaves",
+          "[recorded_hosts][long]") {
   auto rejoins = GENERATE(false, true);
   CAPTURE(rejoins);
   host_cluster hosts;
@@ -197,7 +200,8 @@ TEST_CASE("a host uploads its shard before it leaves", "[recorded_hosts]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("the shard of a lost host can be merged later", "[recorded_hosts]") {
+TEST_CASE("the shard of a lost host can be merged later",
+          "[recorded_hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
   hosts.add("c");

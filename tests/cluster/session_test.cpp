@@ -166,7 +166,7 @@ struct proxied_session {
 TEST_CASE(
   "bytes arrive exactly once wherever a connection breaks or the route changes",
   "[session]") {
-  auto seed = GENERATE(range(1u, 21u));
+  auto seed = GENERATE_MATRIX(5, range(1u, 21u));
   auto changes_routes = GENERATE(false, true);
   std::minstd_rand random{seed};
   std::array<simulated_end, 2> ends;

@@ -11,14 +11,6 @@ endforeach()
 caps_add_plugin(test_algorithms test_algorithms.cpp)
 target_link_libraries(test_algorithms PRIVATE caps_options)
 target_compile_options(test_algorithms PRIVATE -O0)
-foreach(protocol typed_dsgd scaled_dsgd)
-  add_test(NAME plugins.conformance_${protocol} COMMAND caps_runtime_program
-    test-protocol $<TARGET_FILE:test_algorithms> --protocol ${protocol} --timeout 60
-    --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol})
-  caps_test_timeout(plugins.conformance_${protocol} 120)
-  set_tests_properties(plugins.conformance_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.conformance_${protocol})
-endforeach()
 
 caps_add_plugin(test_federated test_federated.cpp)
 target_link_libraries(test_federated PRIVATE caps_options)
@@ -48,59 +40,60 @@ caps_test(PROGRAM tests_plugins FILE conformance_test.cpp LABELS plugins
 caps_test(PROGRAM tests_plugins FILE far_device_test.cpp LABELS plugins device
   TIMEOUT 300)
 
-# Conformance suite for every built-in protocol.
+# One protocol of each family and one of a plugin; the others are long tests.
+set(default_conformance_tests allreduce_sgd async_sgd dsgd fedavg pdmm_sgd slowmo typed_dsgd)
+
+# caps_protocol_test(name arguments...): runs the program as plugins.<name>.
+function(caps_protocol_test name)
+  add_test(NAME plugins.${name} COMMAND caps_runtime_program ${ARGN})
+  caps_test_timeout(plugins.${name} 120)
+  caps_set_test_environment(plugins.${name})
+  set_tests_properties(plugins.${name} PROPERTIES LABELS plugins)
+endfunction()
+
+# caps_conformance_test(name arguments...): runs `test-protocol`.
+function(caps_conformance_test name)
+  caps_protocol_test(conformance_${name} test-protocol ${ARGN} --timeout 60 --force
+    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${name})
+  if(NOT name IN_LIST default_conformance_tests)
+    set_property(TEST plugins.conformance_${name} APPEND PROPERTY LABELS long)
+  endif()
+endfunction()
+
+# caps_chaos_test(name scenario arguments...): checks the invariants under random
+# faults, in a few runs by default and in many as a long test.
+function(caps_chaos_test name scenario)
+  set(chaos chaos ${PROJECT_SOURCE_DIR}/scenarios/${scenario}.toml ${ARGN})
+  caps_protocol_test(chaos_${name} ${chaos} --runs 4)
+  caps_protocol_test(chaos_${name}_long ${chaos} --runs 40)
+  set_property(TEST plugins.chaos_${name}_long APPEND PROPERTY LABELS long)
+endfunction()
+
+foreach(protocol typed_dsgd scaled_dsgd)
+  caps_conformance_test(${protocol} $<TARGET_FILE:test_algorithms> --protocol ${protocol})
+endforeach()
+
+# Both suites for every built-in protocol.
 foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
     fedavg fedprox scaffold fedbuff
     allreduce_sgd
     push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
     diloco slowmo sparta ad_psgd sync_sgd async_sgd
     async_diloco streaming_diloco easgd)
-  add_test(NAME plugins.conformance_${protocol} COMMAND caps_runtime_program
-    test-protocol --protocol ${protocol} --timeout 60 --force
-    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol})
-  caps_test_timeout(plugins.conformance_${protocol} 120)
-  set_tests_properties(plugins.conformance_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.conformance_${protocol})
+  caps_conformance_test(${protocol} --protocol ${protocol})
+  caps_chaos_test(${protocol} ${protocol})
 endforeach()
 
 # Parameter server variants.
 foreach(protocol local_sgd diloco)
-  add_test(NAME plugins.conformance_served_${protocol} COMMAND caps_runtime_program
-    test-protocol --protocol ${protocol} --timeout 60 --set protocol.servers=1 --force
-    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/served_${protocol})
-  caps_test_timeout(plugins.conformance_served_${protocol} 120)
-  set_tests_properties(plugins.conformance_served_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.conformance_served_${protocol})
+  caps_conformance_test(served_${protocol} --protocol ${protocol} --set protocol.servers=1)
 endforeach()
 
 # Local updates with a ring all-reduce.
 foreach(protocol local_sgd diloco slowmo)
-  set(name plugins.conformance_ring_${protocol})
-  add_test(NAME ${name} COMMAND caps_runtime_program
-    test-protocol --protocol ${protocol} --timeout 60 --set protocol.collective=ring --force
-    --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/ring_${protocol})
-  add_test(NAME plugins.chaos_ring_${protocol} COMMAND caps_runtime_program
-    chaos ${PROJECT_SOURCE_DIR}/scenarios/allreduce_sgd.toml --runs 40
+  caps_conformance_test(ring_${protocol} --protocol ${protocol} --set protocol.collective=ring)
+  caps_chaos_test(ring_${protocol} allreduce_sgd
     --set "protocol={name='${protocol}', collective='ring', local_steps=3}")
-  foreach(test ${name} plugins.chaos_ring_${protocol})
-    caps_test_timeout(${test} 120)
-    set_tests_properties(${test} PROPERTIES LABELS plugins)
-    caps_set_test_environment(${test})
-  endforeach()
-endforeach()
-
-# Chaos tests: invariants must hold under random faults.
-foreach(protocol dsgd gossip_sgd pdmm_sgd admm_sgd pdmm_isvr admm_isvr c_admm
-    fedavg fedprox scaffold fedbuff
-    allreduce_sgd
-    push_sum choco_sgd d_squared exact_diffusion gradient_tracking local_sgd
-    diloco slowmo sparta ad_psgd sync_sgd async_sgd
-    async_diloco streaming_diloco easgd)
-  add_test(NAME plugins.chaos_${protocol} COMMAND caps_runtime_program
-    chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 40)
-  caps_test_timeout(plugins.chaos_${protocol} 120)
-  set_tests_properties(plugins.chaos_${protocol} PROPERTIES LABELS plugins)
-  caps_set_test_environment(plugins.chaos_${protocol})
 endforeach()
 
 # Both suites with robust aggregation: protocol, rule and one more setting.
@@ -112,16 +105,9 @@ foreach(case "sync_sgd trimmed_mean protocol.trim=1"
   string(REPLACE " " ";" case "${case}")
   list(POP_FRONT case protocol rule setting)
   set(settings --set protocol.aggregation=${rule} --set ${setting})
-  add_test(NAME plugins.conformance_${protocol}_${rule} COMMAND caps_runtime_program
-    test-protocol --protocol ${protocol} ${settings} --set partition.kind=iid
-    --timeout 60 --force --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${protocol}_${rule})
-  add_test(NAME plugins.chaos_${protocol}_${rule} COMMAND caps_runtime_program
-    chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml ${settings} --runs 40)
-  foreach(name plugins.conformance_${protocol}_${rule} plugins.chaos_${protocol}_${rule})
-    caps_test_timeout(${name} 120)
-    set_tests_properties(${name} PROPERTIES LABELS plugins)
-    caps_set_test_environment(${name})
-  endforeach()
+  caps_conformance_test(${protocol}_${rule} --protocol ${protocol} ${settings}
+    --set partition.kind=iid)
+  caps_chaos_test(${protocol}_${rule} ${protocol} ${settings})
 endforeach()
 
 # Regression cases from chaos tests: protocol, graph, seed, faults.
@@ -136,18 +122,14 @@ foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,
   list(GET once 1 graph)
   list(GET once 2 seed)
   list(GET once 3 faults)
-  set(name plugins.chaos_${protocol}_${seed})
   if(graph STREQUAL "-")
     set(graph)
   else()
     set(graph --set topology.kind=${graph})
   endif()
-  add_test(NAME ${name} COMMAND caps_runtime_program
+  caps_protocol_test(chaos_${protocol}_${seed}
     chaos ${PROJECT_SOURCE_DIR}/scenarios/${protocol}.toml --runs 1
     --first-seed ${seed} --faults ${faults} ${graph})
-  caps_test_timeout(${name} 60)
-  set_tests_properties(${name} PROPERTIES LABELS plugins)
-  caps_set_test_environment(${name})
 endforeach()
 
 # Builds and runs new projects against a fresh installation.

@@ -103,7 +103,7 @@ TEST_CASE("a protocol that requires ideal links fails conformance",
 }
 
 TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
-          "[conformance]") {
+          "[conformance][long]") {
   cli_sandbox sandbox;
   auto got = run_suite(sandbox, "careless");
   CHECK(got.code == 1);
@@ -130,7 +130,7 @@ TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
 }
 
 TEST_CASE("a protocol with incomplete snapshots fails conformance",
-          "[conformance]") {
+          "[conformance][long]") {
   cli_sandbox sandbox;
   auto got = run_suite(sandbox, "forgetful");
   CHECK(got.code == 1);

@@ -38,8 +38,8 @@ const std::string far = "model.device=privateuseone";
 TEST_CASE("a device run produces the same output as a CPU run",
           "[far_device]") {
   using settings = std::vector<std::string>;
-  auto more = GENERATE(
-    settings{"optimizer.name=adam"},
+  auto more = GENERATE_MATRIX(
+    4, settings{"optimizer.name=adam"},
     // BatchNorm statistics are averaged across nodes.
     settings{"model={name=\"resnet18\"}", "training.buffers=averaged",
              "data.train=60", "data.test=10", "training.epochs=1"},

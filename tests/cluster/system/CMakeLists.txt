@@ -14,15 +14,13 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults fencing routes schedulers)
+foreach(name checks faults fencing routes schedulers schedules)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
-# `./bootstrap test` runs only the cases with "default" in their name.
-foreach(name cuts schedules)
-  caps_system_test(${name} ${CAPS_TEST_PYTHON} -k default)
-  caps_system_test(${name}_long ${CAPS_TEST_PYTHON} -k "not default")
-  set_tests_properties(cluster.${name} PROPERTIES LABELS cluster RUN_SERIAL ON)
-endforeach()
+# `./bootstrap test` runs only the case with "default" in its name.
+caps_system_test(cuts ${CAPS_TEST_PYTHON} -k default)
+caps_system_test(cuts_long ${CAPS_TEST_PYTHON} -k "not default")
+set_tests_properties(cluster.cuts PROPERTIES LABELS cluster RUN_SERIAL ON)
 
 set(venv ${caps_test_venv}-kubernetes)
 add_test(NAME cluster.kubernetes_venv

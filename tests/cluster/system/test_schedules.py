@@ -8,8 +8,8 @@ from run_schedules import PROTOCOLS, run_seed
 
 
 @pytest.mark.usefixtures("namespaces")
-@pytest.mark.parametrize("seeds", [range(5), range(5, len(PROTOCOLS))], ids=["default", "long"])
-def test_random_schedules(tmp_path_factory, seeds):
+def test_random_schedules(tmp_path_factory):
+    seeds = range(len(PROTOCOLS))
     directories = [tmp_path_factory.mktemp(f"seed{x}-") for x in seeds]
     # The nodes mostly sleep.
     with ThreadPoolExecutor(3) as pool:

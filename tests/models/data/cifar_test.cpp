@@ -129,7 +129,7 @@ TEST_CASE("CIFAR on the search path must be complete", "[cifar]") {
   CHECK(contains(message, "cifar-100-binary.tar.gz"));
 }
 
-TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar]") {
+TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar][long]") {
   // Decoding takes 12 seconds, so the result is cached in the build directory.
   const std::string cache = CAPS_TEST_CIFAR10_CACHE;
   const std::string unpack = CAPS_TEST_CIFAR10_UNPACK;
@@ -167,7 +167,8 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar]") {
   }
 }
 
-TEST_CASE("CIFAR-10 has the correct orientation and channel order", "[cifar]") {
+TEST_CASE("CIFAR-10 has the correct orientation and channel order",
+          "[cifar][long]") {
   const std::string cache = CAPS_TEST_CIFAR10_CACHE;
   if (!std::filesystem::exists(cache))
     return; // the previous test prints the warning

@@ -65,7 +65,7 @@ TEST_CASE("the instruction set does not change results", "[fused_pass]") {
 TEST_CASE("a streaming pass matches a blockwise pass", "[fused_pass]") {
   // Larger than the caches, to exercise the streaming path with unaligned ends.
   constexpr int64_t n = (int64_t{5} << 20) + 7;
-  auto dtype = GENERATE(at::kFloat, at::kDouble);
+  auto dtype = GENERATE_MATRIX(2, at::kFloat, at::kDouble);
   auto from_line = GENERATE(true, false);
   auto a = wave(n, dtype), b = a.add(0.7).sin();
   auto fresh = [&] {

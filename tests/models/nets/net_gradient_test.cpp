@@ -75,19 +75,13 @@ TEST_CASE("gradients of small models match finite differences",
 
 TEST_CASE("gradients of convolutional models match finite differences",
           "[net_gradient]") {
-  for (auto [name, side] : {std::pair{"lenet5", 12},
-                            {"cnn1", 8},
-                            {"cnn2", 8},
-                            {"resnet18", 6},
-                            {"resnet50", 6},
-                            {"resnet10_gn", 24},
-                            {"resnet18_gn", 24},
-                            {"resnet34_gn", 24},
-                            {"resnet50_gn", 24},
-                            {"alexnet", 16},
-                            {"vgg11", 32},
-                            {"vgg13", 32},
-                            {"vgg16", 32}}) {
+  const std::vector<std::pair<const char*, int>> nets{
+    {"lenet5", 12},      {"cnn1", 8},         {"cnn2", 8},
+    {"resnet18", 6},     {"resnet50", 6},     {"resnet10_gn", 24},
+    {"resnet18_gn", 24}, {"resnet34_gn", 24}, {"resnet50_gn", 24},
+    {"alexnet", 16},     {"vgg11", 32},       {"vgg13", 32},
+    {"vgg16", 32}};
+  for (auto [name, side] : matrix_cases(5, nets)) {
     INFO(name);
     data_shape data{{2, side, side + 1}, 3};
     check_gradient(make_net(name, data), data, 6);
@@ -95,7 +89,7 @@ TEST_CASE("gradients of convolutional models match finite differences",
 }
 
 TEST_CASE("gradients of VGG variants match finite differences",
-          "[net_gradient]") {
+          "[net_gradient][long]") {
   data_shape data{{1, 32, 32}, 3};
   for (auto norm : {"group", "none"}) {
     INFO(norm);

@@ -91,10 +91,11 @@ TEST_CASE("C-ADMM reaches the minimizer and consensus", "[reference]") {
 }
 
 TEST_CASE("both ISVR rules reach the minimizer and consensus", "[reference]") {
-  for (auto name :
-       {"ecl_pdmm_isvr_ring3", "ecl_pdmm_isvr_round8_ring3",
-        "ecl_admm_isvr_piw2_ring3", "ecl_pdmm_isvr_piw05_gcoef_ring3",
-        "ecl_pdmm_isvr_piw05_gcoef_chain3"}) {
+  for (auto name : matrix_cases(
+         5, std::array{"ecl_pdmm_isvr_ring3", "ecl_pdmm_isvr_round8_ring3",
+                       "ecl_admm_isvr_piw2_ring3",
+                       "ecl_pdmm_isvr_piw05_gcoef_ring3",
+                       "ecl_pdmm_isvr_piw05_gcoef_chain3"})) {
     for (auto rule : {"pdmm_isvr", "admm_isvr"}) {
       auto x = caps::test::built_in_reference(name);
       x.protocol = rule;

@@ -69,10 +69,10 @@ TEST_CASE("resharding a lost node's samples preserves the optimum",
 }
 
 TEST_CASE("a rejoining node gets its shard back", "[data_resharding]") {
-  auto fault
-    = GENERATE(R"(fault=[{kind="restart", node=3, at="1s", duration="2s"}])",
-               R"(fault=[{kind="join", node=3, at="2s"}])",
-               R"(fault=[{node=1, at="1s"}, {kind="join", node=4, at="3s"}])");
+  auto fault = GENERATE_MATRIX(
+    3, R"(fault=[{kind="restart", node=3, at="1s", duration="2s"}])",
+    R"(fault=[{kind="join", node=3, at="2s"}])",
+    R"(fault=[{node=1, at="1s"}, {kind="join", node=4, at="3s"}])");
   INFO(fault);
   temporary_folder folder;
   auto share

@@ -87,14 +87,14 @@ check_snapshots_after_first_finish(recording_file& file) {
 
 TEST_CASE("distributed snapshots are consistent with later events",
           "[distributed_snapshot]") {
-  auto settings
-    = GENERATE(list{}, list{"optimizer.momentum=0.9", "topology.kind=full"},
-               list{"protocol.name=gossip_sgd"}, list{"protocol.name=pdmm_sgd"},
-               list{"protocol.name=choco_sgd"}, list{"protocol.name=push_sum"},
-               list{"protocol.name=async_sgd", "compute.delay=1ms"},
-               list{"protocol.name=sync_sgd"},
-               list{"link={latency='2ms', message_loss=0.1}",
-                    "communication.timeout=5ms", "training.epochs=24"});
+  auto settings = GENERATE_MATRIX(
+    6, list{}, list{"optimizer.momentum=0.9", "topology.kind=full"},
+    list{"protocol.name=gossip_sgd"}, list{"protocol.name=pdmm_sgd"},
+    list{"protocol.name=choco_sgd"}, list{"protocol.name=push_sum"},
+    list{"protocol.name=async_sgd", "compute.delay=1ms"},
+    list{"protocol.name=sync_sgd"},
+    list{"link={latency='2ms', message_loss=0.1}", "communication.timeout=5ms",
+         "training.epochs=24"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;
   auto run = record(folder / "run.caps", with(on_real_clock, settings), 3);
@@ -136,8 +136,11 @@ TEST_CASE("distributed snapshots include finished nodes",
 
 TEST_CASE("distributed snapshots span multiple processes",
           "[distributed_snapshot]") {
-  auto [protocol, processes] = GENERATE(table<std::string, std::string>(
-    {{"dsgd", "3"}, {"pdmm_sgd", "2"}, {"sync_sgd", "3"}, {"async_sgd", "4"}}));
+  auto [protocol, processes]
+    = GENERATE_MATRIX(4, table<std::string, std::string>({{"dsgd", "3"},
+                                                          {"pdmm_sgd", "2"},
+                                                          {"sync_sgd", "3"},
+                                                          {"async_sgd", "4"}}));
   INFO(protocol << " in " << processes << " processes");
   cli_sandbox sandbox;
   auto got = sandbox.train(
@@ -155,7 +158,7 @@ TEST_CASE("distributed snapshots span multiple processes",
 }
 
 TEST_CASE("distributed snapshots include processes whose nodes have finished",
-          "[distributed_snapshot]") {
+          "[distributed_snapshot][long]") {
   cli_sandbox sandbox;
   // Large messages cause snapshots throughout the run.
   auto got = sandbox.train(
@@ -171,8 +174,8 @@ TEST_CASE("distributed snapshots include processes whose nodes have finished",
 
 TEST_CASE("a real-clock run resumes from a snapshot",
           "[distributed_snapshot]") {
-  auto settings = GENERATE(list{}, list{"protocol.name=pdmm_sgd"},
-                           list{"protocol.name=async_sgd"});
+  auto settings = GENERATE_MATRIX(3, list{}, list{"protocol.name=pdmm_sgd"},
+                                  list{"protocol.name=async_sgd"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   temporary_folder folder;
   auto whole = record(folder / "whole.caps", with(on_real_clock, settings), 3);

@@ -136,7 +136,7 @@ TEST_CASE("the dropped-neighbor tests cover every peer protocol",
 }
 
 TEST_CASE("survivors reach the minimizer of their data", "[dropped_neighbor]") {
-  for (const auto& x : variants) {
+  for (const auto& x : matrix_cases(3, variants)) {
     CAPTURE(x.protocol, x.settings);
     // With jitter, timeouts also spread to the edges between survivors.
     trial got{x, {crash, "link.latency=2ms", "link.jitter=1ms"}};
@@ -165,7 +165,7 @@ std::vector<variant> variants_in(const std::string& mode) {
 
 TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
   std::string mode = GENERATE("async", "overlap");
-  for (const auto& x : variants_in(mode)) {
+  for (const auto& x : matrix_cases(5, variants_in(mode))) {
     CAPTURE(x.protocol, x.settings);
     trial got{x, {crash}};
     CHECK_THAT(got.log,
@@ -203,7 +203,7 @@ TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
 
 TEST_CASE("duals recover from a partition without a barrier",
           "[dropped_neighbor]") {
-  for (const auto& x : variants_in(GENERATE("async", "overlap"))) {
+  for (const auto& x : variants_in(GENERATE_MATRIX(2, "async", "overlap"))) {
     if (!x.exact)
       continue;
     CAPTURE(x.protocol, x.settings);
@@ -217,7 +217,7 @@ TEST_CASE("duals recover from a partition without a barrier",
 
 TEST_CASE("a dropped neighbor counts again after it returns",
           "[dropped_neighbor]") {
-  for (const auto& x : variants) {
+  for (const auto& x : matrix_cases(6, variants)) {
     auto undisturbed = x.exact ? 0 : trial{x, {}, true}.error({0, 1, 2, 3});
     for (std::string kind : {"pause", "partition"}) {
       CAPTURE(kind, x.protocol, x.settings);
@@ -236,7 +236,7 @@ TEST_CASE("a dropped neighbor counts again after it returns",
 TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
   std::string loss
     = GENERATE("message_loss=0.3", "message_loss=1, bidirectional=false");
-  for (auto x : variants) {
+  for (auto x : matrix_cases(6, variants)) {
     if (x.protocol == "push_sum") // The published step needs reliable links.
       x.settings.push_back("protocol.step_on=ratio");
     CAPTURE(loss, x.protocol, x.settings);

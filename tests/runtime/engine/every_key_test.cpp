@@ -425,14 +425,14 @@ TEST_CASE("no key of the network is silently ignored", "[every_key]") {
 
 TEST_CASE("no key of a parameter server run is silently ignored",
           "[every_key]") {
-  for (auto protocol :
-       {"{name=\"sync_sgd\", min_workers=1}",
-        "{name=\"async_sgd\", min_workers=1}",
-        "{name=\"diloco\", servers=1, local_steps=2, min_workers=1}",
-        "{name=\"async_diloco\", local_steps=2}",
-        "{name=\"streaming_diloco\", local_steps=2, servers=1, "
-        "min_workers=1}",
-        "{name=\"easgd\", local_steps=2}"})
+  for (auto protocol : matrix_cases(
+         6, words{"{name=\"sync_sgd\", min_workers=1}",
+                  "{name=\"async_sgd\", min_workers=1}",
+                  "{name=\"diloco\", servers=1, local_steps=2, min_workers=1}",
+                  "{name=\"async_diloco\", local_steps=2}",
+                  "{name=\"streaming_diloco\", local_steps=2, servers=1, "
+                  "min_workers=1}",
+                  "{name=\"easgd\", local_steps=2}"}))
     check_keys({{fmt::format("protocol={}", protocol), "topology.kind=ring",
                  "link.message_loss=0"},
                 {"", "nodes", "topology", "communication", "data", "training",
@@ -449,7 +449,8 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
     {"local_sgd", {"protocol.local_steps=2"}},
     {"diloco", {"protocol.local_steps=2"}},
     {"slowmo", {"protocol.local_steps=2"}}};
-  for (const auto& name : built_in_components().protocols->names()) {
+  for (const auto& name :
+       matrix_cases(7, built_in_components().protocols->names())) {
     if (name == "dsgd" || name == "sync_sgd" || name == "async_sgd"
         || name == "async_diloco" || name == "streaming_diloco"
         || name == "easgd" || name == "allreduce_sgd")
@@ -474,7 +475,7 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
                "model.shared_init"}});
 }
 
-TEST_CASE("no component silently ignores a key", "[every_key]") {
+TEST_CASE("no component silently ignores a key", "[every_key][long]") {
   auto known = built_in_components();
   for (const auto& name : known.optimizers->names()) {
     words more{"optimizer={name=\"" + name + "\"}"};
@@ -534,8 +535,9 @@ TEST_CASE("no component silently ignores a key", "[every_key]") {
 }
 
 TEST_CASE("no compressor silently ignores a key", "[every_key]") {
-  for (std::string name : {"none", "top_k", "random_k", "half", "quantize8",
-                           "quantize4", "sign", "powersgd", "caps"})
+  for (const auto& name :
+       matrix_cases(8, words{"none", "top_k", "random_k", "half", "quantize8",
+                             "quantize4", "sign", "powersgd", "caps"}))
     for (auto protocol : {"dsgd", "sync_sgd"}) {
       words more{fmt::format("protocol.name={}", protocol),
                  "protocol.compressor=" + name, "topology.kind=ring",

@@ -14,7 +14,7 @@ using namespace caps;
 TEST_CASE("an interrupted run always evaluates the weights that it saves",
           "[interrupted_run]") {
   // Every step is reported, and 16 epochs have more than 200 steps in total.
-  for (int64_t steps = 1; steps < 200; ++steps) {
+  for (int64_t steps : matrix_cases(7, std::views::iota(1, 200))) {
     auto plan = test::small_plan({"training.epochs=16", "evaluation.every=5"});
     auto left = steps;
     std::atomic<bool> interrupted{false};

@@ -110,12 +110,12 @@ void check_recording_valid(const recorded_run& run) {
 } // namespace
 
 TEST_CASE("every protocol survives every kind of fault", "[membership]") {
-  auto protocol
-    = GENERATE("dsgd", "gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr",
-               "admm_isvr", "c_admm", "push_sum", "choco_sgd", "d_squared",
-               "exact_diffusion", "gradient_tracking", "local_sgd", "diloco",
-               "served diloco", "slowmo", "sparta", "ad_psgd", "sync_sgd",
-               "async_sgd", "async_diloco", "streaming_diloco", "easgd");
+  auto protocol = GENERATE_MATRIX(
+    6, "dsgd", "gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr", "admm_isvr",
+    "c_admm", "push_sum", "choco_sgd", "d_squared", "exact_diffusion",
+    "gradient_tracking", "local_sgd", "diloco", "served diloco", "slowmo",
+    "sparta", "ad_psgd", "sync_sgd", "async_sgd", "async_diloco",
+    "streaming_diloco", "easgd");
   auto fault = GENERATE(
     R"(fault=[{kind="restart", node=3, at="63ms", duration="40ms"}])",
     R"(fault=[{kind="pause", node=2, at="63ms", duration="80ms"}])",
@@ -141,8 +141,9 @@ TEST_CASE("every protocol survives every kind of fault", "[membership]") {
 
 TEST_CASE("nodes do not wait for messages lost in a brief partition",
           "[membership]") {
-  auto protocol = GENERATE("choco_sgd", "push_sum", "gradient_tracking",
-                           "c_admm", "d_squared", "dsgd", "pdmm_sgd");
+  auto protocol
+    = GENERATE_MATRIX(3, "choco_sgd", "push_sum", "gradient_tracking", "c_admm",
+                      "d_squared", "dsgd", "pdmm_sgd");
   auto parted = GENERATE("nodes=[0, 1]", "link=[1, 2]", "link=[0, 2]");
   INFO(protocol << " " << parted);
   auto settings = five_nodes(
@@ -262,8 +263,8 @@ TEST_CASE("a restarted node uses its saved state if it has one",
           "[membership]") {
   // Epochs end every 60 ms.
   auto [at, kept] = GENERATE(std::pair{"83ms", true}, std::pair{"33ms", false});
-  auto protocol = GENERATE("dsgd", "pdmm_sgd", "choco_sgd", "gradient_tracking",
-                           "ad_psgd", "diloco");
+  auto protocol = GENERATE_MATRIX(3, "dsgd", "pdmm_sgd", "choco_sgd",
+                                  "gradient_tracking", "ad_psgd", "diloco");
   INFO(protocol << " " << at);
   temporary_folder folder;
   auto settings = five_nodes(

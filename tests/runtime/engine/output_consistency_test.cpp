@@ -298,6 +298,7 @@ TEST_CASE("all outputs of a run agree", "[output_consistency]") {
   auto draw = [&](int64_t below) {
     return static_cast<int64_t>(random() % static_cast<uint32_t>(below));
   };
+  std::vector<std::tuple<std::vector<std::string>, int64_t, bool>> runs;
   for (const auto& x : subjects)
     for (int i = 0; i < 3; ++i) {
       auto nodes = 3 + draw(3);
@@ -315,17 +316,20 @@ TEST_CASE("all outputs of a run agree", "[output_consistency]") {
         if (draw(3) == 0)
           faults += fmt::format("{{node={}, at=\"{}ms\"}},", node, draw(200));
       settings.push_back("--set=fault=[" + faults + "]");
-      cli_sandbox sandbox{tiny_scenario + random_timing};
-      auto got = sandbox.train(settings);
-      INFO(fmt::format("{}", fmt::join(settings, " ")));
-      INFO(got.err);
-      REQUIRE((got.code == 0 || got.code == 4 || got.code == 5));
-      check_all(sandbox, nodes, copies);
+      runs.emplace_back(settings, nodes, copies);
     }
+  for (const auto& [settings, nodes, copies] : matrix_cases(8, runs)) {
+    cli_sandbox sandbox{tiny_scenario + random_timing};
+    auto got = sandbox.train(settings);
+    INFO(fmt::format("{}", fmt::join(settings, " ")));
+    INFO(got.err);
+    REQUIRE((got.code == 0 || got.code == 4 || got.code == 5));
+    check_all(sandbox, nodes, copies);
+  }
 }
 
 TEST_CASE("all outputs of an interrupted run agree", "[output_consistency]") {
-  for (const auto& x : subjects) {
+  for (const auto& x : matrix_cases(21, subjects)) {
     cli_sandbox sandbox{tiny_scenario + random_timing};
     auto settings = with(x, 4);
     settings.emplace_back("--set=training.epochs=100000");

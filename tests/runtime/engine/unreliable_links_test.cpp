@@ -283,7 +283,7 @@ TEST_CASE("adaptive timeouts terminate with zero latency",
 }
 
 TEST_CASE("async mode needs no timeout on any graph", "[unreliable_links]") {
-  std::string graph = GENERATE("ring", "star", "full", "chain");
+  std::string graph = GENERATE_MATRIX(3, "ring", "star", "full", "chain");
   std::string schedule = GENERATE("every_step", "rotation", "random_matching");
   INFO(graph << ", " << schedule);
   // The slow node's gradient outlasts the timeout, so it must reply while it
@@ -340,7 +340,7 @@ TEST_CASE("async mode stops waiting for a dead responder",
 
 TEST_CASE("ADMM and PDMM converge under latency", "[unreliable_links]") {
   std::string protocol
-    = GENERATE("pdmm_sgd", "admm_sgd", "pdmm_isvr", "admm_isvr");
+    = GENERATE_MATRIX(4, "pdmm_sgd", "admm_sgd", "pdmm_isvr", "admm_isvr");
   INFO(protocol);
   std::vector<std::string> common{
     "protocol.name=" + protocol,

@@ -16,13 +16,14 @@ using caps::test::read_text;
 TEST_CASE("estimates are within a factor of two of actual usage",
           "[estimate]") {
   cli_sandbox sandbox;
-  auto more = GENERATE(as<std::vector<std::string>>{},
-                       std::vector<std::string>{"--set", "training.epochs=40"},
-                       std::vector<std::string>{"--set", "nodes.count=40",
-                                                "--set", "model.hidden=[2000]"},
-                       std::vector<std::string>{"--record", "payloads", "--set",
-                                                "model.hidden=[500]"},
-                       std::vector<std::string>{"--record", "metrics"});
+  auto more
+    = GENERATE_MATRIX(2, as<std::vector<std::string>>{},
+                      std::vector<std::string>{"--set", "training.epochs=40"},
+                      std::vector<std::string>{"--set", "nodes.count=40",
+                                               "--set", "model.hidden=[2000]"},
+                      std::vector<std::string>{"--record", "payloads", "--set",
+                                               "model.hidden=[500]"},
+                      std::vector<std::string>{"--record", "metrics"});
   auto arguments = more;
   arguments.insert(arguments.begin(), {"check", "scenario.toml", "--json"});
   auto got = sandbox.caps(arguments);

@@ -43,10 +43,10 @@ void check_same(const cli_sandbox& sandbox, const std::string& one,
 
 TEST_CASE("a fork without changes reproduces the output files",
           "[fork_outputs]") {
-  auto [protocol, more]
-    = GENERATE(std::pair{"protocol.name=choco_sgd", "evaluation.rounds=2"},
-               std::pair{"protocol.name=async_sgd", "protocol.servers=2"},
-               std::pair{"protocol.compressor=caps", "evaluation.rounds=3"});
+  auto [protocol, more] = GENERATE_MATRIX(
+    3, std::pair{"protocol.name=choco_sgd", "evaluation.rounds=2"},
+    std::pair{"protocol.name=async_sgd", "protocol.servers=2"},
+    std::pair{"protocol.compressor=caps", "evaluation.rounds=3"});
   INFO(protocol);
   cli_sandbox sandbox;
   REQUIRE(sandbox

@@ -82,10 +82,10 @@ int64_t steps_in(const cli_sandbox& sandbox, int node) {
 } // namespace
 
 TEST_CASE("an interrupted run saves its results", "[interrupt]") {
-  auto more = GENERATE(std::vector<std::string>{},
-                       std::vector<std::string>{"--clock", "real"},
-                       std::vector<std::string>{"--processes", "3"});
-  auto signal = GENERATE(SIGINT, SIGTERM, SIGHUP);
+  auto more = GENERATE_MATRIX(2, std::vector<std::string>{},
+                              std::vector<std::string>{"--clock", "real"},
+                              std::vector<std::string>{"--processes", "3"});
+  auto signal = GENERATE_MATRIX(2, SIGINT, SIGTERM, SIGHUP);
   cli_sandbox sandbox{endless};
   auto run = start_endless(sandbox, more);
   auto children = children_of(run->pid());
@@ -125,7 +125,7 @@ TEST_CASE("a run names the process that died", "[interrupt]") {
     sandbox, {"--processes", "3", "--set", "membership.elastic=false"});
   auto children = children_of(run->pid());
   REQUIRE(children.size() == 3);
-  auto victim = static_cast<size_t>(GENERATE(0, 1, 2));
+  auto victim = static_cast<size_t>(GENERATE_MATRIX(3, 0, 1, 2));
   kill(children[victim], SIGKILL);
   auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
@@ -192,7 +192,8 @@ TEST_CASE("a suspended process fails the run", "[interrupt]") {
     CHECK(steps_in(sandbox, node) >= 25);
 }
 
-TEST_CASE("processes exit when their launcher is suspended", "[interrupt]") {
+TEST_CASE("processes exit when their launcher is suspended",
+          "[interrupt][long]") {
   cli_sandbox sandbox{endless};
   auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());
@@ -210,7 +211,7 @@ TEST_CASE("processes exit when their launcher is suspended", "[interrupt]") {
 }
 
 TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
-          "[interrupt]") {
+          "[interrupt][long]") {
   cli_sandbox sandbox{endless};
   auto run = start_endless(sandbox, {"--processes", "3"});
   auto children = children_of(run->pid());

@@ -80,8 +80,8 @@ TEST_CASE("a low soft limit is raised automatically", "[limits]") {
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 TEST_CASE("a low memory limit is reported in one line", "[limits]") {
   cli_sandbox sandbox;
-  auto more = GENERATE(as<std::string>{}, "--clock virtual", "--clock real",
-                       "--processes 2");
+  auto more = GENERATE_MATRIX(3, as<std::string>{}, "--clock virtual",
+                              "--clock real", "--processes 2");
   static const auto least = megabytes_to_load(sandbox);
   for (int megabytes = least; megabytes < 2500; megabytes += 200) {
     auto got = train_within(sandbox, memory_limit(megabytes), more);

@@ -58,11 +58,12 @@ TEST_CASE("sync_sgd ends with an error that names a dead worker",
 TEST_CASE("servers continue without a dead worker if min_workers allows",
           "[lost_worker]") {
   auto settings
-    = GENERATE(std::vector<std::string>{"protocol.name=sync_sgd",
-                                        "protocol.min_workers=2"},
-               std::vector<std::string>{"protocol.name=async_sgd"},
-               std::vector<std::string>{"protocol.name=async_sgd",
-                                        "protocol.max_staleness=3"});
+    = GENERATE_MATRIX(3,
+                      std::vector<std::string>{"protocol.name=sync_sgd",
+                                               "protocol.min_workers=2"},
+                      std::vector<std::string>{"protocol.name=async_sgd"},
+                      std::vector<std::string>{"protocol.name=async_sgd",
+                                               "protocol.max_staleness=3"});
   cli_sandbox sandbox;
   auto got = lose_a_worker(sandbox, settings);
   INFO(got.err);
@@ -85,7 +86,8 @@ TEST_CASE("servers continue without a dead worker if min_workers allows",
   CHECK(summary["protocol_metrics"]["3"]["lost"]["0"] == 1);
 }
 
-TEST_CASE("servers continue without a suspended worker", "[lost_worker]") {
+TEST_CASE("servers continue without a suspended worker",
+          "[lost_worker][long]") {
   cli_sandbox sandbox;
   auto got = lose_a_worker(sandbox, {"protocol.name=async_sgd"}, SIGSTOP);
   INFO(got.err);

@@ -120,7 +120,7 @@ void check_rows(const endless_run& run) {
 TEST_CASE("the nodes of a killed process rejoin", "[process_restart]") {
   // One protocol per family: averaging, primal-dual and push-sum. The
   // conformance suite covers churn for all protocols.
-  auto protocol = GENERATE("dsgd", "pdmm_sgd", "push_sum");
+  auto protocol = GENERATE_MATRIX(3, "dsgd", "pdmm_sgd", "push_sum");
   INFO(protocol);
   endless_run run{{std::string{"protocol.name="} + protocol}};
   auto before = run.processes();
@@ -212,7 +212,7 @@ TEST_CASE("losing all processes fails the run", "[process_restart]") {
 }
 
 TEST_CASE("workers and their server rejoin", "[process_restart]") {
-  auto protocol = GENERATE("async_sgd", "sync_sgd");
+  auto protocol = GENERATE_MATRIX(2, "async_sgd", "sync_sgd");
   INFO(protocol);
   endless_run run{
     {std::string{"protocol.name="} + protocol, "protocol.min_workers=1"}, "4"};

@@ -68,8 +68,8 @@ nlohmann::json summary_in(const std::filesystem::path& x) {
 TEST_CASE("the fork of a real-clock run continues on the virtual clock",
           "[real_fork]") {
   using setting = std::pair<std::vector<std::string>, const char*>;
-  auto [settings, processes] = GENERATE(
-    setting{{"protocol.name=dsgd", "clock.kind=real"}, "1"},
+  auto [settings, processes] = GENERATE_MATRIX(
+    6, setting{{"protocol.name=dsgd", "clock.kind=real"}, "1"},
     setting{{"protocol.name=pdmm_sgd"}, "3"},
     setting{{"protocol.name=gossip_sgd", "communication.mode=overlap"}, "3"},
     setting{{"protocol.name=gossip_sgd", "communication.mode=async"}, "3"},

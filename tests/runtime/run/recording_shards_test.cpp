@@ -79,14 +79,14 @@ std::vector<std::string> merge_arguments(std::vector<std::string> parts,
 
 TEST_CASE("a multi-process run is recorded and replays", "[recording_shards]") {
   auto [protocol, processes, more]
-    = GENERATE(table<std::string, std::string, std::string>(
-      {{"dsgd", "3", "nodes.count=3"},
-       {"pdmm_sgd", "3", "nodes.count=3"},
-       {"gossip_sgd", "8", "nodes.count=8"},
-       {"admm_sgd", "2", "nodes.count=3"},
-       {"sync_sgd", "3", "nodes.count=3"},
-       {"async_sgd", "4", "nodes.count=3"},
-       {"choco_sgd", "3", "recording.level=payloads"}}));
+    = GENERATE_MATRIX(5, table<std::string, std::string, std::string>(
+                           {{"dsgd", "3", "nodes.count=3"},
+                            {"pdmm_sgd", "3", "nodes.count=3"},
+                            {"gossip_sgd", "8", "nodes.count=8"},
+                            {"admm_sgd", "2", "nodes.count=3"},
+                            {"sync_sgd", "3", "nodes.count=3"},
+                            {"async_sgd", "4", "nodes.count=3"},
+                            {"choco_sgd", "3", "recording.level=payloads"}}));
   INFO(protocol);
   cli_sandbox sandbox;
   auto got = sandbox.train({"--processes", processes, "--set",

@@ -186,17 +186,17 @@ void copy_reference_run(const cli_sandbox& sandbox) {
 
 TEST_CASE("resuming from any event reproduces the uninterrupted run",
           "[resume]") {
-  auto settings
-    = GENERATE(list{"training.epochs=6", "evaluation.rounds=3"},
-               list{"training.epochs=6", "protocol.name=pdmm_sgd",
-                    "lr_schedule={kind='step', step_size=1, gamma=0.9}"},
-               list{"training.epochs=6", "protocol.name=async_sgd",
-                    "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
-               list{"training.epochs=6", "protocol.name=choco_sgd",
-                    "link.message_loss=0.02", "communication.timeout=50ms"},
-               list{"training.epochs=6", "membership.elastic=true",
-                    "communication.timeout=50ms",
-                    "fault=[{node=1, at='300ms', kind='crash'}]"});
+  auto settings = GENERATE_MATRIX(
+    4, list{"training.epochs=6", "evaluation.rounds=3"},
+    list{"training.epochs=6", "protocol.name=pdmm_sgd",
+         "lr_schedule={kind='step', step_size=1, gamma=0.9}"},
+    list{"training.epochs=6", "protocol.name=async_sgd",
+         "optimizer.momentum=0.9", "compute.step_time_std=4ms"},
+    list{"training.epochs=6", "protocol.name=choco_sgd",
+         "link.message_loss=0.02", "communication.timeout=50ms"},
+    list{"training.epochs=6", "membership.elastic=true",
+         "communication.timeout=50ms",
+         "fault=[{node=1, at='300ms', kind='crash'}]"});
   INFO(fmt::format("{}", fmt::join(settings, " ")));
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, settings);
@@ -220,11 +220,11 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
 
 TEST_CASE("a run can be killed and resumed repeatedly", "[resume]") {
   auto settings
-    = GENERATE(list{"training.epochs=60", "protocol.name=choco_sgd"},
-               // The nodes are many epochs apart.
-               list{"training.epochs=60", "communication.mode=overlap",
-                    "checkpoint.every=2", "checkpoint.best=true",
-                    "node=[{id=2, slowdown=5}]"});
+    = GENERATE_MATRIX(2, list{"training.epochs=60", "protocol.name=choco_sgd"},
+                      // The nodes are many epochs apart.
+                      list{"training.epochs=60", "communication.mode=overlap",
+                           "checkpoint.every=2", "checkpoint.best=true",
+                           "node=[{id=2, slowdown=5}]"});
   cli_sandbox sandbox{some_epochs};
   make_reference_run(sandbox, settings);
   auto events = events_in(sandbox / "whole/run.caps");
@@ -337,12 +337,13 @@ TEST_CASE("a corrupt recording resumes from its valid prefix or is rejected",
     CHECK(std::ranges::count(got.err, '\n') == 1);
     CHECK(bytes_in(sandbox / "out") == before);
   };
-  for (auto part : {0.0, 0.1, 0.55, 0.999}) {
+  for (auto part : matrix_cases(2, std::vector{0.0, 0.1, 0.55, 0.999})) {
     auto length = static_cast<size_t>(part * static_cast<double>(sound.size()));
     INFO("truncated to " << length << " bytes");
     check(sound.substr(0, length));
   }
-  for (auto part : {0.02, 0.2, 0.4, 0.6, 0.8, 0.97}) {
+  for (auto part :
+       matrix_cases(4, std::vector{0.02, 0.2, 0.4, 0.6, 0.8, 0.97})) {
     auto bytes = sound;
     auto at = static_cast<size_t>(part * static_cast<double>(sound.size()));
     INFO("flipped a bit of byte " << at);
@@ -397,12 +398,13 @@ TEST_CASE("resume rejects invalid input", "[resume]") {
 }
 
 TEST_CASE("a killed real-clock run can be resumed", "[resume]") {
-  auto [processes, settings] = GENERATE(table<std::string, list>(
-    {{"1", {}},
-     {"1", {"protocol.name=async_sgd", "optimizer.momentum=0.9"}},
-     {"3", {}},
-     {"3", {"protocol.name=pdmm_sgd"}},
-     {"4", {"protocol.name=async_sgd"}}}));
+  auto [processes, settings] = GENERATE_MATRIX(
+    3, table<std::string, list>(
+         {{"1", {}},
+          {"1", {"protocol.name=async_sgd", "optimizer.momentum=0.9"}},
+          {"3", {}},
+          {"3", {"protocol.name=pdmm_sgd"}},
+          {"4", {"protocol.name=async_sgd"}}}));
   INFO(processes << " processes, " << fmt::format("{}", settings));
   cli_sandbox sandbox{some_epochs};
   auto arguments = settings_of(settings);

@@ -51,7 +51,7 @@ private:
 } // namespace
 
 TEST_CASE("an interrupt aborts a blocked setup", "[setup]") {
-  auto signal = GENERATE(SIGINT, SIGTERM, SIGHUP);
+  auto signal = GENERATE_MATRIX(3, SIGINT, SIGTERM, SIGHUP);
   auto arguments = GENERATE(
     std::vector<std::string>{"--scenario", "scenario.toml", "--out", "out"},
     std::vector<std::string>{"--scenario", "scenario.toml", "--processes", "2"},

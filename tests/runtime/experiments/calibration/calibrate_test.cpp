@@ -45,7 +45,7 @@ double microseconds_of(const nlohmann::json& time) {
 
 TEST_CASE("calibration reproduces throughput, waiting time and staleness",
           "[calibrate]") {
-  auto protocol = GENERATE("dsgd", "gossip_sgd", "async_sgd");
+  auto protocol = GENERATE_MATRIX(3, "dsgd", "gossip_sgd", "async_sgd");
   INFO(protocol);
   cli_sandbox sandbox;
   // Heterogeneous nodes and edges with random timings.

@@ -77,9 +77,9 @@ TEST_CASE("a fork without changes reproduces the run", "[fork]") {
 }
 
 TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
-  auto setting = GENERATE("optimizer.lr=0.001", "link.latency=7ms",
-                          "link.message_loss=0.5", "fault=[{node=1, at='0s'}]",
-                          "lr_schedule.kind='exponential'");
+  auto setting = GENERATE_MATRIX(
+    2, "optimizer.lr=0.001", "link.latency=7ms", "link.message_loss=0.5",
+    "fault=[{node=1, at='0s'}]", "lr_schedule.kind='exponential'");
   INFO(setting);
   temporary_folder folder;
   auto run = record(folder / "run.caps",
@@ -105,8 +105,8 @@ TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
 }
 
 TEST_CASE("a fork diverges only after the fork event", "[fork]") {
-  auto setting = GENERATE(
-    "optimizer.lr=0.001", "optimizer.momentum=0.9", "link.latency=7ms",
+  auto setting = GENERATE_MATRIX(
+    2, "optimizer.lr=0.001", "optimizer.momentum=0.9", "link.latency=7ms",
     "link.message_loss=0.5", "compute.step_time='25ms'",
     "node=[{id=1,step_time='40ms'}]", "lr_schedule.kind='exponential'");
   INFO(setting);
