@@ -68,7 +68,7 @@ public:
                   node_id id, node_role role, std::vector<int64_t> shard);
 
   /// Redistributes the samples of absent nodes for a new view
-  /// (`node_environment::shared`). A changed assignment takes effect after the
+  /// (`training_config::shared`). A changed assignment takes effect after the
   /// current pass over the data.
   /// @returns the number of samples inherited from other nodes; empty if the
   ///   assignment is unchanged

@@ -11,33 +11,33 @@ namespace caps {
 namespace {
 
 /// @param owner the node to initialize; `no_node` for the common initialization
-preset_weights draw(const node_environment& environment, node_id owner) {
-  const auto& layout = environment.model->layout();
+preset_weights draw(const training_config& training, node_id owner) {
+  const auto& layout = training.model->layout();
   preset_weights result;
-  result.buffers = at::zeros({layout.buffer_numel()}, environment.options);
-  if (environment.start_weights.defined()) {
-    result.weights = environment.start_weights.to(environment.options);
+  result.buffers = at::zeros({layout.buffer_numel()}, training.options);
+  if (training.start_weights.defined()) {
+    result.weights = training.start_weights.to(training.options);
   } else {
-    result.weights = at::empty({layout.numel()}, environment.options);
+    result.weights = at::empty({layout.numel()}, training.options);
     auto generator = at::detail::createCPUGenerator(
-      derive_seed(environment.seed, owner, "initial parameters"));
-    initialize(layout, environment.start, generator, result.weights,
+      derive_seed(training.seed, owner, "initial parameters"));
+    initialize(layout, training.start, generator, result.weights,
                result.buffers);
   }
-  if (environment.start_buffers.defined())
-    result.buffers.copy_(environment.start_buffers);
+  if (training.start_buffers.defined())
+    result.buffers.copy_(training.start_buffers);
   return result;
 }
 
 } // namespace
 
-preset_weights initial_weights::of(const node_environment& environment,
+preset_weights initial_weights::of(const training_config& training,
                                    node_id id) {
-  if (!environment.shared_init && !environment.start_weights.defined())
-    return draw(environment, id);
+  if (!training.shared_init && !training.start_weights.defined())
+    return draw(training, id);
   std::lock_guard guard{mutex_};
   if (!common_.weights.defined())
-    common_ = draw(environment, no_node);
+    common_ = draw(training, no_node);
   return common_;
 }
 
@@ -46,11 +46,10 @@ void initial_weights::release() {
   common_ = {};
 }
 
-at::Tensor initial_weights::zeros(const node_environment& environment) {
+at::Tensor initial_weights::zeros(const training_config& training) {
   std::lock_guard guard{mutex_};
   if (!zeros_.defined())
-    zeros_
-      = at::zeros({environment.model->layout().numel()}, environment.options);
+    zeros_ = at::zeros({training.model->layout().numel()}, training.options);
   return zeros_;
 }
 

@@ -13,12 +13,12 @@ namespace caps {
 class initial_weights {
 public:
   /// Returns the flat parameters and buffers of the whole model for node `id`,
-  /// with the environment's dtype and device. Thread-safe.
-  preset_weights of(const node_environment& environment, node_id id);
+  /// with the configured dtype and device. Thread-safe.
+  preset_weights of(const training_config& training, node_id id);
 
   /// Returns a shared, read-only vector of zeros like the parameters.
   /// Thread-safe.
-  at::Tensor zeros(const node_environment& environment);
+  at::Tensor zeros(const training_config& training);
 
   /// Drops the common initialization, so that it is freed once all nodes have
   /// made an update. `of` draws it again. Thread-safe.

@@ -211,7 +211,7 @@ void node::visit_membership(state_visitor& visitor) {
   visit_nested(visitor, "stalls", stalls_);
   visit_value(visitor, "lost_state", lost_state_);
   visit_value(visitor, "rejected_updates", rejected_updates_);
-  if (const auto& store = environment_->states) {
+  if (auto store = environment_->states) {
     auto checkpoint = store->find(id()).value_or("");
     visitor.bytes("checkpoint", checkpoint);
     if (!checkpoint.empty())

@@ -12,18 +12,18 @@ node_config complete(node_config own, const node_environment& environment) {
   return own;
 }
 
-std::vector<int64_t> shard_weights(const node_environment& environment,
+std::vector<int64_t> shard_weights(const training_config& training,
                                    std::vector<int64_t> sizes) {
-  if (!environment.model->describe().sums_loss)
+  if (!training.model->describe().sums_loss)
     return sizes;
-  auto batch_size = environment.sampling.batch_size;
-  auto steps_for = [n = environment.accumulation_steps](int64_t batches) {
+  auto batch_size = training.sampling.batch_size;
+  auto steps_for = [n = training.accumulation_steps](int64_t batches) {
     return (batches + n - 1) / n;
   };
   for (auto& size : sizes) {
     if (batch_size == 0) {
       size = 1;
-    } else if (environment.sampling.drop_last) {
+    } else if (training.sampling.drop_last) {
       size = std::max(size, batch_size); // In units of 1 / batch_size.
       auto batches = size / batch_size;
       size = size * steps_for(batches) / batches;

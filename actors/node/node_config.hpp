@@ -33,8 +33,8 @@ struct resharding_data {
   std::vector<node_id> live_nodes;
 };
 
-/// Configuration and services shared by all nodes of a run. Outlives the nodes.
-struct node_environment {
+/// The configuration that all nodes of a run share.
+struct training_config {
   /// Number of nodes in the run.
   node_id nodes = 0;
   /// By ascending id; empty in a decentralized run.
@@ -51,8 +51,6 @@ struct node_environment {
   /// be undefined.
   at::Tensor start_weights;
   at::Tensor start_buffers;
-  /// Provides each node's initial weights from the settings above.
-  std::shared_ptr<initial_weights> first;
   /// The dtype and default device of parameters and gradients.
   at::TensorOptions options;
   std::shared_ptr<const dataset> train;
@@ -89,19 +87,8 @@ struct node_environment {
   /// The learning rate schedule.
   std::optional<schedule> rates;
   std::shared_ptr<const protocol_factory> protocol;
-  compute_service* compute = nullptr;
   /// Whether membership is elastic.
   bool is_elastic = false;
-  /// Stores each node's state after every epoch and evaluation. If null,
-  /// rejoining nodes get a neighbor's state.
-  std::shared_ptr<state_store> states;
-  /// Receives all node events; null for none.
-  event_sink* events = nullptr;
-  /// Mid-run changes of compute models, links and faults, by node id; null
-  /// until the first change. Nodes apply them at their next event and also
-  /// reload the optimizer, learning rate and protocol options from this
-  /// environment. Replace only while no node handles an event (virtual clock).
-  std::shared_ptr<const std::vector<node_config>> changed;
 
   /// Optimizer steps of each training node in the whole run.
   int64_t steps_total() const noexcept {
@@ -114,6 +101,24 @@ struct node_environment {
 
   /// Length of the run in `unit`.
   int64_t length() const noexcept { return steps_total() / steps_per_unit(); }
+};
+
+/// What the nodes of one execution share: a copy of the configuration, which
+/// mid-run changes update, and the services, which must outlive the nodes.
+struct node_environment : training_config {
+  compute_service* compute = nullptr;
+  /// Receives all node events; null for none.
+  event_sink* events = nullptr;
+  /// Stores each node's state after every epoch and evaluation. If null,
+  /// rejoining nodes get a neighbor's state.
+  state_store* states = nullptr;
+  /// Provides each node's initial weights.
+  std::shared_ptr<initial_weights> first;
+  /// Mid-run changes of compute models, links and faults, by node id; null
+  /// until the first change. Nodes apply them at their next event and also
+  /// reload the optimizer, learning rate and protocol options from this
+  /// environment. Replace only while no node handles an event (virtual clock).
+  std::shared_ptr<const std::vector<node_config>> changed;
 };
 
 /// Per-node configuration.
@@ -154,7 +159,7 @@ node_config complete(node_config own, const node_environment& environment);
 /// Converts shard sizes to gradient weights under which all samples count
 /// equally. These are the sizes themselves if the loss is a mean over the
 /// batch, and proportional to size over mean batch size if it is a sum.
-std::vector<int64_t> shard_weights(const node_environment& environment,
+std::vector<int64_t> shard_weights(const training_config& training,
                                    std::vector<int64_t> sizes);
 
 } // namespace caps

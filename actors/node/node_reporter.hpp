@@ -57,7 +57,7 @@ public:
     return position > reported_ && position < environment_.length();
   }
 
-  /// Sends the parameters every `node_environment::report_every` rounds.
+  /// Sends the parameters every `training_config::report_every` rounds.
   void send_round_if_due();
 
   void send_offline();

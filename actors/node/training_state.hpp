@@ -35,7 +35,7 @@ public:
   /// Updates made so far.
   int64_t step() const noexcept { return step_; }
 
-  /// Number of completed progress units (`node_environment::unit`).
+  /// Number of completed progress units (`training_config::unit`).
   int64_t position() const noexcept {
     return is_client_ ? rounds_begun_ : step_ / steps_per_unit_;
   }

@@ -168,7 +168,7 @@ private:
 };
 
 task_description describe_worker_task(const python_worker& worker,
-                                      const scenario& content) {
+                                      const scenario& config) {
   const auto& fields = worker.description().fields;
   parameter_layout layout;
   for (const auto& x : fields.at("parameters")) {
@@ -182,7 +182,7 @@ task_description describe_worker_task(const python_worker& worker,
     layout.add_buffer(x.at("name"), x.at("shape"), 0);
   layout.local_buffer_numel(fields.at("local_buffer_numel"));
   return {.layout
-          = with_parameter_roles(std::move(layout), content.parameter_roles),
+          = with_parameter_roles(std::move(layout), config.parameter_roles),
           .start = {worker.weights().clone(), worker.buffers().clone()},
           .is_dynamic = true,
           .is_fork_safe = false};

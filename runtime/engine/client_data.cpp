@@ -10,15 +10,15 @@
 namespace caps {
 
 void plan_client_test_sets(run_plan& plan, const source_map& places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   if (!x.evaluation_per_client)
     return;
   const auto& clients = plan.data.clients;
-  auto& result = plan.client_test;
+  auto& result = plan.client_tests;
   if (x.client_holdout > 0) {
     random_stream stream{static_cast<uint64_t>(x.seed), no_node, "holdout"};
-    result = {plan.data.train, hold_out_per_client(plan.shard_of_node,
-                                                   x.client_holdout, stream)};
+    result = {plan.data.train,
+              hold_out_per_client(plan.node_shards, x.client_holdout, stream)};
   } else {
     result
       = {plan.data.test, group_by_client(clients.test, clients.ids.size())};
@@ -33,11 +33,11 @@ void plan_client_test_sets(run_plan& plan, const source_map& places) {
 }
 
 void load_client_test_sets(const run_plan& plan) {
-  const auto& data = plan.client_test.data;
+  const auto& data = plan.client_tests.data;
   if (data == nullptr || !data->is_private())
     return;
   try {
-    for (int64_t node = 0; node < plan.content.nodes; ++node)
+    for (int64_t node = 0; node < plan.scenario.nodes; ++node)
       data->load_node(node);
   } catch (const error& e) {
     throw error(fmt::format("evaluation.client_holdout: the head must read "

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Sets `plan.client_test` if the scenario asks for per-client evaluation. With
-/// `evaluation.client_holdout`, moves these samples out of the nodes' shards.
+/// Sets `plan.client_tests` if the scenario asks for per-client evaluation.
+/// With `evaluation.client_holdout`, moves these samples out of the nodes'
+/// shards.
 /// @throws input_error if no client would have test samples
 void plan_client_test_sets(run_plan& plan, const source_map& places);
 

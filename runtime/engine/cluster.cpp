@@ -2,6 +2,7 @@
 
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/network/network_injector.hpp"
+#include "actors/node/initial_weights.hpp"
 #include "messages/actors.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/resumed_run.hpp"
@@ -23,9 +24,9 @@ sample_set test_samples(const run_plan& plan) {
   auto& indices = result.indices;
   indices.resize(static_cast<size_t>(plan.data.test->size()));
   std::iota(indices.begin(), indices.end(), int64_t{0});
-  auto wanted = static_cast<size_t>(plan.content.test_samples);
+  auto wanted = static_cast<size_t>(plan.scenario.test_samples);
   if (wanted > 0 && wanted < indices.size()) {
-    random_stream stream{static_cast<uint64_t>(plan.content.seed), no_node,
+    random_stream stream{static_cast<uint64_t>(plan.scenario.seed), no_node,
                          "test samples"};
     stream.shuffle(std::span{indices});
     indices.resize(wanted);
@@ -38,16 +39,16 @@ membership_config make_membership_config(const run_plan& plan,
                                          const coordinator_config& all_nodes) {
   membership_config result;
   result.rules = plan.membership;
-  result.seed = plan.environment->seed;
+  result.seed = plan.training.seed;
   result.nodes = all_nodes.nodes;
   result.servers = {all_nodes.servers.begin(), all_nodes.servers.end()};
   result.synchronous
-    = result.servers.empty() && !plan.content.protocol.factory()->forms_ring()
-      && plan.environment->communication.mode == communication_mode::sync;
+    = result.servers.empty() && !plan.scenario.protocol.factory()->forms_ring()
+      && plan.training.communication.mode == communication_mode::sync;
   // Workers block on replies, so they do not tolerate drops.
   result.tolerates_drops
     = result.servers.empty()
-      && plan.content.protocol.factory()->tolerates_drops();
+      && plan.scenario.protocol.factory()->tolerates_drops();
   result.observer = all_nodes.observer;
   result.evaluator = all_nodes.evaluator;
   return result;
@@ -67,15 +68,15 @@ evaluator_config make_evaluator_config(const run_plan& plan,
                                        const cluster_services& services) {
   evaluator_config result;
   result.model = plan.model;
-  result.options = plan.environment->options;
-  result.validation = {plan.data.train, plan.validation};
+  result.options = plan.training.options;
+  result.validation = {plan.data.train, plan.validation_samples};
   result.test = test_samples(plan);
-  result.chunk = plan.content.evaluation_batch_size;
-  result.top = plan.content.evaluation_top_k;
-  result.mean_model = plan.content.evaluation_mean_model;
-  result.nodes = plan.environment->nodes;
-  result.servers = plan.environment->servers;
-  result.has_clients = plan.environment->unit == progress_unit::round;
+  result.chunk = plan.scenario.evaluation_batch_size;
+  result.top = plan.scenario.evaluation_top_k;
+  result.mean_model = plan.scenario.evaluation_mean_model;
+  result.nodes = plan.training.nodes;
+  result.servers = plan.training.servers;
+  result.has_clients = plan.training.unit == progress_unit::round;
   result.tracks_counter_resets = plan.membership != nullptr;
   result.pool = &services.compute->pool();
   result.observer = services.observer;
@@ -110,9 +111,19 @@ void install_snapshot_hooks(const cluster_services& services,
   install_hooks(services, x);
 }
 
-cluster start_cluster(caf::actor_system& system, run_plan& plan,
-                      const cluster_services& services) {
-  plan.environment->compute = services.compute;
+std::shared_ptr<node_environment>
+make_node_environment(const run_plan& plan, compute_service& compute,
+                      event_sink* events, state_store& states) {
+  auto saves_states = plan.membership && plan.membership->restore_own_state;
+  return std::make_shared<node_environment>(node_environment{
+    plan.training, &compute, events, saves_states ? &states : nullptr,
+    std::make_shared<initial_weights>(), nullptr});
+}
+
+cluster
+start_cluster(caf::actor_system& system, const run_plan& plan,
+              const std::shared_ptr<const node_environment>& environment,
+              const cluster_services& services) {
   // If a spawn throws, for example out of memory, the other actors would block
   // shutdown forever.
   system.await_actors_before_shutdown(false);
@@ -127,15 +138,15 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
                 : system.spawn<caf::detached>(evaluator, std::move(measure));
   result.evaluator = caf::actor_cast<caf::actor>(rows);
   for (const auto& own : plan.nodes)
-    result.nodes.push_back(system.spawn<node>(plan.environment, own));
+    result.nodes.push_back(system.spawn<node>(environment, own));
   coordinator_config all_nodes;
   for (size_t i = 0; i < result.nodes.size(); ++i)
     all_nodes.nodes.push_back({static_cast<node_id>(i), result.nodes[i]});
   all_nodes.evaluator = result.evaluator;
-  for (const auto& x : plan.environment->servers)
+  for (const auto& x : plan.training.servers)
     all_nodes.servers.push_back(x.server);
-  all_nodes.shared_steps = plan.environment->protocol->servers().shared_steps;
-  all_nodes.has_clients = plan.environment->unit == progress_unit::round;
+  all_nodes.shared_steps = plan.training.protocol->servers().shared_steps;
+  all_nodes.has_clients = plan.training.unit == progress_unit::round;
   all_nodes.observer = services.observer;
   install_snapshot_hooks(services, all_nodes);
   if (plan.membership != nullptr) {
@@ -147,8 +158,8 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
   auto head = system.spawn(coordinator, all_nodes);
   result.coordinator = caf::actor_cast<caf::actor>(head);
   coordinator_address.set_value(result.coordinator.address());
-  result.network = system.spawn<network_injector>(plan.environment->network,
-                                                  plan.environment->seed);
+  result.network
+    = system.spawn<network_injector>(environment->network, environment->seed);
   std::function<caf::actor(node_id)> resolve_peer;
   if (plan.membership != nullptr)
     resolve_peer
@@ -174,7 +185,7 @@ cluster start_cluster(caf::actor_system& system, run_plan& plan,
 void configure_actors(caf::actor_system_config& config, size_t threads,
                       const run_plan& plan) {
   add_messages(config);
-  plan.content.messages.configure(config);
+  plan.scenario.messages.configure(config);
   config.set("scheduler.max-threads", threads);
   // Idle work-stealing threads poll about 20,000 times per second.
   config.set("scheduler.policy", caf::atom("sharing"));

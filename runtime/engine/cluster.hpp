@@ -44,11 +44,19 @@ struct cluster_services {
   const resumed_run* from = nullptr;
 };
 
+/// Creates the nodes' environment for one execution of `plan`.
+/// @param events may be null
+/// @param states used only if rejoining nodes restore their own state
+std::shared_ptr<node_environment>
+make_node_environment(const run_plan& plan, compute_service& compute,
+                      event_sink* events, state_store& states);
+
 /// Spawns and connects the nodes, evaluator, coordinator, membership actor and
-/// network injector, and starts training if `services.start` is set. `plan`
-/// must outlive the actors.
-cluster start_cluster(caf::actor_system& system, run_plan& plan,
-                      const cluster_services& services);
+/// network injector, and starts training if `services.start` is set.
+cluster
+start_cluster(caf::actor_system& system, const run_plan& plan,
+              const std::shared_ptr<const node_environment>& environment,
+              const cluster_services& services);
 
 /// Configures an actor of the head to take and restore run snapshots.
 void install_snapshot_hooks(const cluster_services& services,

@@ -137,7 +137,7 @@ std::pair<graph, exchange_plan> plan_communication(scenario& x,
 }
 
 void normalize_scenario(loaded_scenario& loaded) {
-  plan_communication(loaded.content, loaded.places);
+  plan_communication(loaded.scenario, loaded.places);
 }
 
 } // namespace caps

@@ -26,9 +26,9 @@ file_metadata data_metadata(const run_plan& plan) {
   file_metadata result;
   const auto& data = plan.data;
   if (data.transform != nullptr)
-    result[preprocessing_key] = data.transform->json(plan.content.data_path);
-  if (!plan.content.task.python.empty()
-      || plan.content.data.factory()->reads_files())
+    result[preprocessing_key] = data.transform->json(plan.scenario.data_path);
+  if (!plan.scenario.task.python.empty()
+      || plan.scenario.data.factory()->reads_files())
     result[data_digest_key]
       = fmt::format("{}-{}", split_digest(data.train, data.clients.train),
                     split_digest(data.test));
@@ -61,7 +61,7 @@ std::string data_change(const run_plan& plan, const std::string& saved_digest) {
     auto origin = split != nullptr ? split->origin() : "";
     return fmt::format("the {} data ({}) has changed since the run started",
                        name,
-                       origin.empty() ? plan.content.data.name() : origin);
+                       origin.empty() ? plan.scenario.data.name() : origin);
   };
   if (saved_digest.empty())
     return {};

@@ -8,7 +8,7 @@
 namespace caps {
 
 void check_memory_limit(const run_plan& plan, const source_map& places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   if (x.clock != "virtual") // the nodes may run on other hosts
     return;
   auto numel = plan.model->layout().numel();
@@ -36,10 +36,10 @@ void check_memory_limit(const run_plan& plan, const source_map& places) {
 }
 
 void assign_devices(run_plan& plan, const source_map& places) {
-  const auto& common = plan.environment->options;
+  const auto& common = plan.training.options;
   for (auto& node : plan.nodes)
     node.device = common.device();
-  const auto& overrides = plan.content.node_overrides;
+  const auto& overrides = plan.scenario.node_overrides;
   for (size_t i = 0; i < overrides.size(); ++i) {
     if (overrides[i].device.empty())
       continue;

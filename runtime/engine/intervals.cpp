@@ -12,13 +12,13 @@ namespace {
 int64_t in_run_units(const run_plan& plan, int64_t epochs, int64_t steps) {
   if (steps > 0)
     return steps;
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto units_per_epoch = e.steps_per_epoch / e.steps_per_unit();
   return std::min(epochs, step_count_max / units_per_epoch) * units_per_epoch;
 }
 
 snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   if (x.recording_every_steps > 0)
     return {.every = x.recording_every_steps, .is_required = true};
   // The default of one epoch may be longer than a run that counts steps.
@@ -35,7 +35,7 @@ snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
 } // namespace
 
 run_intervals intervals_of(const run_plan& plan) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   return {in_run_units(plan, x.evaluation_every, x.evaluation_every_steps),
           in_run_units(plan, x.checkpoint_every, x.checkpoint_every_steps),
           snapshot_frequency_of(plan)};

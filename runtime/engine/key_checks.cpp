@@ -57,7 +57,7 @@ bool set_on_command_line(const source_map& places, const std::string& key) {
 } // namespace
 
 void reject_overridden_keys(const loaded_scenario& loaded) {
-  const auto& x = loaded.content;
+  const auto& x = loaded.scenario;
   const auto& places = loaded.places;
   auto reject = [&](const std::string& key, std::string_view reason) {
     if (places.changes(key) || set_on_command_line(places, key))
@@ -146,7 +146,7 @@ void throw_duplicate_entry(std::string_view table, const std::string& what,
 }
 
 int64_t schedule_units(const run_plan& plan) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto steps = e.steps_total();
   if (e.steps == 0 && !e.protocol->servers().workers_update)
     for (const auto& node : plan.nodes)
@@ -166,16 +166,16 @@ namespace {
 
 void warn_unreached_milestones(const run_plan& plan, source_map& places) {
   auto units = schedule_units(plan);
-  auto unit = plan.environment->rates->unit();
-  if (plan.environment->unit == progress_unit::round)
+  auto unit = plan.training.rates->unit();
+  if (plan.training.unit == progress_unit::round)
     unit = schedule_unit::round;
   auto name = unit == schedule_unit::epoch   ? "epoch"
               : unit == schedule_unit::round ? "round"
                                              : "step";
-  auto hint = unit == schedule_unit::epoch && plan.content.steps > 0
+  auto hint = unit == schedule_unit::epoch && plan.scenario.steps > 0
                 ? "; to count steps, set lr_schedule.unit = \"step\""
                 : "";
-  for (const auto& x : plan.environment->rates->goals())
+  for (const auto& x : plan.training.rates->goals())
     if (x.position > units)
       places.warn(
         "lr_schedule." + x.option,
@@ -195,7 +195,7 @@ void warn_of_lossy_links(const scenario& x, source_map& places) {
 }
 
 void warn_of_idle_trace(const run_plan& plan, source_map& places) {
-  if (plan.content.availability.file.empty())
+  if (plan.scenario.availability.file.empty())
     return;
   auto has_absence = false;
   int64_t unused = 0;
@@ -211,16 +211,16 @@ void warn_of_idle_trace(const run_plan& plan, source_map& places) {
     places.warn("availability.file",
                 fmt::format("never makes {} of the {} nodes available; lower "
                             "nodes.count or availability.start",
-                            unused, plan.content.nodes));
+                            unused, plan.scenario.nodes));
 }
 
 /// Warns if peers would time out in every exchange and use stale messages.
 void warn_of_late_messages(const run_plan& plan, source_map& places) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto mode = e.communication.mode;
   auto trips = mode == communication_mode::async ? 2 : 1;
-  auto on_link = plan.content.link.latency;
-  auto on_network = plan.content.network.latency;
+  auto on_link = plan.scenario.link.latency;
+  auto on_network = plan.scenario.network.latency;
   if (e.servers.empty() && mode != communication_mode::overlap
       && trips * (on_link + on_network) > e.communication.timeout)
     places.warn(on_network > on_link ? "network.latency" : "link.latency",
@@ -233,7 +233,7 @@ void warn_of_late_messages(const run_plan& plan, source_map& places) {
 /// Returns the network's keys and tables that cannot matter, with the reason.
 std::vector<std::pair<std::string, std::string_view>>
 ineffective_network_keys(const run_plan& plan) {
-  const auto& network = *plan.environment->network;
+  const auto& network = *plan.training.network;
   if (network.description().hosts.size() == 1)
     return {{"network", "all nodes are on one host"}};
   auto any_link
@@ -258,7 +258,7 @@ ineffective_network_keys(const run_plan& plan) {
 /// Warns of values that the run limits or rounds.
 void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                        source_map& places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto warn = [&](const std::string& key, bool clamped,
                   const std::string& text) {
     if (clamped && (places.changes(key) || set_on_command_line(places, key)))
@@ -269,7 +269,7 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
                    : largest_shard;
   warn("training.batch_size", x.batch_size > samples,
        fmt::format("is reduced: no node has more than {} samples", samples));
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto never_reached
     = e.unit == progress_unit::round
         ? fmt::format("is never reached: the run has {} rounds", e.length())
@@ -328,9 +328,9 @@ void find_task_conflicts(const run_plan& plan, source_map& places) {
           && !places.overrides_key("task.python", name))
         places.warn(name, fmt::format("has no effect: {}", why));
   };
-  if (!uses_python(plan.content))
+  if (!uses_python(plan.scenario))
     idle("task", "task.python is not set");
-  if (plan.content.task.python.empty())
+  if (plan.scenario.task.python.empty())
     return;
   idle("data", "the task provides the data",
        {"data.samples_per_node", "data.validation", "data.folds", "data.fold",
@@ -347,8 +347,8 @@ void find_task_conflicts(const run_plan& plan, source_map& places) {
 /// Warns of unused keys that the command line sets to their default value.
 /// `reset_unused_keys` accepts these, since they can reset a file's value.
 void find_unused_defaults(const run_plan& plan, source_map& places) {
-  const auto& chosen = plan.content.protocol;
-  auto used = chosen.factory()->uses(plan.environment->communication);
+  const auto& chosen = plan.scenario.protocol;
+  auto used = chosen.factory()->uses(plan.training.communication);
   auto warn = [&](const std::string& key, bool is_used) {
     if (!is_used && set_on_command_line(places, key))
       places.warn(key, fmt::format("is not used by {}", chosen.name()));
@@ -364,32 +364,31 @@ void find_unused_defaults(const run_plan& plan, source_map& places) {
 
 std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                                                source_map places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto idle = [&](const std::string& key, bool is_idle, std::string_view why) {
     if (is_idle)
       for (const auto& name : places.changed_in(key))
         places.warn(name, fmt::format("has no effect: {}", why));
   };
-  auto peers = plan.environment->servers.empty();
+  auto peers = plan.training.servers.empty();
   auto never_waits = peers && x.mode == "overlap";
   idle("communication.max_missed", never_waits,
        "nodes never wait with mode = \"overlap\"");
   idle("communication.dual_relaxation",
        !never_waits
-         || !x.protocol.factory()->uses(plan.environment->communication).duals,
+         || !x.protocol.factory()->uses(plan.training.communication).duals,
        "only ADMM and PDMM with mode = \"overlap\" relax duals");
   int64_t largest = 0;
-  for (const auto& shard : plan.shard_of_node)
+  for (const auto& shard : plan.node_shards)
     largest = std::max(largest, static_cast<int64_t>(shard.size()));
   idle("data.samples_per_node", x.samples_per_node >= largest,
        fmt::format("the largest shard has {} samples", largest));
-  auto weights
-    = shard_weights(*plan.environment, plan.environment->shard_sizes);
+  auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   idle("protocol.weighting",
-       !peers && !places.recorded() && !plan.environment->shared
+       !peers && !places.recorded() && !plan.training.shared
          && std::ranges::min(weights) == std::ranges::max(weights),
        "all shards already have the same weight");
-  idle("data.fit_on_validation", plan.validation.empty(),
+  idle("data.fit_on_validation", plan.validation_samples.empty(),
        "there is no validation split");
   idle("partition", reads_node_files(x),
        "data.node_path provides the data of each node");
@@ -401,7 +400,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
     idle("evaluation.test_samples", x.test_samples >= plan.data.test->size(),
          fmt::format("there are {} test samples", plan.data.test->size()));
   auto has_start
-    = x.task.python.empty() && plan.environment->start_weights.defined();
+    = x.task.python.empty() && plan.training.start_weights.defined();
   auto is_fresh = places.changes("model.fresh") && x.init_from.empty();
   auto preset = "the initial weights are loaded from a file";
   idle("model.initialization", has_start && !is_fresh, preset);
@@ -410,7 +409,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        "the data has no classes");
   idle("model.initialization", !has_start && x.model.name() == "gpt",
        "gpt has its own initialization");
-  idle("lr_schedule.unit", plan.environment->unit == progress_unit::round,
+  idle("lr_schedule.unit", plan.training.unit == progress_unit::round,
        "the schedule of a federated run counts rounds");
   idle("training.drop_last", x.batch_size <= 1, "every batch is complete");
   idle("training.buffers", plan.model->layout().buffer_numel() == 0,
@@ -438,14 +437,14 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_of_late_messages(plan, places);
   warn_unreached_milestones(plan, places);
   auto round = x.protocol.factory()->local_steps();
-  auto steps = plan.environment->steps_total();
+  auto steps = plan.training.steps_total();
   if (peers && round > steps)
     places.warn(
       "protocol.local_steps",
       fmt::format("exceeds the run's {} steps, so no round is completed",
                   steps));
   if (places.changes("communication.steps")
-      && plan.environment->communication.schedule->round() > steps)
+      && plan.training.communication.schedule->round() > steps)
     places.warn("communication.steps",
                 fmt::format("a round exceeds the run's {} steps", steps));
   find_clamped_keys(plan, largest, places);

@@ -76,7 +76,7 @@ public:
 
   std::vector<fault> read() {
     std::vector<fault> result;
-    for (number_ = 0; number_ < plan_.content.faults.size(); ++number_)
+    for (number_ = 0; number_ < plan_.scenario.faults.size(); ++number_)
       if (!entry().is_byzantine())
         result.push_back(read_one());
     return result;
@@ -84,7 +84,7 @@ public:
 
   /// Byzantine faults do not change membership: each node applies its own.
   void read_attacks(std::vector<node_config>& nodes) {
-    for (number_ = 0; number_ < plan_.content.faults.size(); ++number_) {
+    for (number_ = 0; number_ < plan_.scenario.faults.size(); ++number_) {
       const auto& x = entry();
       if (!x.is_byzantine())
         continue;
@@ -99,7 +99,7 @@ public:
   }
 
 private:
-  const node_fault& entry() const { return plan_.content.faults[number_]; }
+  const node_fault& entry() const { return plan_.scenario.faults[number_]; }
 
   template <class F>
   auto at_key(const char* key, F f) -> decltype(f()) {
@@ -141,7 +141,7 @@ private:
       at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
     // Random faults without a node list apply to all training nodes.
     if (result.gap && result.nodes.empty())
-      for (int64_t node = 0; node < plan_.content.nodes; ++node)
+      for (int64_t node = 0; node < plan_.scenario.nodes; ++node)
         result.nodes.push_back(static_cast<node_id>(node));
     return result;
   }
@@ -257,10 +257,10 @@ void exclude_late_joiners(const membership_rules& rules,
 }
 
 void reject_joining_servers(const run_plan& plan, const source_map& places) {
-  const auto& faults = plan.content.faults;
+  const auto& faults = plan.scenario.faults;
   for (size_t i = 0; i < faults.size(); ++i)
     for (auto id : nodes_of(faults[i]))
-      if (faults[i].kind == "join" && id >= plan.content.nodes)
+      if (faults[i].kind == "join" && id >= plan.scenario.nodes)
         places.locate(fmt::format("fault[{}].node", i), [&] {
           throw input_error(fmt::format(
             "fault: node {} is a parameter server and cannot join late", id));
@@ -288,14 +288,14 @@ void add_availability(const scenario& x, const source_map& places,
 /// Collects each node's samples for redistribution when nodes leave.
 std::shared_ptr<const resharding_data>
 make_resharding_data(const run_plan& plan) {
-  const auto& environment = *plan.environment;
+  const auto& training = plan.training;
   auto result = std::make_shared<resharding_data>();
   for (const auto& node : plan.nodes) {
     if (!node.absent)
       result->live_nodes.push_back(node.id);
     if (node.role != node_role::parameter_server) {
-      sampler walk{node.shard, environment.sampling,
-                   shuffle_stream(environment.seed, node.id)};
+      sampler walk{node.shard, training.sampling,
+                   shuffle_stream(training.seed, node.id)};
       result->samples.emplace_back(walk.samples().begin(),
                                    walk.samples().end());
     }
@@ -322,7 +322,7 @@ void default_to_elastic_membership(loaded_scenario& loaded) {
 }
 
 void plan_membership(run_plan& plan, const source_map& places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   fault_reader reader{plan, places};
   auto faults = reader.read();
   reader.read_attacks(plan.nodes);
@@ -341,9 +341,8 @@ void plan_membership(run_plan& plan, const source_map& places) {
   reject_joining_servers(plan, places);
   add_availability(x, places, faults);
   auto rules = std::make_shared<membership_rules>();
-  auto peers = plan.environment->servers.empty();
-  auto uses_all_edges
-    = plan.environment->communication.schedule->uses_all_edges();
+  auto peers = plan.training.servers.empty();
+  auto uses_all_edges = plan.training.communication.schedule->uses_all_edges();
   rules->graph = {plan.topology.out,
                   plan.topology.in(),
                   plan.topology.directed,
@@ -379,12 +378,10 @@ void plan_membership(run_plan& plan, const source_map& places) {
         "membership.state_from: is not supported with parameter servers, "
         "because workers pull their parameters");
   });
-  if (rules->restore_own_state)
-    plan.environment->states = std::make_shared<memory_state_store>();
   exclude_late_joiners(*rules, plan.nodes);
-  plan.environment->is_elastic = true;
+  plan.training.is_elastic = true;
   if (x.departed_data == "redistribute")
-    plan.environment->shared = make_resharding_data(plan);
+    plan.training.shared = make_resharding_data(plan);
   plan.membership = std::move(rules);
 }
 

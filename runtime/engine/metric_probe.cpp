@@ -25,15 +25,15 @@ metric_names declared_metrics(const run_plan& plan) {
 }
 
 metric_names probe_metrics(const run_plan& plan) {
-  auto samples = plan.validation.empty()
+  auto samples = plan.validation_samples.empty()
                    ? test_samples(plan)
-                   : sample_set{plan.data.train, plan.validation};
+                   : sample_set{plan.data.train, plan.validation_samples};
   if (samples.indices.empty() || samples.data->shape().classes > 0)
     return declared_metrics(plan);
-  const auto& environment = *plan.environment;
-  auto initial = initial_weights{}.of(environment, 0);
+  const auto& training = plan.training;
+  auto initial = initial_weights{}.of(training, 0);
   auto chunks
-    = evaluation_chunks(samples.indices, plan.content.evaluation_batch_size);
+    = evaluation_chunks(samples.indices, plan.scenario.evaluation_batch_size);
   auto sum = plan.model->evaluate(initial.weights, initial.buffers,
                                   *samples.data, chunks.front(), 1);
   return to_metric_set(to_evaluation(sum, samples.data->shape())).names();
@@ -44,7 +44,7 @@ bool has_training_accuracy(const run_plan& plan) {
   const auto& data = *probe;
   if (data.shape().classes > 0)
     return true;
-  auto initial = initial_weights{}.of(*plan.environment, 0);
+  auto initial = initial_weights{}.of(plan.training, 0);
   gradient_tensors tensors{.weights = initial.weights,
                            .gradient = initial.weights.clone(),
                            .buffers = initial.buffers.clone()};
@@ -56,7 +56,7 @@ bool has_training_accuracy(const run_plan& plan) {
 }
 
 void check_primary_metric(const run_plan& plan) {
-  const auto& selection = plan.content.evaluation_metric;
+  const auto& selection = plan.scenario.evaluation_metric;
   auto declared = declared_metrics(plan);
   auto name = selection.primary(declared).name;
   if (declared.contains(name))

@@ -42,7 +42,7 @@ std::vector<std::string> load_node_data(const run_plan& plan,
   std::vector<std::string> result;
   if (plan.data.train->is_private())
     for (auto id : nodes)
-      if (id < plan.content.nodes)
+      if (id < plan.scenario.nodes)
         for (auto& text : plan.data.train->load_node(id).warnings)
           result.push_back(std::move(text));
   if (constexpr size_t listed_max = 50; result.size() > listed_max) {
@@ -54,19 +54,23 @@ std::vector<std::string> load_node_data(const run_plan& plan,
   return result;
 }
 
-void load_all_node_data(run_plan& plan) {
+std::vector<std::string> load_all_node_data(const run_plan& plan) {
   std::vector<node_id> nodes(plan.nodes.size());
   std::iota(nodes.begin(), nodes.end(), node_id{0});
+  std::vector<std::string> result;
   for (auto& text : load_node_data(plan, nodes))
-    if (std::ranges::count(plan.warnings, text) == 0)
-      plan.warnings.push_back(std::move(text));
+    if (std::ranges::count(plan.warnings, text) == 0
+        && std::ranges::count(result, text) == 0)
+      result.push_back(std::move(text));
+  return result;
 }
 
-void pin_data_schema(run_plan& plan) {
-  if (!reads_node_files(plan.content))
-    return;
-  plan.content.data_schema = data_schema::of(plan.data).json();
-  plan.content.node_sizes = plan.data.node_sizes;
+run_plan with_data_schema(run_plan plan) {
+  if (reads_node_files(plan.scenario)) {
+    plan.scenario.data_schema = data_schema::of(plan.data).json();
+    plan.scenario.node_sizes = plan.data.node_sizes;
+  }
+  return plan;
 }
 
 void omit_test_set(scenario& x) {

@@ -26,12 +26,14 @@ void check_private_data_keys(const scenario& x, const source_map& places);
 std::vector<std::string> load_node_data(const run_plan& plan,
                                         std::span<const node_id> nodes);
 
-/// Loads the data of all nodes, and adds new warnings to `plan.warnings`.
-void load_all_node_data(run_plan& plan);
+/// Loads the data of all nodes, and returns the warnings that are not yet in
+/// `plan.warnings`.
+std::vector<std::string> load_all_node_data(const run_plan& plan);
 
-/// Sets `data.schema` and `data.node_sizes` in `plan.content`, so that other
-/// hosts can build the plan without the files that these were derived from.
-void pin_data_schema(run_plan& plan);
+/// Returns `plan` with `data.schema` and `data.node_sizes` set in its scenario,
+/// so that other hosts can build the plan without the files that these were
+/// derived from.
+[[nodiscard]] run_plan with_data_schema(run_plan plan);
 
 /// Removes the test set from a worker process's scenario if the plan does not
 /// depend on it. Only the head evaluates.

@@ -43,8 +43,8 @@ void allow_payloads_of(const parameter_layout& layout) {
 std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
                                            const source_map& places) {
   return places.locate("optimizer", [&] {
-    return plan.content.optimizer.factory()->make(plan.model->layout_ptr(),
-                                                  at::kFloat);
+    return plan.scenario.optimizer.factory()->make(plan.model->layout_ptr(),
+                                                   at::kFloat);
   });
 }
 
@@ -56,13 +56,13 @@ std::vector<server_shard> shard_parameters(const run_plan& plan,
   auto whole_tensors
     = probe_optimizer(plan, places)->needs_whole_tensors()
       || places.locate("protocol", [&] {
-           return plan.content.protocol.factory()->needs_whole_tensors();
+           return plan.scenario.protocol.factory()->needs_whole_tensors();
          });
   auto offsets = places.locate("protocol.servers", [&] {
     return shard_boundaries(plan.model->layout(), servers, whole_tensors);
   });
   std::vector<server_shard> result;
-  auto id = static_cast<node_id>(plan.content.nodes);
+  auto id = static_cast<node_id>(plan.scenario.nodes);
   for (size_t i = 0; i + 1 < offsets.size(); ++i)
     result.push_back({id++, {offsets[i], offsets[i + 1] - offsets[i]}});
   return result;
@@ -155,7 +155,7 @@ int64_t steps_per_epoch(const shards& all, const sampler_options& sampling,
 /// one.
 std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
   auto every = intervals_of(plan);
-  if (plan.environment->unit != progress_unit::epoch && every.checkpoint > 0)
+  if (plan.training.unit != progress_unit::epoch && every.checkpoint > 0)
     return {every.evaluation, every.checkpoint};
   return {every.evaluation};
 }
@@ -246,14 +246,14 @@ void stagger_link_traces(const link_model& common,
 }
 
 void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   if (e.servers.empty())
     return;
   for (auto& node : nodes)
     node.role = node_role::worker;
-  auto workers = plan.content.nodes;
+  auto workers = plan.scenario.nodes;
   auto per_gradient
-    = plan.content.protocol.factory()->servers().update_per_gradient;
+    = plan.scenario.protocol.factory()->servers().update_per_gradient;
   for (const auto& x : e.servers) {
     auto& node = nodes[static_cast<size_t>(x.server)];
     node.role = node_role::parameter_server;
@@ -264,7 +264,7 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
 
 std::vector<node_config> make_nodes(const run_plan& plan,
                                     const source_map& places) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   std::vector<node_config> result(static_cast<size_t>(plan.topology.nodes()));
   auto computing = compute_models(x, places);
   auto link = make_link(x.link, "link", places);
@@ -282,9 +282,9 @@ std::vector<node_config> make_nodes(const run_plan& plan,
         node.links[static_cast<node_id>(to)] = link;
     }
     node.self_weight = plan.mixing.self[i];
-    if (i >= plan.shard_of_node.size())
+    if (i >= plan.node_shards.size())
       continue; // a server
-    node.shard = plan.shard_of_node[i];
+    node.shard = plan.node_shards[i];
     node.compute = computing[i];
   }
   make_servers(plan, result);
@@ -296,7 +296,7 @@ std::vector<node_config> make_nodes(const run_plan& plan,
 void check_protocol(const run_plan& plan, const source_map& places) {
   auto learning_rate = probe_optimizer(plan, places)->learning_rate();
   auto check = [&](const node_config& node, double rate) {
-    plan.content.protocol.factory()->check(setting_of(plan, node, rate));
+    plan.scenario.protocol.factory()->check(setting_of(plan, node, rate));
   };
   places.locate("protocol", [&] {
     for (const auto& node : plan.nodes)
@@ -304,7 +304,7 @@ void check_protocol(const run_plan& plan, const source_map& places) {
   });
   // All nodes share the schedule, whose minimum is at the start or the end.
   places.locate("lr_schedule", [&] {
-    const auto& rates = *plan.environment->rates;
+    const auto& rates = *plan.training.rates;
     for (auto position : {int64_t{0}, schedule_units(plan) - 1})
       check(plan.nodes.front(), rates.rate(learning_rate, position));
   });
@@ -312,7 +312,7 @@ void check_protocol(const run_plan& plan, const source_map& places) {
 
 /// @throws input_error if augmentation is enabled for data other than images
 augmentation plan_augmentation(const run_plan& plan, const source_map& places) {
-  augmentation result{plan.content.crop_padding, plan.content.flip};
+  augmentation result{plan.scenario.crop_padding, plan.scenario.flip};
   if (result.enabled() && plan.data.train->shape().sample.size() != 3) {
     auto key = result.flip ? "data.flip" : "data.crop_padding";
     throw input_error(fmt::format(
@@ -323,65 +323,62 @@ augmentation plan_augmentation(const run_plan& plan, const source_map& places) {
 
 /// Makes a federated protocol's round the unit of all lengths and intervals.
 void count_rounds(const scenario& x, const federated_rounds& rounds,
-                  node_environment& environment) {
-  auto per_round = rounds.local_steps_of(environment.steps_per_epoch);
-  environment.steps
-    = x.rounds > 0 ? x.rounds : (environment.steps_total() - 1) / per_round + 1;
-  environment.steps_per_epoch = 1;
+                  training_config& training) {
+  auto per_round = rounds.local_steps_of(training.steps_per_epoch);
+  training.steps
+    = x.rounds > 0 ? x.rounds : (training.steps_total() - 1) / per_round + 1;
+  training.steps_per_epoch = 1;
 }
 
-std::shared_ptr<node_environment> make_environment(const run_plan& plan,
-                                                   const source_map& places) {
-  const auto& x = plan.content;
-  auto result = std::make_shared<node_environment>();
-  result->nodes = static_cast<node_id>(plan.topology.nodes());
-  result->seed = static_cast<uint64_t>(x.seed);
-  result->model = plan.model;
-  result->start = x.initialization == "he" ? initialization::he
-                                           : initialization::uniform_fan_in;
-  result->shared_init = x.shared_init;
+training_config plan_training(const run_plan& plan, const source_map& places) {
+  const auto& x = plan.scenario;
+  training_config result;
+  result.nodes = static_cast<node_id>(plan.topology.nodes());
+  result.seed = static_cast<uint64_t>(x.seed);
+  result.model = plan.model;
+  result.start = x.initialization == "he" ? initialization::he
+                                          : initialization::uniform_fan_in;
+  result.shared_init = x.shared_init;
   const auto& start = plan.model->describe().start;
-  result->start_weights = start.weights;
-  result->start_buffers = start.buffers;
-  result->first = std::make_shared<initial_weights>();
+  result.start_weights = start.weights;
+  result.start_buffers = start.buffers;
   auto device
     = places.locate("model.device", [&] { return find_device(x.device); });
-  result->options
+  result.options
     = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
-  result->train = plan.data.train;
-  result->change = plan_augmentation(plan, places);
-  result->epochs = x.epochs;
-  result->steps = x.steps;
-  result->accumulation_steps = x.accumulation_steps;
-  result->max_grad_norm = x.max_grad_norm;
-  result->sampling
+  result.train = plan.data.train;
+  result.change = plan_augmentation(plan, places);
+  result.epochs = x.epochs;
+  result.steps = x.steps;
+  result.accumulation_steps = x.accumulation_steps;
+  result.max_grad_norm = x.max_grad_norm;
+  result.sampling
     = {.batch_size = x.batch_size,
        .samples_per_node = x.samples_per_node,
        .drop_last = x.drop_last,
        .merge_single_sample = plan.model->layout().buffer_numel() > 0};
-  result->steps_per_epoch = steps_per_epoch(
-    plan.shard_of_node, result->sampling, x.accumulation_steps);
-  for (const auto& shard : plan.shard_of_node)
-    result->shard_sizes.push_back(
-      sampler{shard, result->sampling, random_stream{0}}.samples_per_epoch());
-  result->unit = x.unit();
+  result.steps_per_epoch
+    = steps_per_epoch(plan.node_shards, result.sampling, x.accumulation_steps);
+  for (const auto& shard : plan.node_shards)
+    result.shard_sizes.push_back(
+      sampler{shard, result.sampling, random_stream{0}}.samples_per_epoch());
+  result.unit = x.unit();
   if (auto rounds = x.protocol.factory()->servers().rounds)
-    count_rounds(x, *rounds, *result);
-  result->report_every = x.rounds_every;
-  result->network = plan_network(x.network, result->nodes, places);
-  result->optimizer = x.optimizer.factory();
-  result->protocol = x.protocol.factory();
+    count_rounds(x, *rounds, result);
+  result.report_every = x.rounds_every;
+  result.network = plan_network(x.network, result.nodes, places);
+  result.optimizer = x.optimizer.factory();
+  result.protocol = x.protocol.factory();
   return result;
 }
 
 /// Tries a training step on one sample. Batch normalization over a
 /// single value throws, or in a traced model makes the running variance NaN.
-bool trains_on_single_sample(node_environment environment,
-                             const dataset& data) {
+bool trains_on_single_sample(training_config training, const dataset& data) {
   int64_t sample = 0;
-  environment.options = environment.options.device(at::kCPU);
-  const auto& model = *environment.model;
-  auto start = initial_weights{}.of(environment, 0);
+  training.options = training.options.device(at::kCPU);
+  const auto& model = *training.model;
+  auto start = initial_weights{}.of(training, 0);
   gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   try {
     model.gradient(tensors, {data, {&sample, 1}});
@@ -394,15 +391,15 @@ bool trains_on_single_sample(node_environment environment,
 /// Refuses batches of one sample that the sampler cannot merge and the model
 /// cannot train on.
 void check_batch_size(const run_plan& plan, const source_map& places) {
-  const auto& sampling = plan.environment->sampling;
+  const auto& sampling = plan.training.sampling;
   if (!sampling.merge_single_sample)
     return;
-  const auto& all = plan.shard_of_node;
+  const auto& all = plan.node_shards;
   auto single = std::ranges::find_if(all, [&](const auto& shard) {
     return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
   });
   if (single == all.end()
-      || trains_on_single_sample(*plan.environment, *probe_data(plan.data)))
+      || trains_on_single_sample(plan.training, *probe_data(plan.data)))
     return;
   throw input_error(fmt::format(
     "{}: node {} would train on batches of one sample, but batch normalization "
@@ -420,7 +417,7 @@ void warn_of_unassigned_classes(run_plan& plan,
   if (data.labels().empty())
     return;
   auto unassigned = class_histogram(data, samples);
-  for (const auto& shard : plan.shard_of_node)
+  for (const auto& shard : plan.node_shards)
     for (auto i : shard)
       unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]
         = 0;
@@ -431,7 +428,7 @@ void warn_of_unassigned_classes(run_plan& plan,
   if (!classes.empty())
     plan.warnings.push_back(
       fmt::format("partition '{}' assigns the classes {} to no node",
-                  plan.content.partition.name(), fmt::join(classes, ", ")));
+                  plan.scenario.partition.name(), fmt::join(classes, ", ")));
 }
 
 /// Unlike a linear model, an MLP needs a learning rate that suits the unit of
@@ -441,7 +438,7 @@ void warn_of_large_targets(run_plan& plan) {
   constexpr double magnitude_max = 30;
   auto source = probe_data(plan.data);
   const auto& data = *source;
-  if (uses_python(plan.content) || plan.content.model.name() != "mlp"
+  if (uses_python(plan.scenario) || plan.scenario.model.name() != "mlp"
       || data.shape().classes > 0)
     return;
   std::vector<int64_t> probes;
@@ -463,7 +460,7 @@ void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
   warn_of_unassigned_classes(plan, samples);
   warn_of_large_targets(plan);
   // Not an error: fine-tuning on other classes or features is legitimate.
-  if (const auto& file = plan.content.init_from; !file.empty())
+  if (const auto& file = plan.scenario.init_from; !file.empty())
     if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
       plan.warnings.push_back(mismatch);
 }
@@ -489,7 +486,7 @@ void check_arithmetic(const scenario& x, const source_map& places) {
 }
 
 void add_thread_warnings(run_plan& plan, const source_map& places) {
-  auto wanted = plan.content.intra_op_threads;
+  auto wanted = plan.scenario.intra_op_threads;
   auto warn = [&](const std::string& text) {
     plan.warnings.push_back(fmt::format("{}: intra_op_threads: is {}, but {}",
                                         places.where("intra_op_threads"),
@@ -512,11 +509,11 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
     result.in_neighbors.push_back(x.id);
   result.out_neighbors = node.out_neighbors;
   result.directed = plan.topology.directed;
-  result.shared_init = plan.content.shared_init;
-  result.communication = &plan.environment->communication;
+  result.shared_init = plan.scenario.shared_init;
+  result.communication = &plan.training.communication;
   result.mixing = &plan.mixing;
-  result.nodes = plan.environment->nodes;
-  result.steps = plan.environment->steps_total();
+  result.nodes = plan.training.nodes;
+  result.steps = plan.training.steps_total();
   result.learning_rate = learning_rate;
   return result;
 }
@@ -528,8 +525,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   };
   const auto& places = loaded.places;
   run_plan result{
-    std::move(loaded.content), {}, {}, {}, {}, {}, {}, {}, {}, {}};
-  auto& x = result.content;
+    std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
+  auto& x = result.scenario;
   check_arithmetic(x, places);
   begin(uses_python(x) ? "loading the task" : "loading the data");
   auto [model, data, needs_float64] = load_task(x, places);
@@ -556,23 +553,23 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto split = places.locate("data.validation", [&] {
     return validation_split(x, result.data.train->size());
   });
-  result.validation = std::move(split.validation);
-  result.shard_of_node = partition_samples(x, result.data, split.train, places);
+  result.validation_samples = std::move(split.validation);
+  result.node_shards = partition_samples(x, result.data, split.train, places);
   plan_client_test_sets(result, places);
-  result.environment = make_environment(result, places);
-  result.environment->evaluation_intervals = evaluation_intervals(result);
-  result.environment->servers = shard_parameters(result, servers, places);
-  result.environment->communication = std::move(communication);
-  result.environment->averages_buffers
+  result.training = plan_training(result, places);
+  result.training.evaluation_intervals = evaluation_intervals(result);
+  result.training.servers = shard_parameters(result, servers, places);
+  result.training.communication = std::move(communication);
+  result.training.averages_buffers
     = used.buffers && x.buffers == "averaged"
       && result.model->layout().buffer_numel() > 0;
-  result.environment->rates = places.locate(
+  result.training.rates = places.locate(
     "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
   begin("configuring the nodes");
   result.nodes = make_nodes(result, places);
   assign_devices(result, places);
   plan_membership(result, places);
-  result.environment->communication.loses_messages = loses_messages(result);
+  result.training.communication.loses_messages = loses_messages(result);
   check_batch_size(result, places);
   check_protocol(result, places);
   result.warnings = find_ineffective_keys(result, places);

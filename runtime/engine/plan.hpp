@@ -35,17 +35,21 @@ struct client_test_sets {
 /// A validated scenario with everything needed to spawn its nodes: partitioned
 /// data, topology, mixing matrix and model. Every process of a run builds the
 /// same plan.
+///
+/// A plan is immutable once built: it refers to no service and holds no state
+/// of a run (see `run_services`), so it can be executed any number of times.
 struct run_plan {
-  scenario content;
+  caps::scenario scenario;
   graph topology;
   mixing_matrix mixing;
   mixing_report mixing_properties;
   std::shared_ptr<const task> model;
   dataset_pair data;
   /// Indices of the training samples held out for validation.
-  std::vector<int64_t> validation;
-  shards shard_of_node;
-  std::shared_ptr<node_environment> environment;
+  std::vector<int64_t> validation_samples;
+  /// Indices of the training samples of each training node.
+  shards node_shards;
+  training_config training;
   std::vector<node_config> nodes;
   /// Membership rules and faults; null if membership is static.
   std::shared_ptr<const membership_rules> membership = nullptr;
@@ -54,7 +58,7 @@ struct run_plan {
   /// One line for each key without effect and each data warning.
   std::vector<std::string> warnings{};
   /// Empty without `evaluation.per_client`.
-  client_test_sets client_test{};
+  client_test_sets client_tests{};
 };
 
 /// Describes a planned node for a protocol's `check` and `cost`.

@@ -43,30 +43,16 @@ private:
   cluster actors_;
 };
 
-/// Redirects node events to another sink for the lifetime of the object.
-class scoped_event_sink {
-public:
-  scoped_event_sink(node_environment& of, event_sink* next)
-    : of_(of), before_(std::exchange(of.events, next)) {}
-  ~scoped_event_sink() { of_.events = before_; }
-
-  scoped_event_sink(const scoped_event_sink&) = delete;
-  scoped_event_sink& operator=(const scoped_event_sink&) = delete;
-
-private:
-  node_environment& of_;
-  event_sink* before_;
-};
-
 /// Restores all nodes and lets them continue.
-void resume_cluster(resumed_run& from, const cluster& actors) {
+void resume_cluster(resumed_run& from, const cluster& actors,
+                    event_sink* events) {
   std::vector<node_handle> nodes;
   for (const auto& x : actors.nodes)
     nodes.push_back({static_cast<node_id>(nodes.size()), x});
   auto outcome = std::make_shared<std::promise<std::exception_ptr>>();
   auto restored = outcome->get_future();
   from.restore_nodes(
-    nodes, [outcome](std::exception_ptr x) { outcome->set_value(x); });
+    nodes, events, [outcome](std::exception_ptr x) { outcome->set_value(x); });
   if (auto failure = restored.get())
     std::rethrow_exception(failure);
   caf::anon_send(actors.coordinator, start_training{});
@@ -87,8 +73,8 @@ run_end supervise_run(completion_observer& watch, const cluster& actors,
 
 } // namespace
 
-run_end run_real(run_plan& plan, const run_settings& settings,
-                 run_observer& observer) {
+run_end run_real(const run_plan& plan, const run_settings& settings,
+                 const run_services& services) {
   // Compute threads plus the evaluator; scheduler and clock threads.
   ensure_threads(settings.threads + 1, settings.threads + 4);
   shutdown_watchdog leaving;
@@ -96,30 +82,31 @@ run_end run_real(run_plan& plan, const run_settings& settings,
     settings.setup->begin("starting the compute workers");
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
-  stall_notice notice{plan.environment->nodes};
-  completion_observer watch{observer, &notice};
+  stall_notice notice{plan.training.nodes};
+  completion_observer watch{services.observer, &notice};
   // Objects that actors reference must outlive the actor system.
   std::optional<distributed_snapshot> states;
-  std::optional<scoped_event_sink> watched;
+  memory_state_store saved_states;
   std::optional<resumed_run> from;
   caf::actor_system_config config;
   configure_actors(config, settings.threads, plan);
   caf::actor_system system{config};
-  if (auto recording = plan.environment->events) {
-    states.emplace(*recording, plan, system, all_actors_local(plan, watch));
-    watched.emplace(*plan.environment, &*states);
-  }
+  if (services.events != nullptr)
+    states.emplace(*services.events, plan, system,
+                   all_actors_local(plan, watch));
+  auto environment = make_node_environment(
+    plan, compute, states ? &*states : nullptr, saved_states);
   if (settings.from != nullptr)
     from.emplace(*settings.from, plan, system);
   return leaving.bound([&] {
     if (settings.setup != nullptr)
       settings.setup->begin("spawning the nodes");
     live_cluster actors{
-      start_cluster(system, plan,
+      start_cluster(system, plan, environment,
                     {&compute, &watch, !from, states ? &*states : nullptr,
                      from ? &*from : nullptr})};
     if (from)
-      resume_cluster(*from, actors.get());
+      resume_cluster(*from, actors.get(), environment->events);
     if (settings.setup != nullptr)
       settings.setup->end();
     return supervise_run(watch, actors.get(), settings);

@@ -51,7 +51,7 @@ private:
 
 resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                          caf::actor_system& system)
-  : state_(state), plan_(plan), system_(system),
+  : state_(state), system_(system),
     coordinator_(std::make_shared<coordinator_state>()),
     evaluator_(std::make_shared<evaluator_state>()) {
   check_nodes(state, plan.nodes.size());
@@ -100,15 +100,15 @@ void resumed_run::report_history(run_observer& observer) const {
 }
 
 void resumed_run::restore_nodes(
-  const std::vector<node_handle>& nodes,
+  const std::vector<node_handle>& nodes, event_sink* events,
   const std::function<void(std::exception_ptr)>& on_restored) {
   auto outcome
     = std::make_shared<restore_outcome>(nodes.size() + 1, on_restored);
-  auto restore_node = [this, outcome](node& x) {
+  auto restore_node = [this, events, outcome](node& x) {
     std::exception_ptr failure;
     try {
       restore(x, state_);
-      if (auto events = plan_.environment->events)
+      if (events != nullptr)
         for (const auto& from : x.in_neighbors())
           if (!coordinator_->running.contains(from.id))
             events->end_edge(from.id, x.id());
@@ -123,12 +123,13 @@ void resumed_run::restore_nodes(
   for (auto& x : std::exchange(due_, {})) {
     auto to = std::ranges::lower_bound(nodes, x.to, {}, &node_handle::id);
     if (to != nodes.end() && to->id == x.to)
-      deliver(std::move(x), to->handle);
+      deliver(std::move(x), to->handle, events);
   }
   outcome->add(nullptr); // new messages must not overtake the restored ones
 }
 
-void resumed_run::deliver(due_delivery x, const caf::actor& to) const {
+void resumed_run::deliver(due_delivery x, const caf::actor& to,
+                          event_sink* events) const {
   auto left = x.time - now_;
   if (x.what == due_delivery::kind::computation) {
     caf::anon_send(to, computed_message());
@@ -139,7 +140,7 @@ void resumed_run::deliver(due_delivery x, const caf::actor& to) const {
     return;
   }
   // The message may still be in flight at the next snapshot.
-  if (auto events = plan_.environment->events)
+  if (events != nullptr)
     events->take(x.to, x.msg,
                  x.time - virtual_start
                    - std::chrono::nanoseconds{x.msg.origin.sent});

@@ -16,7 +16,8 @@ namespace caps {
 /// nodes, which then wait until the coordinator receives `start_training`.
 class resumed_run {
 public:
-  /// All arguments must outlive this object, and it must outlive the actors.
+  /// `state` and `system` must outlive this object, and it must outlive the
+  /// actors.
   /// @throws input_error if the snapshot is corrupt or belongs to another run
   resumed_run(const run_snapshot& state, const run_plan& plan,
               caf::actor_system& system);
@@ -29,19 +30,19 @@ public:
   /// Asks the local nodes to restore their state, and delivers their in-flight
   /// messages. Call once.
   /// @param nodes connected but not started, by ascending id
+  /// @param events the nodes' event sink; may be null
   /// @param on_restored called once, from any thread, with null or the first
   ///   failure
   void
-  restore_nodes(const std::vector<node_handle>& nodes,
+  restore_nodes(const std::vector<node_handle>& nodes, event_sink* events,
                 const std::function<void(std::exception_ptr)>& on_restored);
 
 private:
   /// Re-emits the results from before the snapshot.
   void report_history(run_observer& observer) const;
-  void deliver(due_delivery x, const caf::actor& to) const;
+  void deliver(due_delivery x, const caf::actor& to, event_sink* events) const;
 
   const run_snapshot& state_;
-  const run_plan& plan_;
   caf::actor_system& system_;
   std::chrono::nanoseconds now_{0};
   std::vector<due_delivery> due_;

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <string>
 
 namespace caps {
@@ -48,10 +49,26 @@ struct run_settings {
   /// Snapshot from which the run resumes; must outlive the run.
   /// Later configuration changes in the plan still apply.
   const run_snapshot* from = nullptr;
-  /// Virtual clock only: dictates the order of the first events. May be null.
-  event_sequencer* sequencer = nullptr;
   /// Recording shards of a multi-process run.
   recording_shard_paths parts = {};
+};
+
+/// The receivers of a run's results and events. They must outlive the run.
+struct run_services {
+  /// Receives progress, metrics and the outcome.
+  run_observer& observer;
+  /// Receives the events of this process's nodes, and run snapshots; may be
+  /// null.
+  event_sink* events = nullptr;
+};
+
+/// Lets a replay control a run on the virtual clock.
+struct replay_hooks {
+  /// Dictates the order of the first events; may be null.
+  event_sequencer* sequencer = nullptr;
+  /// Receives the nodes' environment before they are spawned; may be empty. The
+  /// environment is valid until the run ends.
+  std::function<void(node_environment&)> attach{};
 };
 
 /// Whether an early stop was requested.
@@ -63,8 +80,9 @@ inline bool should_stop_run(const run_settings& x) {
 /// Runs a plan on the virtual clock, using the calling thread and the compute
 /// threads. Notifies the observer and returns the outcome.
 /// @throws input_error if the run cannot resume from `settings.from`
-run_end run_virtual(run_plan& plan, const run_settings& settings,
-                    run_observer& observer);
+run_end run_virtual(const run_plan& plan, const run_settings& settings,
+                    const run_services& services,
+                    const replay_hooks& hooks = {});
 
 /// Outcome of a virtual-clock run, with the number of handled messages and
 /// timers.
@@ -74,11 +92,12 @@ struct virtual_end {
 };
 
 /// Overload with a custom compute service.
-virtual_end run_virtual(run_plan& plan, const run_settings& settings,
-                        run_observer& observer, compute_service& compute);
+virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
+                        const run_services& services, compute_service& compute,
+                        const replay_hooks& hooks = {});
 
 /// Runs a plan on the real clock in this process.
-run_end run_real(run_plan& plan, const run_settings& settings,
-                 run_observer& observer);
+run_end run_real(const run_plan& plan, const run_settings& settings,
+                 const run_services& services);
 
 } // namespace caps

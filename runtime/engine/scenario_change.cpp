@@ -63,8 +63,8 @@ changed_protocol(const scenario& original, const run_plan& plan,
     = [](const std::string& x) { return changes_table(x, "protocol"); };
   if (std::ranges::none_of(settings, is_protocol_key))
     return nullptr;
-  const auto& own = plan.environment->protocol;
-  if (plan.content.protocol.name() != original.protocol.name())
+  const auto& own = plan.training.protocol;
+  if (plan.scenario.protocol.name() != original.protocol.name())
     throw input_error("protocol.name: cannot change during a run; only the "
                       "protocol's options can");
   if (own->servers().servers != original.protocol.factory()->servers().servers)
@@ -148,41 +148,41 @@ change_schedule::change_schedule(const std::string& scenario_text,
                                  const components& known) {
   auto original = parse_recorded_scenario(scenario_text, "scenario", {}, known);
   std::vector<std::string> settings;
-  if (original.content.is_elastic()) // also without the faults that imply it
+  if (original.scenario.is_elastic()) // also without the faults that imply it
     settings.emplace_back("membership.elastic=true");
   std::shared_ptr<const membership_rules> rules;
-  auto nodes = original.content.nodes
-               + original.content.protocol.factory()->servers().servers;
+  auto nodes = original.scenario.nodes
+               + original.scenario.protocol.factory()->servers().servers;
   // The first network that is not ideal fixes the placement.
   auto used_network
-    = plan_network(original.content.network, nodes, original.places);
+    = plan_network(original.scenario.network, nodes, original.places);
   for (const auto& x : changes) {
     check(x.settings);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
     auto plan = make_plan(
       parse_recorded_scenario(scenario_text, "scenario", settings, known));
-    if (plan.content.optimizer.name() != original.content.optimizer.name())
+    if (plan.scenario.optimizer.name() != original.scenario.optimizer.name())
       throw input_error("optimizer.name: cannot change during a run; only the "
                         "optimizer's options can");
-    check_devices(original.content, plan.content);
+    check_devices(original.scenario, plan.scenario);
     if (std::ranges::any_of(x.settings, [](const std::string& y) {
           return changes_table(y, "fault");
         })) {
-      check_changed_faults(original.content, plan.content);
+      check_changed_faults(original.scenario, plan.scenario);
       rules = plan.membership;
     }
-    auto protocol = changed_protocol(original.content, plan, settings);
-    const auto& network = plan.environment->network;
+    auto protocol = changed_protocol(original.scenario, plan, settings);
+    const auto& network = plan.training.network;
     if (used_network->is_ideal())
       used_network = network;
     check_placement(*used_network, *network);
-    changes_[x.after] = {plan.environment->optimizer,
-                         plan.environment->rates,
+    changes_[x.after] = {plan.training.optimizer,
+                         plan.training.rates,
                          std::move(protocol),
                          changed_nodes(plan),
                          rules,
                          network,
-                         plan.environment->communication.loses_messages};
+                         plan.training.communication.loses_messages};
     warnings_ = std::move(plan.warnings);
   }
   std::erase_if(warnings_,

@@ -45,33 +45,38 @@ std::string describe_deadlock(const cluster& actors,
 }
 
 /// Returns the membership rules if a change has replaced the faults so far.
-std::shared_ptr<const membership_rules> changed_rules(const run_plan& plan) {
-  return plan.changes ? plan.changes->rules_in(*plan.environment) : nullptr;
+std::shared_ptr<const membership_rules>
+changed_rules(const run_plan& plan, const node_environment& environment) {
+  return plan.changes ? plan.changes->rules_in(environment) : nullptr;
 }
 
 /// Returns the network of the last change so far; null before the first.
-std::shared_ptr<const network_topology> changed_network(const run_plan& plan) {
-  return plan.changes ? plan.changes->network_in(*plan.environment) : nullptr;
+std::shared_ptr<const network_topology>
+changed_network(const run_plan& plan, const node_environment& environment) {
+  return plan.changes ? plan.changes->network_in(environment) : nullptr;
 }
 
-/// Applies all configuration changes up to the resume point to the plan.
-void adopt_changes(run_plan& plan, int64_t position) {
-  auto& environment = *plan.environment;
+/// Applies all configuration changes up to the resume point to `environment`.
+/// Returns the plan to spawn the actors from, or nothing if `plan` still holds.
+std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
+                                      node_environment& environment) {
   if (plan.changes)
     plan.changes->up_to(position, environment);
   if (!environment.changed)
-    return;
-  if (auto rules = changed_rules(plan))
-    plan.membership = std::move(rules);
-  if (auto network = changed_network(plan))
+    return std::nullopt;
+  auto result = plan;
+  if (auto rules = changed_rules(plan, environment))
+    result.membership = std::move(rules);
+  if (auto network = changed_network(plan, environment))
     environment.network = std::move(network);
-  for (auto& own : plan.nodes) {
+  for (auto& own : result.nodes) {
     const auto& now = environment.changed->at(static_cast<size_t>(own.id));
     own.compute = now.compute;
     own.links = now.links;
     own.crash_at = now.crash_at;
     own.attacks = now.attacks;
   }
+  return result;
 }
 
 /// Shuts down the actors on destruction.
@@ -113,43 +118,53 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
 
 } // namespace
 
-run_end run_virtual(run_plan& plan, const run_settings& settings,
-                    run_observer& observer) {
+run_end run_virtual(const run_plan& plan, const run_settings& settings,
+                    const run_services& services, const replay_hooks& hooks) {
   ensure_threads(settings.threads);
   if (settings.setup != nullptr)
     settings.setup->begin("starting the compute workers");
   plan.model->reserve(settings.threads);
   virtual_compute compute{settings.threads};
-  return run_virtual(plan, settings, observer, compute).end;
+  return run_virtual(plan, settings, services, compute, hooks).end;
 }
 
-virtual_end run_virtual(run_plan& plan, const run_settings& settings,
-                        run_observer& observer, compute_service& clock) {
-  auto sequencer = settings.sequencer;
+virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
+                        const run_services& services, compute_service& clock,
+                        const replay_hooks& hooks) {
+  auto sequencer = hooks.sequencer;
   auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;
-  observation_log log{observer};
+  memory_state_store saved_states;
+  auto environment
+    = make_node_environment(plan, compute, services.events, saved_states);
+  if (hooks.attach)
+    hooks.attach(*environment);
+  observation_log log{services.observer};
   completion_observer watch{log};
   caf::actor_system_config config;
   add_messages(config);
-  plan.content.messages.configure(config);
+  plan.scenario.messages.configure(config);
   virtual_scheduler::configure(config);
   caf::actor_system system{config};
   auto& scheduler = *virtual_scheduler::of(system);
   auto& time = scheduler.clock();
   time.now(virtual_clock::time_point{virtual_start});
-  if (settings.from != nullptr)
-    adopt_changes(plan, settings.from->position);
+  auto changed_plan
+    = settings.from != nullptr
+        ? adopt_changes(plan, settings.from->position, *environment)
+        : std::nullopt;
   if (settings.setup != nullptr)
     settings.setup->begin("spawning the nodes");
   auto starts = settings.from == nullptr && sequencer == nullptr;
   scheduled_cluster actors{
-    start_cluster(system, plan, {&compute, &watch, starts}), scheduler};
+    start_cluster(system, changed_plan ? *changed_plan : plan, environment,
+                  {&compute, &watch, starts}),
+    scheduler};
   sim_snapshotter states{actors.get(), system, time};
   if (!starts)
     scheduler.run_ready(); // deliver the peer tables
   if (settings.from != nullptr)
-    states.resume_from(*settings.from, observer, sequencer);
-  auto sink = plan.environment->events;
+    states.resume_from(*settings.from, services.observer, sequencer);
+  auto sink = environment->events;
   bool stopping = false;
   bool takes_snapshots = sink != nullptr;
   if (!takes_snapshots)
@@ -176,8 +191,8 @@ virtual_end run_virtual(run_plan& plan, const run_settings& settings,
       ++events;
       continue;
     }
-    states.change_faults(changed_rules(plan));
-    states.change_network(changed_network(plan), *plan.environment);
+    states.change_faults(changed_rules(plan, *environment));
+    states.change_network(changed_network(plan, *environment), *environment);
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
     if (!time.deliver_next())

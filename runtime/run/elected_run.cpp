@@ -47,7 +47,7 @@ void check_candidate(const run_options& options, const components& known) {
   if (options.force || options.view)
     throw input_error("--rendezvous cannot be used with --force or --view");
   hosts_of(options, job_of(options, true));
-  auto level = load_run(options, known).content.recording;
+  auto level = load_run(options, known).scenario.recording;
   if (parse_recording_level(level) < recording_level::events)
     throw input_error("--rendezvous: failover resumes from the recording; use "
                       "--record events");
@@ -179,7 +179,7 @@ exit_code resume_term(const std::filesystem::path& previous,
   // Another candidate wrote the recording, so it may name other code.
   auto own = load_run(options, known);
   auto trusting = known;
-  trusting.policy = trust_code_in(to_toml(own.content));
+  trusting.policy = trust_code_in(to_toml(own.scenario));
   resume.log_level = options.log_level;
   resume.metrics_port = options.metrics_port;
   resume.extra_observer = options.extra_observer;

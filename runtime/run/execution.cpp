@@ -28,7 +28,7 @@ namespace {
 
 /// Entry point of a process created by the fork server, which inherits the
 /// plan.
-exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
+exit_code run_forked_worker(const run_plan& plan, const launch_spec& order,
                             size_t threads,
                             const std::filesystem::path& scenario_file) {
   // LibTorch recreates its thread pool after `fork`, which must not happen in
@@ -44,74 +44,72 @@ exit_code run_forked_worker(run_plan& plan, const launch_spec& order,
 
 /// Creates a fork server, so that workers need not reload the dataset. Returns
 /// null if forking is not possible.
-std::shared_ptr<fork_server> make_fork_server(run_plan& plan) {
+std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
   // OpenMP's threads do not survive a fork.
   if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe
       || intra_op_threads() > 1)
     return nullptr;
   try {
     return std::make_shared<fork_server>(
-      std::bind_front(run_forked_worker, std::ref(plan)));
+      std::bind_front(run_forked_worker, std::cref(plan)));
   } catch (const error&) {
     return nullptr;
   }
 }
 
 /// Tells the merge that a process recorded nothing, so no shard is missing.
-void write_empty_shard(run_plan& plan, const recording_shard_paths& shards,
-                       launch_spec spec) {
+void write_empty_shard(const run_plan& plan,
+                       const recording_shard_paths& shards, launch_spec spec) {
   if (!shards)
     return;
   spec.part = shards.file(spec.process);
-  auto own = plan.environment->events;
   make_shard_recorder(plan, spec)->notify(run_end{});
-  plan.environment->events = own;
 }
 
 } // namespace
 
-execution::execution(run_plan& plan, run_settings& settings, size_t processes,
-                     std::optional<hosts_file> hosts)
+execution::execution(const run_plan& plan, run_settings& settings,
+                     size_t processes, std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   settings.processes = hosts_ ? hosts_->all().size() : processes;
   if (auto warning = skipped_run_snapshots(plan))
-    plan.warnings.push_back(*warning);
+    warnings_.push_back(*warning);
   if (!hosts_)
     require_memory(plan, processes);
   if (hosts_) {
     check_placement(plan, *hosts_);
-    pin_data_schema(plan);
     if (auto text = transfer_timeout_warning(plan))
-      plan.warnings.push_back(std::move(*text));
+      warnings_.push_back(std::move(*text));
   } else if (processes > 1) {
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
   } else {
-    load_all_node_data(plan);
+    for (auto& text : load_all_node_data(plan))
+      warnings_.push_back(std::move(text));
   }
 }
 
-run_end execution::run(const std::filesystem::path& out, run_observer& observer,
-                       memory_meter& memory,
+run_end execution::run(const std::filesystem::path& out,
+                       const run_services& services, memory_meter& memory,
                        std::optional<uint16_t> metrics_port) {
-  live_status_tracker tracker{observer, plan_.content.name,
-                              plan_.environment->nodes,
-                              plan_.environment->unit};
+  live_status_tracker tracker{services.observer, plan_.scenario.name,
+                              plan_.training.nodes, plan_.training.unit};
   std::optional<metrics_server> metrics;
   if (metrics_port)
     metrics.emplace(*metrics_port, [&] { return tracker.current_status(); });
+  run_services tracked{tracker, services.events};
   auto scenario_file = out / "scenario.toml";
   if (hosts_)
     return run_on_hosts(
-      plan_, settings_, *hosts_, scenario_file, tracker, memory,
+      plan_, settings_, *hosts_, scenario_file, tracked, memory,
       [&] { return to_json(tracker.current_status()); },
-      std::bind_front(write_empty_shard, std::ref(plan_), settings_.parts));
+      std::bind_front(write_empty_shard, std::cref(plan_), settings_.parts));
   if (settings_.processes > 1)
     return run_processes(plan_, settings_, scenario_file,
-                         std::move(forkserver_), tracker);
-  if (plan_.content.clock == "virtual")
-    return run_virtual(plan_, settings_, tracker);
-  return run_real(plan_, settings_, tracker);
+                         std::move(forkserver_), tracked);
+  if (plan_.scenario.clock == "virtual")
+    return run_virtual(plan_, settings_, tracked);
+  return run_real(plan_, settings_, tracked);
 }
 
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
@@ -141,7 +139,8 @@ void write_exit_reason(const launch_spec& order,
   }
 }
 
-exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+exit_code run_launched_worker(const run_plan& plan,
+                              const run_settings& settings,
                               const launch_spec& order,
                               const std::filesystem::path& scenario_file) {
   auto nodes = order.where.nodes_of(order.process);
@@ -151,8 +150,7 @@ exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
   for (const auto& x : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", order.process, x);
   auto recording = make_shard_recorder(plan, order);
-  auto end = run_worker_process(plan, settings, order);
-  plan.environment->states.reset(); // the saved states are no longer needed
+  auto end = run_worker_process(plan, settings, order, recording.get());
   if (recording)
     recording->notify(end);
   if (!end.text.empty()) {

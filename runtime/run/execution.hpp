@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 // The roles that a process takes in a new or resumed run: head, worker process
 // or worker host.
@@ -22,25 +23,32 @@ class execution {
 public:
   /// Checks the placement and sets `settings.processes`. Call before starting
   /// threads. Both references must outlive this object.
+  /// @param plan on hosts, a result of `with_data_schema`
   /// @param hosts the result of `hosts_of`
   /// @throws input_error if the nodes cannot be placed or exceed the memory
-  execution(run_plan& plan, run_settings& settings, size_t processes,
+  execution(const run_plan& plan, run_settings& settings, size_t processes,
             std::optional<hosts_file> hosts);
+
+  /// Warnings about this placement and about the nodes' data.
+  const std::vector<std::string>& warnings() const noexcept {
+    return warnings_;
+  }
 
   /// Runs the plan to its end.
   /// @param out the output directory, which holds the resolved scenario
   /// @param memory receives the peak memory of other hosts
   /// @param metrics_port local port of the Prometheus endpoint
-  run_end run(const std::filesystem::path& out, run_observer& observer,
+  run_end run(const std::filesystem::path& out, const run_services& services,
               memory_meter& memory,
               std::optional<uint16_t> metrics_port = std::nullopt);
 
 private:
-  run_plan& plan_;
+  const run_plan& plan_;
   const run_settings& settings_;
   std::optional<hosts_file> hosts_;
   /// Null unless local workers can be forked.
   std::shared_ptr<fork_server> forkserver_;
+  std::vector<std::string> warnings_;
 };
 
 /// Starts a worker's heartbeat with its parent process over standard input.
@@ -48,7 +56,8 @@ private:
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order);
 
 /// Runs this process as a worker of the process that launched it.
-exit_code run_launched_worker(run_plan& plan, const run_settings& settings,
+exit_code run_launched_worker(const run_plan& plan,
+                              const run_settings& settings,
                               const launch_spec& order,
                               const std::filesystem::path& scenario_file);
 

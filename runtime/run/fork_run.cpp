@@ -66,20 +66,23 @@ exit_code fork_run(const fork_options& options, const components& known) {
     = last_with_equal_replicas(file, plan, options.at, options.settings);
   auto [at, from] = find_fork_point(file, plan, latest, options.from_start);
   auto changes = options.settings;
-  if (auto length = take_length_settings(changes); !length.empty())
-    if (auto last = extend_run(file, plan, length, known); at > last)
+  if (auto length = take_length_settings(changes); !length.empty()) {
+    auto last = last_before_final_rounds(file, plan);
+    plan = extended_plan(file, plan, length, known);
+    if (at > last)
       throw input_error(fmt::format(
         "--at {}: the run's length cannot change in its final rounds, "
         "which begin at event {}; choose an earlier event, or use 'resume'",
         options.at, last + 1));
+  }
   report_options reports;
   reports.out = options.out.empty()
-                  ? default_output_directory(plan.content.name + "-fork")
+                  ? default_output_directory(plan.scenario.name + "-fork")
                   : options.out;
   reports.force = options.force;
   reports.origin = fmt::format("from {}, forked after event {}",
                                options.recording.string(), at);
-  auto uses_traces = plan.content.clock == "real";
+  auto uses_traces = plan.scenario.clock == "real";
   if (uses_traces) {
     auto times = fork_trace_directory(reports.out, options.force);
     plan = make_calibrated_plan(std::move(plan), file, times, known, &setup);
@@ -88,9 +91,9 @@ exit_code fork_run(const fork_options& options, const components& known) {
                                   times.string());
   }
   if (differs)
-    plan.warnings.push_back(*differs);
+    reports.warnings.push_back(*differs);
   auto warn = [&](const std::string& text) {
-    plan.warnings.push_back(text);
+    reports.warnings.push_back(text);
     if (!options.quiet)
       print_diagnostic("warning: {}\n", text);
   };
@@ -109,7 +112,8 @@ exit_code fork_run(const fork_options& options, const components& known) {
   if (uses_traces && std::ranges::any_of(changes, changes_network))
     warn("the recorded delays stay in effect, and the new network settings add "
          "to them; to predict another network, use 'calibrate'");
-  reports.changes = prepare_fork(file, plan, at, changes, known);
+  reports.changes = fork_changes(file, at, changes);
+  plan = with_changes(std::move(plan), reports.changes, known);
   if (plan.changes)
     for (const auto& x : plan.changes->warnings())
       warn(x);
@@ -122,8 +126,8 @@ exit_code fork_run(const fork_options& options, const components& known) {
   reports.quiet = options.quiet;
   reports.json = options.json;
   return run_and_report(
-    plan, settings, reports, [&](run_observer& observer, memory_meter&) {
-      return resimulation{file, plan, settings, spec}.run(observer);
+    plan, settings, reports, [&](const run_services& services, memory_meter&) {
+      return resimulation{file, plan, settings, spec}.run(services);
     });
 }
 

@@ -34,12 +34,12 @@ void write_report(const run_plan& plan, const run_settings& settings,
   }
 }
 
-tensorboard_observer& add_tensorboard_observer(run_plan& plan,
+tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
                                                const std::filesystem::path& out,
                                                observers& all) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   tensorboard_run_info about;
-  about.settings = hyperparameters_of(to_toml(plan.content), x.name);
+  about.settings = hyperparameters_of(to_toml(plan.scenario), x.name);
   about.nodes = x.nodes;
   about.unit = x.unit();
   about.servers = std::ssize(plan.nodes) - x.nodes;

@@ -19,7 +19,7 @@ void write_report(const run_plan& plan, const run_settings& settings,
 
 /// Adds an observer to `all` that writes TensorBoard event files under the
 /// output directory `out`.
-tensorboard_observer& add_tensorboard_observer(run_plan& plan,
+tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
                                                const std::filesystem::path& out,
                                                observers& all);
 

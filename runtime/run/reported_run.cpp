@@ -43,21 +43,44 @@ namespace caps {
 
 namespace {
 
-summary_metadata summary_facts(const run_plan& plan,
-                               const run_settings& settings) {
-  const auto& x = plan.content;
-  return {x.name,
-          static_cast<uint64_t>(x.seed),
-          x.clock,
-          x.protocol.name(),
-          x.model_name(),
-          settings.threads,
-          settings.processes,
-          plan.model->layout().numel(),
-          x.nodes,
-          x.evaluation_metric,
-          declared_metrics(plan),
-          x.unit()};
+run_description describe_run(const run_plan& plan,
+                             const run_settings& settings) {
+  const auto& x = plan.scenario;
+  const auto& training = plan.training;
+  auto counted = training.unit == progress_unit::round ? 1 : x.nodes;
+  return {.scenario = x.name,
+          .clock = x.clock,
+          .protocol = x.protocol.name(),
+          .model = x.model_name(),
+          .dataset = x.data_name(),
+          .topology = x.topology.name(),
+          .seed = training.seed,
+          .threads = settings.threads,
+          .processes = settings.processes,
+          .parameters = plan.model->layout().numel(),
+          .nodes = x.nodes,
+          .servers = std::ssize(training.servers),
+          .is_elastic = plan.membership != nullptr,
+          .unit = training.unit,
+          .length = training.length(),
+          .steps_total = counted * training.steps_total(),
+          .selection = x.evaluation_metric,
+          .declared = declared_metrics(plan)};
+}
+
+client_report_config describe_clients(const run_plan& plan) {
+  const auto& servers = plan.training.servers;
+  return {.model = plan.model,
+          .device = plan.training.options.device(),
+          .data = plan.client_tests.data,
+          .test_samples = plan.client_tests.samples,
+          .shard_sizes = plan.training.shard_sizes,
+          .client_ids = plan.data.clients.ids,
+          .server = servers.empty() ? std::nullopt
+                                    : std::optional{servers.front().server},
+          .batch_size = plan.scenario.evaluation_batch_size,
+          .top_k = plan.scenario.evaluation_top_k,
+          .selection = plan.scenario.evaluation_metric};
 }
 
 /// Returns the factor by which mixing alone shrinks the consensus distance
@@ -65,51 +88,15 @@ summary_metadata summary_facts(const run_plan& plan,
 /// step.
 std::optional<double> predicted_contraction(const run_plan& plan) {
   const auto& gap = plan.mixing_properties.spectral_gap;
-  const auto& schedule = *plan.environment->communication.schedule;
+  const auto& schedule = *plan.training.communication.schedule;
   if (!gap || schedule.round() != 1 || schedule.averages_in_groups())
     return std::nullopt;
-  return std::pow(1 - *gap, plan.content.rounds_every);
+  return std::pow(1 - *gap, plan.scenario.rounds_every);
 }
 
-double initial_weight_norm(const node_environment& environment) {
-  auto weights = initial_weights{}.of(environment, 0).weights;
+double initial_weight_norm(const training_config& training) {
+  auto weights = initial_weights{}.of(training, 0).weights;
   return caps::norm(weights, {0, weights.numel()});
-}
-
-console::options console_options(const run_plan& plan) {
-  const auto& e = *plan.environment;
-  auto nodes = plan.content.nodes;
-  auto counted = e.unit == progress_unit::round ? 1 : nodes;
-  return {nodes, e.length(), counted * e.steps_total(), !e.servers.empty(),
-          e.unit};
-}
-
-std::string count(size_t n, std::string_view one, std::string_view many) {
-  return fmt::format("{} {}", n, n == 1 ? one : many);
-}
-
-std::string header(const run_plan& plan, const run_settings& settings,
-                   const std::filesystem::path& out) {
-  const auto& x = plan.content;
-  auto nodes = static_cast<size_t>(x.nodes);
-  auto servers = plan.environment->servers.size();
-  auto roles
-    = servers == 0 ? fmt::format("{} ({})", count(nodes, "node", "nodes"),
-                                 x.topology.name())
-      : x.unit() == progress_unit::round
-        ? count(nodes, "client", "clients") + ", 1 server"
-        : fmt::format("{}, {}", count(nodes, "worker", "workers"),
-                      count(servers, "parameter server", "parameter servers"));
-  auto where = settings.processes > 1
-                 ? count(settings.processes, "process", "processes")
-                 : count(settings.threads, "thread", "threads");
-  if (settings.processes > 1)
-    where += plan.membership ? ", elastic membership" : ", fixed membership";
-  return fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
-                     "results in {}\n",
-                     x.name, roles, x.protocol.name(), x.model_name(),
-                     plan.model->layout().numel(), x.data_name(), x.clock,
-                     where, out.string());
 }
 
 /// Fails early if the final weights would not fit on disk. They are written
@@ -231,7 +218,7 @@ void watch_faults(const run_plan& plan, status_tracker& status) {
   watch_availability(plan, status);
   if (plan.changes)
     return; // A fork may have replaced the faults.
-  for (const auto& x : plan.content.faults)
+  for (const auto& x : plan.scenario.faults)
     status.warn_unless_reached(
       to_seconds(x.at), fmt::format("[[fault]] entries at {} or later had no "
                                     "effect: training had already ended",
@@ -241,17 +228,17 @@ void watch_faults(const run_plan& plan, status_tracker& status) {
 /// Returns the scenario's recording options, without an output file.
 recorder_options recording_options(const run_plan& plan) {
   recorder_options result;
-  result.level = parse_recording_level(plan.content.recording);
+  result.level = parse_recording_level(plan.scenario.recording);
   result.snapshots = intervals_of(plan).snapshots;
-  result.snapshot_steps = plan.content.recording_steps;
-  result.budget = plan.content.recording_budget;
+  result.snapshot_steps = plan.scenario.recording_steps;
+  result.budget = plan.scenario.recording_budget;
   result.takes_run_snapshots = !skipped_run_snapshots(plan);
   return result;
 }
 
 /// On the virtual clock, the scenario itself specifies every straggler.
 void watch_stragglers(const run_plan& plan, status_tracker& status) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto needs = x.protocol.factory()->servers();
   auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
                 && plan.data.clients.train.empty();
@@ -261,7 +248,7 @@ void watch_stragglers(const run_plan& plan, status_tracker& status) {
 
 /// Adds the recorder that the scenario requests; returns null if recording is
 /// off.
-recorder* record(run_plan& plan, const run_settings& settings,
+recorder* record(const run_plan& plan, const run_settings& settings,
                  const report_options& options,
                  const std::shared_ptr<spdlog::logger>& log, observers& all) {
   auto keep = recording_options(plan);
@@ -287,33 +274,34 @@ recorder* record(run_plan& plan, const run_settings& settings,
   auto facts = recording_metadata_of(plan);
   if (!options.changes.empty())
     facts.meta["changes"] = to_json(options.changes);
-  if (!plan.warnings.empty())
-    facts.meta["warnings"]
-      = nlohmann::json(plan.warnings)
-          .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  if (auto warnings = all_warnings(plan, options); !warnings.empty())
+    facts.meta["warnings"] = nlohmann::json(warnings).dump(
+      -1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (options.prefix_length > 0)
     facts.meta["told"] = std::to_string(options.prefix_length);
-  auto& result = all.add<recorder>(std::move(keep), std::move(facts));
-  // The head of a multi-process run has no nodes, but its coordinator and
-  // evaluator are part of run snapshots.
-  if (result.wants_events() || settings.parts)
-    plan.environment->events = &result;
-  return &result;
+  return &all.add<recorder>(std::move(keep), std::move(facts));
 }
 
 } // namespace
+
+std::vector<std::string> all_warnings(const run_plan& plan,
+                                      const report_options& options) {
+  auto result = plan.warnings;
+  result.insert(result.end(), options.warnings.begin(), options.warnings.end());
+  return result;
+}
 
 recording_shard_paths plan_recording_shards(const run_plan& plan,
                                             size_t processes,
                                             const std::filesystem::path& out) {
   auto has_events
-    = parse_recording_level(plan.content.recording) >= recording_level::events;
+    = parse_recording_level(plan.scenario.recording) >= recording_level::events;
   if (processes == 1 || !has_events)
     return {};
   return {out, random_secret(8)};
 }
 
-std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
                                               const launch_spec& order) {
   if (order.part.empty())
     return nullptr;
@@ -335,16 +323,13 @@ std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
     keep.replacement_text = withheld_text;
     metadata.meta.erase(preprocessing_key); // lists the values of text columns
   }
-  auto result
-    = std::make_unique<recorder>(std::move(keep), std::move(metadata));
-  plan.environment->events = result.get();
-  return result;
+  return std::make_unique<recorder>(std::move(keep), std::move(metadata));
 }
 
-exit_code run_and_report(run_plan& plan, const run_settings& settings,
+exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                          const report_options& options,
                          const run_driver& execute) {
-  auto& x = plan.content;
+  const auto& x = plan.scenario;
   const auto& out = options.out;
   load_client_test_sets(plan);
   output_directory results{out, options.force};
@@ -368,14 +353,14 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
               plan.mixing_properties.not_doubly_stochastic);
 
   memory_meter memory;
-  status_tracker all{[&] { return initial_weight_norm(*plan.environment); }};
-  for (const auto& text : plan.warnings) {
+  status_tracker all{[&] { return initial_weight_norm(plan.training); }};
+  for (const auto& text : all_warnings(plan, options)) {
     log->warn("{}", text);
     all.warn(text);
   }
   if (const auto& why = plan.mixing_properties.not_doubly_stochastic;
       !why.empty()
-      && x.protocol.factory()->uses(plan.environment->communication).mixing)
+      && x.protocol.factory()->uses(plan.training.communication).mixing)
     all.warn("the mixing weights are not doubly stochastic: " + why);
   watch_faults(plan, all);
   watch_stragglers(plan, all);
@@ -383,7 +368,8 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
-  all.add<metrics_csv>(out / "metrics.csv", declared_metrics(plan), x.unit());
+  auto description = describe_run(plan, settings);
+  all.add<metrics_csv>(out / "metrics.csv", description.declared, x.unit());
   add_edges_csv(all, out / "edges.csv", x.unit());
   if (x.rounds_every > 0)
     add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
@@ -392,7 +378,7 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
     add_views_csv(all, out / "views.csv");
     if (x.unit() != progress_unit::round) // an idle client loses no goodput
       availability_stats = &all.add<availability>(
-        x.nodes, plan.membership->absent, !plan.environment->servers.empty());
+        x.nodes, plan.membership->absent, !plan.training.servers.empty());
   }
   add_protocol_csv(all, out / "protocol.csv", x.unit());
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
@@ -407,25 +393,30 @@ exit_code run_and_report(run_plan& plan, const run_settings& settings,
       keep.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               keep, plan.model, run_metadata);
-  auto& outcome = all.add<summary>(out / "summary.json",
-                                   summary_facts(plan, settings), memory);
+  auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   if (recording != nullptr)
     outcome.attach(*recording);
   if (availability_stats != nullptr)
     outcome.attach(*availability_stats);
-  auto clients
-    = x.evaluation_per_client ? &all.add<client_report>(plan) : nullptr;
+  auto clients = x.evaluation_per_client
+                   ? &all.add<client_report>(describe_clients(plan))
+                   : nullptr;
   add_run_log(all, log, x.unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->observer);
   if (!options.quiet && !options.json) {
-    auto& terminal = all.add<console>(stdout, console_options(plan));
+    auto& terminal = all.add<console>(stdout, description);
     if (availability_stats != nullptr)
       terminal.attach(*availability_stats);
     terminal.attach(memory);
-    terminal.print(header(plan, settings, out));
+    terminal.print_header(out);
   }
-  auto end = all.assess(execute(all, memory));
+  run_services services{all};
+  // The head of a multi-process run has no nodes, but its coordinator and
+  // evaluator are part of run snapshots.
+  if (recording != nullptr && (recording->wants_events() || settings.parts))
+    services.events = recording;
+  auto end = all.assess(execute(services, memory));
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_shards(
       settings.parts, settings.processes, out / "run.caps",

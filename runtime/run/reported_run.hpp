@@ -25,6 +25,8 @@ struct report_options {
   bool force = false;
   /// Source of the scenario, for the log.
   std::string origin;
+  /// Warnings in addition to those of the plan.
+  std::vector<std::string> warnings;
   /// Scenario changes applied during the run.
   std::vector<scenario_change> changes;
   /// Last event replayed in recorded order before the clock takes over; 0 for
@@ -45,26 +47,30 @@ struct report_options {
   external_observer* extra_observer = nullptr;
 };
 
+/// Returns the warnings of `plan`, followed by those of `options`.
+std::vector<std::string> all_warnings(const run_plan& plan,
+                                      const report_options& options);
+
 /// Returns where the local processes of a run write their recording shards.
 /// Empty for a single process, or if events are not recorded.
 recording_shard_paths plan_recording_shards(const run_plan& plan,
                                             size_t processes,
                                             const std::filesystem::path& out);
 
-/// Creates a worker process's shard recorder and installs it as the plan's
-/// event sink. Returns null if the process does not record.
-std::unique_ptr<recorder> make_shard_recorder(run_plan& plan,
+/// Creates a worker process's shard recorder. Returns null if the process does
+/// not record.
+std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
                                               const launch_spec& order);
 
-/// Executes a plan and returns the outcome. Events go to the sink in the plan's
-/// environment, and the peak memory of other hosts to the meter.
-using run_driver = std::function<run_end(run_observer&, memory_meter&)>;
+/// Executes a plan and returns the outcome. The peak memory of other hosts goes
+/// to the meter.
+using run_driver = std::function<run_end(const run_services&, memory_meter&)>;
 
 /// Runs a plan with all outputs: result files, recording, log and console.
 /// @returns the exit code of the run
 /// @throws error if a resumed run is interrupted before it catches up with the
 ///   earlier results
-exit_code run_and_report(run_plan& plan, const run_settings& settings,
+exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                          const report_options& options,
                          const run_driver& execute);
 

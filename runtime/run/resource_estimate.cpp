@@ -39,8 +39,8 @@ constexpr double refusal_margin = 1.1;
 
 /// Number of evaluations per model, including the final one.
 int64_t evaluation_count(const run_plan& plan) {
-  const auto& every = plan.environment->evaluation_intervals;
-  auto last = plan.environment->length() - 1;
+  const auto& every = plan.training.evaluation_intervals;
+  auto last = plan.training.length() - 1;
   auto a = every.front(), b = every.back();
   auto common = last / a / (b / std::gcd(a, b));
   return last / a + last / b - common + 1;
@@ -48,20 +48,20 @@ int64_t evaluation_count(const run_plan& plan) {
 
 /// Total samples evaluated during a run.
 double evaluated_samples(const run_plan& plan) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto test = plan.data.test ? plan.data.test->size() : 0;
   if (x.test_samples > 0)
     test = std::min(test, x.test_samples);
-  auto measured = plan.environment->servers.empty() ? x.nodes : 1;
+  auto measured = plan.training.servers.empty() ? x.nodes : 1;
   auto models = measured + (x.evaluation_mean_model ? 1 : 0);
   return static_cast<double>(evaluation_count(plan) * models)
-         * static_cast<double>(test + std::ssize(plan.validation));
+         * static_cast<double>(test + std::ssize(plan.validation_samples));
 }
 
 /// Number of nodes that hold a model at the same time.
 int64_t resident_models(const run_plan& plan) {
-  auto rounds = plan.environment->protocol->servers().rounds;
-  return rounds ? rounds->concurrency_of(plan.content.nodes) + 1
+  auto rounds = plan.training.protocol->servers().rounds;
+  return rounds ? rounds->concurrency_of(plan.scenario.nodes) + 1
                 : std::ssize(plan.nodes);
 }
 
@@ -69,7 +69,7 @@ int64_t resident_models(const run_plan& plan) {
 
 /// The copies of the scenario's optimizer that a node holds on average.
 double optimizer_share(const run_plan& plan, const node_config& node) {
-  auto needs = plan.environment->protocol->servers();
+  auto needs = plan.training.protocol->servers();
   if (node.role == node_role::peer)
     return 1;
   if ((node.role == node_role::worker) != needs.workers_update)
@@ -79,8 +79,8 @@ double optimizer_share(const run_plan& plan, const node_config& node) {
   // A client drops its optimizer state in the event of its last step.
   if (needs.rounds
       && steps_of_all(plan)
-           <= static_cast<double>(needs.rounds->uploads_of(plan.content.nodes))
-                * static_cast<double>(plan.environment->length()))
+           <= static_cast<double>(needs.rounds->uploads_of(plan.scenario.nodes))
+                * static_cast<double>(plan.training.length()))
     return 0;
   return static_cast<double>(resident_models(plan))
          / static_cast<double>(plan.nodes.size());
@@ -113,7 +113,7 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
 /// result as `state`, because computing it runs the optimizer and compressor.
 memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto optimizer = optimizer_vectors_of(*e.optimizer, &plan.model->layout());
   memory_cost result{.compression = 0};
   for (const auto& [node, count] : node_kinds(plan, nodes)) {
@@ -132,20 +132,20 @@ memory_cost memory_of_nodes(const run_plan& plan,
 // -- snapshots ----------------------------------------------------------------
 
 bool records_events(const run_plan& plan) {
-  return parse_recording_level(plan.content.recording)
+  return parse_recording_level(plan.scenario.recording)
          >= recording_level::events;
 }
 
 /// The size of the models that nodes report: all peers', or the servers' one.
 double reported_bytes(const run_plan& plan) {
-  auto has_peers = plan.environment->servers.empty();
+  auto has_peers = plan.training.servers.empty();
   return static_cast<double>(has_peers ? plan.nodes.size() : 1)
          * vector_bytes(plan);
 }
 
 /// How often nodes offer their parameters to the recorder before the end.
 int64_t snapshot_rounds(const run_plan& plan) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto frequency = intervals_of(plan).snapshots;
   if (frequency.per_epoch > 0)
     return (e.steps_total() - 1)
@@ -162,7 +162,7 @@ double run_snapshot_bytes(const run_plan& plan, const memory_cost& state) {
 double sent_bytes(const run_plan& plan, const memory_cost& state) {
   auto compression = state.compression;
   // Servers reply with uncompressed parameters.
-  if (!plan.environment->servers.empty())
+  if (!plan.training.servers.empty())
     compression = (compression + 1) / 2;
   return compression * traffic_of(plan).bytes;
 }
@@ -197,7 +197,7 @@ double run_snapshots(const run_plan& plan, const memory_cost& state) {
 
 /// The raw size of the parameter snapshots in the recording.
 double node_snapshot_bytes(const run_plan& plan) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   recording_budget budget{static_cast<size_t>(x.recording_budget), 0};
   if (!records_events(plan)
       || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
@@ -216,13 +216,13 @@ double node_snapshot_bytes(const run_plan& plan) {
 
 /// The number of run snapshots that fit into the recording.
 double recorded_run_snapshots(const run_plan& plan, const memory_cost& state) {
-  auto quarter = static_cast<double>(plan.content.recording_budget) / 4;
+  auto quarter = static_cast<double>(plan.scenario.recording_budget) / 4;
   return std::min(run_snapshots(plan, state),
                   std::floor(quarter / run_snapshot_bytes(plan, state)));
 }
 
 double recording_bytes(const run_plan& plan, const memory_cost& state) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   if (x.recording == "off")
     return 0;
   auto messages = traffic_of(plan).messages;
@@ -246,9 +246,9 @@ double recording_bytes(const run_plan& plan, const memory_cost& state) {
 
 /// The size of the weight files, checkpoints and the latest run snapshot.
 double other_file_bytes(const run_plan& plan, const memory_cost& state) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto every = intervals_of(plan).checkpoint;
-  auto checkpoints = every > 0 ? plan.environment->length() / every : 0;
+  auto checkpoints = every > 0 ? plan.training.length() / every : 0;
   if (x.checkpoint_keep > 0)
     checkpoints = std::min(checkpoints, x.checkpoint_keep);
   auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
@@ -285,7 +285,7 @@ double resident_bytes() {
 
 double output_memory(const run_plan& plan, const memory_cost& state) {
   auto result = 0.0;
-  if (plan.content.evaluation_mean_model && plan.environment->servers.empty())
+  if (plan.scenario.evaluation_mean_model && plan.training.servers.empty())
     result += vector_bytes(plan);
   if (auto snapshots = node_snapshot_bytes(plan); snapshots > 0) {
     constexpr auto bases_max
@@ -303,7 +303,7 @@ double output_memory(const run_plan& plan, const memory_cost& state) {
 /// The size of the distinct tensors that a node sends in one exchange, in
 /// parameter vectors.
 double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
-  const auto& protocol = *plan.environment->protocol;
+  const auto& protocol = *plan.training.protocol;
   auto setting = setting_of(plan, node, 0);
   auto sent = protocol.cost(setting);
   if (sent.messages == 0)
@@ -330,7 +330,7 @@ double transport_memory(const run_plan& plan, size_t processes) {
   if (processes == 1)
     return 0;
   // A peer may be one exchange ahead of a neighbor that still holds the last.
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto is_pipelined = e.servers.empty() && e.protocol->local_steps() == 1
                       && !e.protocol->forms_ring();
   return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
@@ -339,14 +339,13 @@ double transport_memory(const run_plan& plan, size_t processes) {
 
 /// The messages that are in flight because peers do not wait for them.
 double unawaited_message_memory(const run_plan& plan) {
-  const auto& x = plan.content;
-  if (plan.environment->communication.mode != communication_mode::overlap)
+  const auto& x = plan.scenario;
+  if (plan.training.communication.mode != communication_mode::overlap)
     return 0;
-  auto exchanges
-    = std::min(to_seconds(x.link.latency)
-                 / std::max(1e-3, to_seconds(x.compute.step_time)),
-               static_cast<double>(steps_per_node(plan)))
-      / static_cast<double>(plan.environment->protocol->local_steps());
+  auto exchanges = std::min(to_seconds(x.link.latency)
+                              / std::max(1e-3, to_seconds(x.compute.step_time)),
+                            static_cast<double>(steps_per_node(plan)))
+                   / static_cast<double>(plan.training.protocol->local_steps());
   return exchanges * distinct_bytes_sent(plan);
 }
 
@@ -370,7 +369,7 @@ memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
 
 double wall_seconds(const run_plan& plan, const step_profile& step,
                     size_t threads) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   auto sent = traffic_of(plan);
   auto steps = steps_of_all(plan);
   auto training

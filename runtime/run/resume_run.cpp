@@ -1,6 +1,7 @@
 #include "runtime/run/resume_run.hpp"
 
 #include "runtime/cluster/control/launch.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -111,12 +112,12 @@ bool has_final_summary(const fs::path& given) {
 void check_placement(const resume_options& options, const run_plan& plan) {
   if (options.processes == 1 && !options.on_hosts())
     return;
-  if (plan.content.clock != "real")
+  if (plan.scenario.clock != "real")
     throw input_error(fmt::format(
       "{}: the run used the virtual clock, which cannot run on several {}; "
       "resume it in one process",
       options.recording.string(), options.on_hosts() ? "hosts" : "processes"));
-  check_process_count(options, plan.content);
+  check_process_count(options, plan.scenario);
   if (options.processes > 1)
     ensure_files_for_launch(options.processes);
 }
@@ -204,13 +205,18 @@ exit_code resume_run(const resume_options& options, const components& known) {
     = end && !is_final(end->code) && end->code != exit_code::interrupted;
   auto last = has_failed ? last_before_failure(file, end->text)
                          : last_before_stop(file);
-  auto on_real_clock = plan.content.clock == "real";
-  if (!length.empty())
-    last = std::min(last, extend_run(file, plan, length, known));
-  if (differs)
-    plan.warnings.push_back(*differs);
+  auto on_real_clock = plan.scenario.clock == "real";
+  if (!length.empty()) {
+    last = std::min(last, last_before_final_rounds(file, plan));
+    plan = extended_plan(file, plan, length, known);
+  }
+  if (hosts)
+    plan = with_data_schema(std::move(plan));
   // Forked workers inherit the plan, so it must be final by now.
   execution training{plan, settings, options.processes, std::move(hosts)};
+  reports.warnings = training.warnings();
+  if (differs)
+    reports.warnings.insert(reports.warnings.begin(), *differs);
   settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
   std::optional<run_snapshot> from;
   // A finished simulation repeats at least its last event, which ends the run.
@@ -250,11 +256,12 @@ exit_code resume_run(const resume_options& options, const components& known) {
   if (!options.quiet && !options.json)
     print("{}: {}\n", file.path().string(), resume_point);
   return run_and_report(
-    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+    plan, settings, reports,
+    [&](const run_services& services, memory_meter& memory) {
       if (on_real_clock)
-        return training.run(reports.out, observer, memory,
+        return training.run(reports.out, services, memory,
                             options.metrics_port);
-      return replay.emplace(file, plan, settings, spec).run(observer);
+      return replay.emplace(file, plan, settings, spec).run(services);
     });
 }
 

@@ -23,7 +23,7 @@ std::vector<std::string> run_options::all_settings() const {
 
 loaded_scenario load_run(const run_options& options, const components& known) {
   auto result = load_scenario(options.scenario, options.all_settings(), known);
-  auto& x = result.content;
+  auto& x = result.scenario;
   if (!result.places.unread_tables().empty())
     return result; // the other checks would see defaults in their place
   reject_overridden_keys(result);

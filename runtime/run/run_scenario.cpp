@@ -44,14 +44,14 @@ exit_code run_with_launch_spec(const run_options& options,
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, where);
   auto loaded = load_run(options, with_host_policy(known, order));
-  check_host_scenario(loaded.content, order, known);
+  check_host_scenario(loaded.scenario, order, known);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)
     ::close(options.launch_spec_fd);
   if (!joins && options.processes > 1)
     ensure_files_for_launch(options.processes);
   if (joins)
-    omit_test_set(loaded.content);
+    omit_test_set(loaded.scenario);
   auto plan = make_plan(std::move(loaded), &setup);
   check_primary_metric(plan);
   if (joins) {
@@ -59,18 +59,21 @@ exit_code run_with_launch_spec(const run_options& options,
     return run_launched_worker(plan, settings, order, options.scenario);
   }
   if (options.view
-      && parse_recording_level(plan.content.recording) == recording_level::off)
+      && parse_recording_level(plan.scenario.recording) == recording_level::off)
     throw input_error(
       "--view requires a recording, but recording.level is \"off\"");
+  if (hosts)
+    plan = with_data_schema(std::move(plan));
   execution training{plan, settings, options.processes, std::move(hosts)};
+  report_options reports;
+  reports.warnings = training.warnings();
   if (!options.quiet)
-    for (const auto& x : plan.warnings)
+    for (const auto& x : all_warnings(plan, reports))
       print_diagnostic("warning: {}\n", x);
   setup.begin("opening the output directory");
-  auto out = options.out.empty() ? default_output_directory(plan.content.name)
+  auto out = options.out.empty() ? default_output_directory(plan.scenario.name)
                                  : options.out;
   settings.parts = plan_recording_shards(plan, settings.processes, out);
-  report_options reports;
   reports.out = out;
   reports.force = options.force;
   reports.origin = options.scenario.string();
@@ -83,11 +86,12 @@ exit_code run_with_launch_spec(const run_options& options,
                                 : nullptr;
   std::optional<viewer_process> page;
   auto code = run_and_report(
-    plan, settings, reports, [&](run_observer& observer, memory_meter& memory) {
+    plan, settings, reports,
+    [&](const run_services& services, memory_meter& memory) {
       // Earlier results have been moved aside by now.
       if (options.view)
         page.emplace(out, options.json);
-      return training.run(out, observer, memory, options.metrics_port);
+      return training.run(out, services, memory, options.metrics_port);
     });
   if (page)
     page->wait_for_interrupt();

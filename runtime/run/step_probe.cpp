@@ -59,11 +59,11 @@ void add_python_worker(step_profile& x) {
 }
 
 step_profile measure_step(const run_plan& plan) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   step_profile result;
   auto start = initial_weights{}.of(e, 0);
   gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
-  auto indices = first_samples(plan.shard_of_node, plan.content.batch_size);
+  auto indices = first_samples(plan.node_shards, plan.scenario.batch_size);
   auto probe = probe_data(plan.data);
   for (auto& i : indices)
     i %= probe->size();
@@ -73,7 +73,7 @@ step_profile measure_step(const run_plan& plan) {
     [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
   const auto& tested = plan.data.test ? *plan.data.test : *probe;
   std::vector<int64_t> chunk(static_cast<size_t>(
-    std::min(plan.content.evaluation_batch_size, tested.size())));
+    std::min(plan.scenario.evaluation_batch_size, tested.size())));
   std::iota(chunk.begin(), chunk.end(), 0);
   result.seconds_per_evaluated_sample
     = mean_seconds_of([&] {

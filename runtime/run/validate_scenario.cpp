@@ -36,19 +36,19 @@ namespace {
 constexpr size_t shards_shown_max = 16;
 
 void print_servers(const run_plan& plan) {
-  const auto& servers = plan.environment->servers;
+  const auto& servers = plan.training.servers;
   print(
     "# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
     "of {} to {} parameters; [topology] and [communication] kind and mode are "
     "not used\n",
-    plan.content.nodes, plan.content.nodes - 1, servers.size(),
+    plan.scenario.nodes, plan.scenario.nodes - 1, servers.size(),
     servers.size() == 1 ? "" : "s", servers.front().server,
     servers.back().server, servers.front().part.numel,
     servers.back().part.numel);
 }
 
 void print_clients(const run_plan& plan, const federated_rounds& rounds) {
-  auto clients = plan.content.nodes;
+  auto clients = plan.scenario.nodes;
   print("# nodes: {} clients (0 to {}), of which {} train at a time, and a "
         "server ({})\n",
         clients, clients - 1, rounds.concurrency_of(clients), clients);
@@ -57,11 +57,11 @@ void print_clients(const run_plan& plan, const federated_rounds& rounds) {
 void print_graph(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
   print("# nodes: {}, {}: {} {}, degree {} to {}, connected\n",
-        plan.topology.nodes(), plan.content.topology.name(),
+        plan.topology.nodes(), plan.scenario.topology.name(),
         plan.topology.edges(),
         plan.topology.directed ? "directed edges" : "edges", low, high);
   const auto& facts = plan.mixing_properties;
-  print("# mixing: {}, {}, spectral gap {}\n", plan.content.mixing,
+  print("# mixing: {}, {}, spectral gap {}\n", plan.scenario.mixing,
         facts.not_doubly_stochastic.empty()
           ? "doubly stochastic"
           : "not doubly stochastic (" + facts.not_doubly_stochastic + ")",
@@ -92,14 +92,14 @@ std::string batch_text(const scenario& x) {
 }
 
 void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
-  auto length = plan.environment->length();
-  auto uploads = rounds.uploads_of(plan.content.nodes);
+  auto length = plan.training.length();
+  auto uploads = rounds.uploads_of(plan.scenario.nodes);
   print("# rounds: {}, each with {} uploads after {:.4g} local steps on "
         "average, {}\n",
         length, uploads,
         steps_of_all(plan) / static_cast<double>(length)
           / static_cast<double>(uploads),
-        batch_text(plan.content));
+        batch_text(plan.scenario));
   auto sent = traffic_of(plan);
   print("# traffic: {:.0f} messages and {} per round, {} in total\n",
         sent.messages_per_round, human_bytes(sent.bytes_per_round),
@@ -107,15 +107,15 @@ void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
 }
 
 void print_steps(const run_plan& plan) {
-  const auto& x = plan.content;
-  auto shared = plan.environment->protocol->servers().shared_steps;
-  auto per_epoch = plan.environment->steps_per_epoch;
+  const auto& x = plan.scenario;
+  auto shared = plan.training.protocol->servers().shared_steps;
+  auto per_epoch = plan.training.steps_per_epoch;
   auto epochs = x.steps > 0
                   ? fmt::format("{:.4g}", static_cast<double>(x.steps)
                                             / static_cast<double>(per_epoch))
                   : std::to_string(x.epochs);
   print("# steps: {} per {}{} ({} epochs of {}), {}\n", steps_per_node(plan),
-        plan.environment->servers.empty() ? "node" : "worker",
+        plan.training.servers.empty() ? "node" : "worker",
         shared ? " on average, more on faster workers" : "", epochs, per_epoch,
         batch_text(x));
   auto sent = traffic_of(plan);
@@ -126,7 +126,7 @@ void print_steps(const run_plan& plan) {
 }
 
 void print_cost(const run_plan& plan) {
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   const auto& layout = plan.model->layout();
   auto multiply_adds = plan.model->describe().multiply_adds;
   print("# model: {}, {} parameters ({}), {} buffers{}\n", x.model_name(),
@@ -134,7 +134,7 @@ void print_cost(const run_plan& plan) {
         multiply_adds > 0
           ? fmt::format(", {} multiply-adds per sample", multiply_adds)
           : "");
-  if (auto rounds = plan.environment->protocol->servers().rounds)
+  if (auto rounds = plan.training.protocol->servers().rounds)
     print_rounds(plan, *rounds);
   else
     print_steps(plan);
@@ -148,7 +148,7 @@ struct sample_counts {
 };
 
 sample_counts samples_of(const run_plan& plan) {
-  auto held_out = std::ssize(plan.validation);
+  auto held_out = std::ssize(plan.validation_samples);
   return {plan.data.train->size() - held_out, held_out,
           plan.data.test ? plan.data.test->size() : 0};
 }
@@ -158,10 +158,12 @@ using class_counts = std::vector<std::vector<int64_t>>;
 
 /// Also validates the private data on this host. Missing data is only a
 /// warning, because its node may run on another host.
-class_counts count_classes(run_plan& plan) {
+/// @param warnings receives the warnings about that data
+class_counts count_classes(const run_plan& plan,
+                           std::vector<std::string>& warnings) {
   class_counts result;
   const auto& data = *plan.data.train;
-  for (const auto& shard : plan.shard_of_node) {
+  for (const auto& shard : plan.node_shards) {
     auto node = std::ssize(result);
     auto& counts = result.emplace_back();
     if (!data.is_private()) {
@@ -171,15 +173,14 @@ class_counts count_classes(run_plan& plan) {
     try {
       auto own = data.load_node(node);
       counts = std::move(own.class_counts);
-      plan.warnings.insert(plan.warnings.end(), own.warnings.begin(),
-                           own.warnings.end());
+      warnings.insert(warnings.end(), own.warnings.begin(), own.warnings.end());
     } catch (const missing_node_data& e) {
-      plan.warnings.emplace_back(e.what());
+      warnings.emplace_back(e.what());
     } catch (const error& e) {
       // A task can report missing data with any exception.
-      if (plan.content.task.python.empty())
+      if (plan.scenario.task.python.empty())
         throw;
-      plan.warnings.push_back(
+      warnings.push_back(
         fmt::format("node {} cannot run on this host: {}", node, e.what()));
     }
   }
@@ -190,15 +191,15 @@ void print_shards(const run_plan& plan, const class_counts& classes) {
   auto samples = samples_of(plan);
   print("# samples: {} training, {} validation, {} test\n", samples.train,
         samples.validation, samples.test);
-  for (size_t i = 0; i < plan.shard_of_node.size(); ++i) {
+  for (size_t i = 0; i < plan.node_shards.size(); ++i) {
     if (i == shards_shown_max) {
       print("# ... and {} more nodes\n",
-            plan.shard_of_node.size() - shards_shown_max);
+            plan.node_shards.size() - shards_shown_max);
       break;
     }
-    const auto& shard = plan.shard_of_node[i];
+    const auto& shard = plan.node_shards[i];
     const auto& histogram = classes[i];
-    auto limit = plan.content.samples_per_node;
+    auto limit = plan.scenario.samples_per_node;
     print("# node {}: {} samples{}{}\n", i, shard.size(),
           limit > 0 && limit < std::ssize(shard)
             ? fmt::format(" ({} used)", limit)
@@ -256,8 +257,9 @@ json_object scenario_json(scenario& x) {
   return json_object::parse(text.str());
 }
 
-json_object plan_json(run_plan& plan, const class_counts& classes,
+json_object plan_json(const run_plan& plan, const class_counts& classes,
                       const resource_estimate& costs,
+                      const std::vector<std::string>& warnings,
                       const run_options& options) {
   const auto& layout = plan.model->layout();
   auto sent = traffic_of(plan);
@@ -265,14 +267,14 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
   auto shards = json_object::array();
   for (size_t i = 0; i < classes.size(); ++i)
     shards.push_back(
-      {{"samples", plan.shard_of_node[i].size()}, {"by_class", classes[i]}});
+      {{"samples", plan.node_shards[i].size()}, {"by_class", classes[i]}});
   auto roles = json_object::array();
   for (const auto& x : layout.entries())
     roles.push_back({{"name", x.name}, {"role", to_text(x.role)}});
-  auto servers = plan.environment->servers.size();
+  auto servers = plan.training.servers.size();
   json_object result{
     {"file", options.scenario.string()},
-    {"nodes", plan.content.nodes},
+    {"nodes", plan.scenario.nodes},
     {"servers", servers},
     {"graph", servers > 0 ? json_object(nullptr) : graph_json(plan)},
     {"parameters", layout.numel()},
@@ -281,7 +283,7 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     {"buffers", layout.buffer_numel()},
     {"multiply_adds", plan.model->describe().multiply_adds},
     {"steps", steps_per_node(plan)},
-    {"steps_per_epoch", plan.environment->steps_per_epoch},
+    {"steps_per_epoch", plan.training.steps_per_epoch},
     {"messages_a_round", sent.messages_per_round},
     {"bytes_a_round", sent.bytes_per_round},
     {"steps_a_round", sent.steps_per_round},
@@ -290,18 +292,18 @@ json_object plan_json(run_plan& plan, const class_counts& classes,
     {"validation_samples", samples.validation},
     {"test_samples", samples.test},
     {"shards", shards},
-    {"warnings", plan.warnings},
+    {"warnings", warnings},
     {"skipped", json_object::array()},
     {"estimate",
      {{"memory_bytes", costs.memory_bytes},
       {"recording_bytes", costs.recording_bytes},
       {"disk_bytes", costs.disk_bytes},
       {"wall_seconds", costs.wall_seconds}}},
-    {"scenario", scenario_json(plan.content)}};
-  if (plan.environment->unit == progress_unit::round) {
-    result["rounds"] = plan.environment->length();
+    {"scenario", scenario_json(plan.scenario)}};
+  if (plan.training.unit == progress_unit::round) {
+    result["rounds"] = plan.training.length();
     result["steps"]
-      = steps_of_all(plan) / static_cast<double>(plan.content.nodes);
+      = steps_of_all(plan) / static_cast<double>(plan.scenario.nodes);
     result["steps_per_epoch"] = result["steps_a_round"] = nullptr;
   }
   return result;
@@ -326,7 +328,7 @@ access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
 void validate_without_code(loaded_scenario loaded,
                            const std::vector<resource>& code,
                            const run_options& options) {
-  auto& x = loaded.content;
+  auto& x = loaded.scenario;
   const auto& places = loaded.places;
   std::vector<std::string> skipped;
   for (const auto& y : code) {
@@ -389,30 +391,30 @@ exit_code validate_scenario(const run_options& options,
     validate_without_code(std::move(loaded), skipped, options);
     return exit_code::success;
   }
-  auto plan = make_plan(std::move(loaded), &setup);
+  const auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
   check_primary_metric(plan);
-  auto classes = count_classes(plan);
-  pin_data_schema(plan);
+  auto warnings = plan.warnings;
+  auto classes = count_classes(plan, warnings);
   setup.end();
   if (hosts)
     check_placement(plan, *hosts);
   else
     require_memory(plan, options.processes);
   if (auto warning = skipped_run_snapshots(plan))
-    plan.warnings.push_back(*warning);
+    warnings.push_back(*warning);
   // The estimate computes a gradient, which can still reject the scenario.
   auto costs
     = estimate_resources(plan, options.thread_count(), options.processes);
   if (options.json) {
-    print_json(plan_json(plan, classes, costs, options));
+    print_json(plan_json(plan, classes, costs, warnings, options));
     return exit_code::success;
   }
   print("# {} is a valid scenario\n", options.scenario.string());
-  for (const auto& x : plan.warnings)
+  for (const auto& x : warnings)
     print("# warning: {}\n", x);
-  if (plan.environment->servers.empty())
+  if (plan.training.servers.empty())
     print_graph(plan);
-  else if (auto rounds = plan.environment->protocol->servers().rounds)
+  else if (auto rounds = plan.training.protocol->servers().rounds)
     print_clients(plan, *rounds);
   else
     print_servers(plan);
@@ -420,7 +422,7 @@ exit_code validate_scenario(const run_options& options,
   print_estimate(options, costs);
   print_shards(plan, classes);
   print_roles(plan.model->layout());
-  print("\n{}", to_toml(plan.content));
+  print("\n{}", to_toml(plan.scenario));
   flush_standard_output();
   return exit_code::success;
 }

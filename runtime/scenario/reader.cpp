@@ -353,7 +353,7 @@ void default_to_step_schedule(loaded_scenario& x) {
   const toml::table defaults{{"unit", "step"}};
   source_map unused;
   table_reader reader{defaults, "lr_schedule", "", unused};
-  x.content.lr_schedule.describe(reader, "kind");
+  x.scenario.lr_schedule.describe(reader, "kind");
 }
 
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
@@ -383,15 +383,15 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   loaded_scenario result{scenario{all}, std::move(places)};
   result.places.add("", origin);
   scenario_reader reader{source, origin, result.places, known.policy};
-  result.content.visit(reader);
+  result.scenario.visit(reader);
   reader.finish();
   // Store absolute paths, because the scenario may be reloaded from another
   // directory.
-  result.content.plugins = all.plugins;
-  if (result.content.steps > 0 && !keeps_epochs)
+  result.scenario.plugins = all.plugins;
+  if (result.scenario.steps > 0 && !keeps_epochs)
     default_to_step_schedule(result);
   // Only the training batch of an unknown model is known to fit in memory.
-  if (auto& x = result.content;
+  if (auto& x = result.scenario;
       !x.task.python.empty() && x.batch_size > 0
       && !result.places.knows("evaluation.batch_size"))
     x.evaluation_batch_size = x.batch_size;
@@ -467,8 +467,8 @@ loaded_scenario load_scenario(const std::filesystem::path& file,
                               const components& known) {
   auto text = read_toml_text(file, "scenario");
   auto result = parse_scenario(text, file.string(), settings, known);
-  if (result.content.name.empty())
-    result.content.name = file.stem().string();
+  if (result.scenario.name.empty())
+    result.scenario.name = file.stem().string();
   return result;
 }
 

@@ -111,7 +111,7 @@ private:
 };
 
 struct loaded_scenario {
-  scenario content;
+  caps::scenario scenario;
   source_map places;
 };
 

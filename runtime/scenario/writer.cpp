@@ -122,7 +122,7 @@ std::string toml_string(std::string_view text) {
   return result + "\"";
 }
 
-std::string to_toml(scenario& x) {
+std::string to_toml(scenario x) {
   scenario_writer writer;
   x.visit(writer);
   return std::move(writer.out);

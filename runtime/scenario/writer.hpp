@@ -8,7 +8,7 @@ namespace caps {
 
 /// Serializes a scenario with all keys explicit, so that it does not depend on
 /// defaults. Parsing the result gives the same scenario.
-std::string to_toml(scenario& x);
+std::string to_toml(scenario x);
 
 /// A TOML float, always with a fraction or an exponent.
 std::string toml_real(double x);

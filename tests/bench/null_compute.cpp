@@ -23,10 +23,10 @@ private:
 
 } // namespace
 
-int64_t run_events(run_plan& plan) {
+int64_t run_events(const run_plan& plan, event_sink* events) {
   null_compute compute;
   null_observer no_outputs;
-  auto result = run_virtual(plan, {}, no_outputs, compute);
+  auto result = run_virtual(plan, {}, {no_outputs, events}, compute);
   if (result.end.code != exit_code::success)
     throw error(result.end.text);
   return result.events;

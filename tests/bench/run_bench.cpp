@@ -60,10 +60,11 @@ std::shared_ptr<run_plan> plan_of(const std::string& text) {
     make_plan(parse_scenario(text, "bench.toml", {}, known)));
 }
 
-void run_to_end(run_plan& plan, size_t threads, run_observer& observer) {
+void run_to_end(const run_plan& plan, size_t threads,
+                const run_services& services) {
   run_settings settings;
   settings.threads = threads;
-  auto end = run_virtual(plan, settings, observer);
+  auto end = run_virtual(plan, settings, services);
   if (end.code != exit_code::success)
     throw error(end.text);
 }
@@ -71,7 +72,7 @@ void run_to_end(run_plan& plan, size_t threads, run_observer& observer) {
 std::function<void()> ring3_run(size_t threads) {
   return [plan = plan_of(ring3), threads] {
     null_observer no_outputs;
-    run_to_end(*plan, threads, no_outputs);
+    run_to_end(*plan, threads, {no_outputs});
   };
 }
 
@@ -82,8 +83,7 @@ std::function<void()> recorded_ring3_run() {
     recorder_options options;
     options.file = folder.path() / "run.caps";
     recorder recording{options, recording_metadata_of(*plan)};
-    plan->environment->events = &recording;
-    run_to_end(*plan, 2, recording);
+    run_to_end(*plan, 2, {recording, &recording});
   };
 }
 
@@ -134,8 +134,7 @@ void measure_recorded_events(benchmark::State& state) {
   for (auto _ : state) {
     {
       recorder recording{options, recording_metadata_of(*plan)};
-      plan->environment->events = &recording;
-      events += run_events(*plan);
+      events += run_events(*plan, &recording);
     }
     state.PauseTiming();
     std::filesystem::remove(options.file);

@@ -15,12 +15,12 @@ void caps::test::fuzz(std::string_view input) {
       return;
   static const auto known = built_in_components();
   auto read = [](std::string_view text) {
-    return parse_scenario(text, "input", {}, known).content;
+    return parse_scenario(text, "input", {}, known).scenario;
   };
   std::string text;
   try {
-    auto content = read(input);
-    text = to_toml(content);
+    auto parsed = read(input);
+    text = to_toml(parsed);
   } catch (const error&) {
     return;
   }

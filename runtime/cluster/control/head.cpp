@@ -133,11 +133,11 @@ struct head_actors {
 void spawn_network(caf::actor_system& system, const run_plan& plan,
                    const placement& where, data_plane& plane,
                    head_actors& result) {
-  const auto& environment = *plan.environment;
-  if (environment.network->is_ideal())
+  const auto& training = plan.training;
+  if (training.network->is_ideal())
     return;
   result.network_injector
-    = system.spawn<network_injector>(environment.network, environment.seed);
+    = system.spawn<network_injector>(training.network, training.seed);
   std::vector<caf::actor> clients;
   for (size_t i = 0; i < where.processes(); ++i)
     clients.push_back(plane.make_proxy(to_network, to_network, i));
@@ -157,15 +157,14 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
   result.evaluator
     = caf::actor_cast<caf::actor>(system.spawn(evaluator, std::move(measure)));
   coordinator_config coordination;
-  for (node_id id = 0; id < plan.environment->nodes; ++id)
+  for (node_id id = 0; id < plan.training.nodes; ++id)
     coordination.nodes.push_back(
       {id, plane.make_proxy(to_coordinator, id, all.where().process_of(id))});
   coordination.evaluator = result.evaluator;
-  for (const auto& x : plan.environment->servers)
+  for (const auto& x : plan.training.servers)
     coordination.servers.push_back(x.server);
-  coordination.shared_steps
-    = plan.environment->protocol->servers().shared_steps;
-  coordination.has_clients = plan.environment->unit == progress_unit::round;
+  coordination.shared_steps = plan.training.protocol->servers().shared_steps;
+  coordination.has_clients = plan.training.unit == progress_unit::round;
   coordination.observer = services.observer;
   auto allowance = transfer_allowance(plan);
   coordination.stop_timeout += allowance;
@@ -190,7 +189,7 @@ head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
                              all.where().nodes_of(i)});
   own.identity = identity_of(plan);
   if (own.snapshot_for) // the nodes' states cross the links first
-    own.join_timeout += allowance * plan.environment->nodes;
+    own.join_timeout += allowance * plan.training.nodes;
   own.snapshot_bytes_max = snapshot_share_bytes_max(plan);
   own.coordinator = result.coordinator;
   own.membership = coordination.membership;
@@ -294,8 +293,9 @@ void ensure_head_threads(const run_settings& settings) {
                  head_actor_threads + settings.processes + 10);
 }
 
-run_end run_head(run_plan& plan, const run_settings& settings,
-                 run_observer& observer, process_group& all, placement where) {
+run_end run_head(const run_plan& plan, const run_settings& settings,
+                 const run_services& services, process_group& all,
+                 placement where) {
   shutdown_watchdog leaving;
   if (settings.setup != nullptr)
     settings.setup->begin("setting up the processes");
@@ -304,8 +304,8 @@ run_end run_head(run_plan& plan, const run_settings& settings,
     settings.setup->delegate_interrupts();
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
-  stall_notice notice{plan.environment->nodes};
-  completion_observer watch{observer, &notice};
+  stall_notice notice{plan.training.nodes};
+  completion_observer watch{services.observer, &notice};
   // Objects that actors reference must outlive the actor system.
   std::unique_ptr<snapshot_assembler> assembler;
   std::optional<distributed_snapshot> states;
@@ -313,7 +313,7 @@ run_end run_head(run_plan& plan, const run_settings& settings,
   caf::actor_system_config config;
   configure_process(config, head_actor_threads, plan);
   caf::actor_system system{config};
-  if (auto recording = plan.environment->events) {
+  if (auto recording = services.events) {
     assembler = make_assembler(all.where(), *recording);
     auto submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
                                   all.where().processes());

@@ -14,7 +14,8 @@ void ensure_head_threads(const run_settings& settings);
 /// the run fails with an error that names it, unless membership is elastic.
 /// Workers exit when they lose the head.
 /// @param all a group whose hosts have been added, and that has not started
-run_end run_head(run_plan& plan, const run_settings& settings,
-                 run_observer& observer, process_group& all, placement where);
+run_end run_head(const run_plan& plan, const run_settings& settings,
+                 const run_services& services, process_group& all,
+                 placement where);
 
 } // namespace caps

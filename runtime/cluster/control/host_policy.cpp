@@ -195,10 +195,10 @@ std::string resolve_approved_scenario(const fs::path& file,
     return x.type != resource::kind::code || access(x);
   };
   auto loaded = load_scenario(file, {}, known);
-  loaded.content.clock = "real";
+  loaded.scenario.clock = "real";
   default_to_elastic_membership(loaded);
   normalize_scenario(loaded);
-  return to_toml(loaded.content);
+  return to_toml(loaded.scenario);
 }
 
 /// Returns the first key of `received` that differs, or an empty string. Both
@@ -279,7 +279,7 @@ void check_host_scenario(scenario& received, const launch_spec& spec,
   if (spec.policy.scenario.empty())
     return;
   auto approved
-    = parse_scenario(spec.policy.scenario, "--scenario", {}, known).content;
+    = parse_scenario(spec.policy.scenario, "--scenario", {}, known).scenario;
   // The head determines these unless the scenario does.
   approved.name = received.name;
   if (reads_node_files(approved) && approved.data_schema.empty())

@@ -22,14 +22,15 @@ void ensure_files_for_launch(size_t processes);
 /// @param scenario_file the resolved scenario, loaded by workers that are not
 ///   forked
 /// @param forkserver a fork server that holds this plan; may be null
-run_end run_processes(run_plan& plan, const run_settings& settings,
+run_end run_processes(const run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
                       std::shared_ptr<fork_server> forkserver,
-                      run_observer& observer);
+                      const run_services& services);
 
 /// Runs a worker process: connects to the head and hosts its share of the nodes
 /// until the run ends. Takes ownership of the sockets in `order`.
-run_end run_worker_process(run_plan& plan, const run_settings& settings,
-                           const launch_spec& order);
+/// @param events receives the events of this process's nodes; may be null
+run_end run_worker_process(const run_plan& plan, const run_settings& settings,
+                           const launch_spec& order, event_sink* events);
 
 } // namespace caps

@@ -16,10 +16,10 @@ void ensure_files_for_launch(size_t processes) {
   ensure_files(own + 6 * processes + processes * (processes + 1));
 }
 
-run_end run_processes(run_plan& plan, const run_settings& settings,
+run_end run_processes(const run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,
                       std::shared_ptr<fork_server> forkserver,
-                      run_observer& observer) {
+                      const run_services& services) {
   ensure_head_threads(settings);
   auto count = settings.processes;
   std::vector<std::string> names;
@@ -31,8 +31,8 @@ run_end run_processes(run_plan& plan, const run_settings& settings,
     {std::move(names), scenario_file, std::nullopt, std::move(forkserver)}};
   // The machine's compute threads are divided among the processes.
   all.add_local_host(count, {std::max<size_t>(1, settings.threads / count)});
-  return run_head(plan, settings, observer, all,
-                  placement::round_robin(plan.environment->nodes, count));
+  return run_head(plan, settings, services, all,
+                  placement::round_robin(plan.training.nodes, count));
 }
 
 } // namespace caps

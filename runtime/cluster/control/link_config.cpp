@@ -107,7 +107,7 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
     if (!node.device->is_cpu()
         && std::ranges::find(devices, *node.device) == devices.end())
       devices.push_back(*node.device);
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   auto drop_superseded = e.servers.empty()
                          && e.communication.mode == communication_mode::overlap
                          && e.protocol->tolerates_drops();
@@ -126,21 +126,20 @@ size_t snapshot_share_bytes_max(const run_plan& plan) {
   size_t holders = 0;
   for (const auto& x : plan.nodes)
     holders += 1 + x.out_neighbors.size();
-  return std::max(static_cast<size_t>(plan.content.recording_budget),
+  return std::max(static_cast<size_t>(plan.scenario.recording_budget),
                   vectors_max * holders * largest_payload(plan));
 }
 
 std::chrono::milliseconds transfer_allowance(const run_plan& plan) {
   constexpr int64_t bytes_per_millisecond = 12'500;
-  auto width
-    = static_cast<int64_t>(plan.environment->options.dtype().itemsize());
+  auto width = static_cast<int64_t>(plan.training.options.dtype().itemsize());
   return std::chrono::milliseconds{plan.model->layout().numel() * width
                                    / bytes_per_millisecond};
 }
 
 std::optional<std::string> transfer_timeout_warning(const run_plan& plan) {
   auto needed = transfer_allowance(plan) / 10;
-  auto timeout = plan.environment->communication.timeout;
+  auto timeout = plan.training.communication.timeout;
   if (needed <= timeout)
     return std::nullopt;
   return fmt::format(
@@ -154,7 +153,7 @@ run_identity identity_of(const run_plan& plan) {
   result.version = fmt::format("{}, wire {}", version_text(), wire_version);
   result.layout = plan.model->layout().digest();
   result.data = digest_of(plan.data);
-  for (const auto& file : plan.content.plugins)
+  for (const auto& file : plan.scenario.plugins)
     result.plugins.push_back(text_of_plugin(file));
   return result;
 }

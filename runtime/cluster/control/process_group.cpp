@@ -106,11 +106,11 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
                              settings all)
   : settings_(std::move(all)), shards_(run.parts),
     is_elastic_(plan.membership != nullptr), members_(settings_.names.size()),
-    delegate_(std::make_unique<local_delegate>(*this, plan.environment->nodes)),
+    delegate_(std::make_unique<local_delegate>(*this, plan.training.nodes)),
     plane_(settings_.network.has_value()) {
-  request_.name = plan.content.name;
+  request_.name = plan.scenario.name;
   // Hosts with private data need no permission for the head's test set.
-  auto for_hosts = plan.content;
+  auto for_hosts = plan.scenario;
   omit_test_set(for_hosts);
   request_.scenario = to_toml(for_hosts);
   request_.failure_timeout = failure_timeout_of(plan.membership.get());

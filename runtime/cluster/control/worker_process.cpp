@@ -194,6 +194,7 @@ public:
   /// Reports a failure to `over`.
   void restore(const std::string& bytes, const run_plan& plan,
                caf::actor_system& system, const std::vector<node_handle>& nodes,
+               event_sink* events,
                const std::shared_ptr<run_outcome_latch>& over,
                const std::function<void()>& on_success) {
     auto report = [this, over, on_success](const std::exception_ptr& failure) {
@@ -209,7 +210,8 @@ public:
     };
     try {
       snapshot_ = deserialize_share(bytes).state;
-      resumed_.emplace(snapshot_, plan, system).restore_nodes(nodes, report);
+      resumed_.emplace(snapshot_, plan, system)
+        .restore_nodes(nodes, events, report);
     } catch (...) {
       report(std::current_exception());
     }
@@ -226,8 +228,8 @@ private:
 
 } // namespace
 
-run_end run_worker_process(run_plan& plan, const run_settings& settings,
-                           const launch_spec& order) {
+run_end run_worker_process(const run_plan& plan, const run_settings& settings,
+                           const launch_spec& order, event_sink* events) {
   auto process = order.process;
   auto head = order.where.processes();
   // Actors, network and clocks need threads in addition to the compute threads.
@@ -235,21 +237,19 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
   shutdown_watchdog leaving;
   plan.model->reserve(settings.threads);
   real_compute compute{settings.threads};
-  plan.environment->compute = &compute;
-  if (plan.environment->states)
-    plan.environment->states = std::make_shared<file_state_store>(order.states);
+  file_state_store saved_states{order.states};
   snapshot_endpoint snapshots{process};
   std::optional<distributed_snapshot> states; // outlives the actors
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
   caf::actor_system system{config};
-  if (auto& recording = plan.environment->events) {
+  if (events != nullptr)
     states.emplace(
-      *recording, plan, system,
+      *events, plan, system,
       local_actors{order.where.nodes_of(process), nullptr,
                    std::bind_front(&snapshot_endpoint::submit, &snapshots)});
-    recording = &*states;
-  }
+  auto environment = make_node_environment(
+    plan, compute, states ? &*states : nullptr, saved_states);
   return leaving.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
     std::shared_ptr<peer_connections> peers;
@@ -263,10 +263,10 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     own.process = process;
     std::map<node_id, caf::actor> receivers;
     for (auto id : order.where.nodes_of(process)) {
-      auto& config_of_node = plan.nodes[static_cast<size_t>(id)];
+      auto config_of_node = plan.nodes[static_cast<size_t>(id)];
       // After a restart, nodes must be readmitted to the ongoing run.
       config_of_node.absent |= order.incarnation > 0;
-      auto handle = system.spawn<node>(plan.environment, config_of_node);
+      auto handle = system.spawn<node>(environment, config_of_node);
       own.nodes.push_back({id, handle});
       own.out_neighbors.push_back(config_of_node.out_neighbors);
       receivers[id] = handle;
@@ -279,7 +279,7 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
     own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
     if (plan.membership != nullptr)
       own.membership = plane->make_proxy(to_host, to_membership, head);
-    if (!plan.environment->network->is_ideal()) {
+    if (!plan.training.network->is_ideal()) {
       own.network = spawn_network_client(
         system,
         {order.incarnation, plane->make_proxy(to_network, to_network, head),
@@ -291,9 +291,9 @@ run_end run_worker_process(run_plan& plan, const run_settings& settings,
       return plane->make_proxy(from, to, where.process_of(to));
     };
     own.restore
-      = [&, over, nodes = own.nodes](const std::string& bytes,
-                                     const std::function<void()>& on_success) {
-          snapshots.restore(bytes, plan, system, nodes, over, on_success);
+      = [&, over, nodes = own.nodes, sink = environment->events](
+          const std::string& bytes, const std::function<void()>& on_success) {
+          snapshots.restore(bytes, plan, system, nodes, sink, over, on_success);
         };
     snapshots.connect(own.hub);
     process_joined hello{process, getpid(), identity_of(plan)};

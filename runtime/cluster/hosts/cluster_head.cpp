@@ -38,7 +38,7 @@ std::string reachable_name(const std::string& address) {
 
 std::set<node_id> servers_of(const run_plan& plan) {
   std::set<node_id> result;
-  for (const auto& x : plan.environment->servers)
+  for (const auto& x : plan.training.servers)
     result.insert(x.server);
   return result;
 }
@@ -162,7 +162,7 @@ private:
       if (host != nullptr && !all[i].gpus)
         all[i].gpus = host->gpus;
     }
-    return place_nodes(all, plan_.environment->nodes, servers_of(plan_));
+    return place_nodes(all, plan_.training.nodes, servers_of(plan_));
   }
 
   /// Describes the hosts without which the run cannot start; empty if none.
@@ -207,24 +207,24 @@ private:
 } // namespace
 
 void check_placement(const run_plan& plan, const hosts_file& hosts) {
-  place_nodes(hosts.all(), plan.environment->nodes, servers_of(plan));
+  place_nodes(hosts.all(), plan.training.nodes, servers_of(plan));
   if (!hosts.late_hosts_key.empty() && plan.membership == nullptr)
     throw input_error(hosts.late_hosts_key
                       + ": starting without a host requires "
                         "membership.elastic = true");
 }
 
-run_end run_on_hosts(run_plan& plan, const run_settings& settings,
+run_end run_on_hosts(const run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,
-                     run_observer& observer, memory_meter& memory,
+                     const run_services& services, memory_meter& memory,
                      const std::function<nlohmann::json()>& status,
                      const std::function<void(launch_spec)>& on_unused) {
   ensure_head_threads(settings);
   cluster_launcher all{plan, settings, hosts, scenario_file, memory, status};
   if (settings.setup != nullptr)
     settings.setup->begin("waiting for the hosts");
-  auto end = run_head(plan, settings, observer, all.group(), all.gather());
+  auto end = run_head(plan, settings, services, all.group(), all.gather());
   std::ranges::for_each(all.group().unlaunched(), on_unused);
   return end;
 }

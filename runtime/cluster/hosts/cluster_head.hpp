@@ -25,10 +25,10 @@ void check_placement(const run_plan& plan, const hosts_file& hosts);
 /// @param on_unused called after the run for each process whose host never
 ///   joined
 /// @throws error if a host does not join in time
-run_end run_on_hosts(run_plan& plan, const run_settings& settings,
+run_end run_on_hosts(const run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,
                      const std::filesystem::path& scenario_file,
-                     run_observer& observer, memory_meter& memory,
+                     const run_services& services, memory_meter& memory,
                      const std::function<nlohmann::json()>& status,
                      const std::function<void(launch_spec)>& on_unused);
 

@@ -129,7 +129,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   auto state_changes = static_cast<size_t>(std::ranges::count_if(
     all, [](const analyzed_race& x) { return x.pair.changes_state; }));
   auto left = std::min(state_changes, static_cast<size_t>(options.simulations));
-  if (left > 0 && plan.content.clock == "real") {
+  if (left > 0 && plan.scenario.clock == "real") {
     scratch_directory times;
     plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
                                 &setup);

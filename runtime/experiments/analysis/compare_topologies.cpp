@@ -63,7 +63,7 @@ graph graph_of(const std::string& kind, const topology_options& options,
     fmt::format("topology.kind=\"{}\"", kind)};
   settings.insert(settings.end(), options.settings.begin(),
                   options.settings.end());
-  auto x = parse_scenario("", "the command line", settings, known).content;
+  auto x = parse_scenario("", "the command line", settings, known).scenario;
   auto seed = static_cast<uint64_t>(options.seed.value_or(x.seed));
   random_stream stream{seed, no_node, "topology"};
   return x.topology.factory()->make(x.nodes, stream);

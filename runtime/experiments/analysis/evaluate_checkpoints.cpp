@@ -97,12 +97,12 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
     = options.scenario.empty()
         ? load_recorded(text_of_file(scenario), scenario.string(), known)
         : load_scenario(scenario, {}, known);
-  loaded.content.compute_on_cpu();
+  loaded.scenario.compute_on_cpu();
   // The files of one command share a process, and thus its kernels.
-  loaded.content.cpu_kernels = "native";
+  loaded.scenario.cpu_kernels = "native";
   if (saved_preprocessing(weights.string()) != nullptr) {
-    loaded.content.init_from = weights.string();
-    loaded.content.init_from_digest = {};
+    loaded.scenario.init_from = weights.string();
+    loaded.scenario.init_from_digest = {};
   }
   checkpoint_eval_context result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;
@@ -118,14 +118,14 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   } else {
     result.samples.data = plan.data.train;
     if (options.split == "validation") {
-      result.samples.indices = plan.validation;
+      result.samples.indices = plan.validation_samples;
     } else {
       result.samples.indices.resize(
         static_cast<size_t>(plan.data.train->size()));
       std::iota(result.samples.indices.begin(), result.samples.indices.end(),
                 0);
       std::erase_if(result.samples.indices, [&](int64_t i) {
-        return std::ranges::binary_search(plan.validation, i);
+        return std::ranges::binary_search(plan.validation_samples, i);
       });
     }
   }
@@ -150,7 +150,7 @@ evaluated_checkpoint measure(const fs::path& file,
                              const evaluate_options& options) {
   const auto& plan = by.plan;
   const auto& model = *plan.model;
-  auto like = plan.environment->options.device(at::kCPU);
+  auto like = plan.training.options.device(at::kCPU);
   auto weights = at::zeros({model.layout().numel()}, like);
   auto buffers = at::zeros({model.layout().buffer_numel()}, like);
   auto contents = read_safetensors(file);
@@ -158,7 +158,7 @@ evaluated_checkpoint measure(const fs::path& file,
   auto chunks = evaluation_chunks(by.samples.indices,
                                   options.batch_size > 0
                                     ? options.batch_size
-                                    : plan.content.evaluation_batch_size);
+                                    : plan.scenario.evaluation_batch_size);
   auto sum_of = [&](int64_t top) {
     std::vector<evaluation_sum> parts(chunks.size());
     run_jobs(
@@ -183,7 +183,7 @@ evaluated_checkpoint measure(const fs::path& file,
   result.samples = std::ssize(by.samples.indices);
   result.found = to_evaluation(sum, by.samples.data->shape());
   // Infinite initial values are legitimate, unless they came from this file.
-  auto has_finite_buffers = plan.content.init_from == file.string()
+  auto has_finite_buffers = plan.scenario.init_from == file.string()
                               ? buffers.isfinite().all().item<bool>()
                               : buffers_are_finite(model, buffers);
   if (!weights.isfinite().all().item<bool>())

@@ -99,7 +99,7 @@ exit_code verify_replay(const replay_options& options,
         ? check_replay(file, plan, settings)
         : check_resumed_replay(file, plan, settings, options.resume_at);
   print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
-        plan.content.clock, human_seconds(all.seconds()), report.text());
+        plan.scenario.clock, human_seconds(all.seconds()), report.text());
   if (differs && report.first)
     print("{}\n", *differs);
   flush_standard_output();

@@ -64,9 +64,9 @@ json_object json_of(const calibration& all) {
     table[std::string{name_of(x.key)}] = value_text(x);
     result["status"][key_of(all, x)] = words_for(x.status).json;
   }
-  result["network"]["packet_loss"] = all.content.network.packet_loss;
+  result["network"]["packet_loss"] = all.scenario.network.packet_loss;
   result["network"]["congestion_control"]
-    = all.content.network.congestion_control;
+    = all.scenario.network.congestion_control;
   result["messages"] = all.messages;
   result["error"] = json_number(all.network.error);
   result["notes"] = all.notes;
@@ -91,8 +91,8 @@ void print_calibration(const fs::path& recording, const calibration& all) {
     print("{:26} {:13} {}\n", key_of(all, x), value_text(x),
           words_for(x.status).text);
   print("{:26} {:<13} given, with {}\n", "network.packet_loss",
-        all.content.network.packet_loss,
-        all.content.network.congestion_control);
+        all.scenario.network.packet_loss,
+        all.scenario.network.congestion_control);
   if (all.network.error)
     print("residual error: {:.1f} % of the delay, over {} messages\n",
           100 * *all.network.error, all.messages);
@@ -157,7 +157,7 @@ exit_code calibrate_run(const calibrate_options& options,
   auto result = calibrate(file, scenario_to_calibrate(file, options, known),
                           options.settings, options.pooled);
   if (!options.out.empty())
-    write_scenario(result.content, options.out, options.recording);
+    write_scenario(result.scenario, options.out, options.recording);
   if (options.json) {
     auto json = json_of(result);
     if (!options.out.empty())

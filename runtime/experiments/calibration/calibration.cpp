@@ -154,8 +154,8 @@ std::vector<std::string> notes_on(recording_file& file, const scenario& run,
 
 calibration calibrate(recording_file& file, loaded_scenario run,
                       const std::vector<std::string>& settings, bool pooled) {
-  calibration result{std::move(run.content)};
-  auto& x = result.content;
+  calibration result{std::move(run.scenario)};
+  auto& x = result.scenario;
   auto nodes = x.nodes + x.protocol.factory()->servers().servers;
   if (nodes != std::ssize(file.nodes()))
     throw data_error(

@@ -12,7 +12,7 @@ namespace caps {
 
 struct calibration {
   /// The recorded scenario on the virtual clock, with the fitted values.
-  scenario content;
+  caps::scenario scenario;
   run_throughput throughput{};
   compute_fit compute{};
   network_fit network{};

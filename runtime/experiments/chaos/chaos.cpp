@@ -95,7 +95,7 @@ public:
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, known);
     normalize_scenario(loaded);
-    auto& x = loaded.content;
+    auto& x = loaded.scenario;
     auto communication = plan_communication(x, loaded.places).second;
     text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));
     auto baseline = plan_with({}, options.first_seed);

@@ -31,7 +31,7 @@ class invariant_checker final : public event_sink, public run_observer {
 public:
   invariant_checker(const run_plan& plan, const chaos_limits& limits)
     : plan_(plan), limits_(limits),
-      server_updates_(2 * plan.content.protocol.factory()->local_steps() - 1),
+      server_updates_(2 * plan.scenario.protocol.factory()->local_steps() - 1),
       steps_(plan.nodes.size()) {}
 
   std::atomic<bool>& interrupted() noexcept { return interrupted_; }
@@ -100,7 +100,7 @@ private:
       return server_updates_;
     if (role == node_role::peer || result_.views == 0)
       return 1;
-    auto workers = plan_.nodes.size() - plan_.environment->servers.size();
+    auto workers = plan_.nodes.size() - plan_.training.servers.size();
     auto furthest = std::ranges::max(std::span{steps_}.first(workers));
     return furthest + 1 - steps_[static_cast<size_t>(node)];
   }
@@ -123,7 +123,7 @@ private:
   }
 
   void check_step_counts() {
-    const auto& nodes = *plan_.environment;
+    const auto& nodes = plan_.training;
     // A server's step count depends on which workers were available.
     if (!nodes.servers.empty() && plan_.membership != nullptr)
       return;
@@ -177,14 +177,13 @@ private:
 
 } // namespace
 
-chaos_result run_with_invariant_checks(run_plan& plan, size_t threads,
+chaos_result run_with_invariant_checks(const run_plan& plan, size_t threads,
                                        const chaos_limits& limits) {
   invariant_checker watch{plan, limits};
-  plan.environment->events = &watch;
   run_settings how;
   how.threads = threads;
   how.interrupted = &watch.interrupted();
-  run_virtual(plan, how, watch);
+  run_virtual(plan, how, {watch, &watch});
   return watch.conclude();
 }
 

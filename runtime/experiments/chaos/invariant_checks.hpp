@@ -40,7 +40,7 @@ struct chaos_limits {
 ///   updates.
 /// - The final consensus distance is at most ten times the larger of its value
 ///   at the last view change and its fault-free maximum.
-chaos_result run_with_invariant_checks(run_plan& plan, size_t threads,
+chaos_result run_with_invariant_checks(const run_plan& plan, size_t threads,
                                        const chaos_limits& limits);
 
 } // namespace caps

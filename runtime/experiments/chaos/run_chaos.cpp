@@ -104,7 +104,7 @@ exit_code run_chaos(const chaos_test_options& options,
                     const components& known) {
   const auto& interrupted = watch_interrupts(true);
   auto loaded = load_scenario(options.scenario, options.settings, known);
-  select_kernels_for(loaded.content);
+  select_kernels_for(loaded.scenario);
   deprecation_printer{options.quiet}.print(loaded);
   chaos_options wanted = options;
   wanted.interrupted = &interrupted;

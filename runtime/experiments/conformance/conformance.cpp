@@ -77,8 +77,8 @@ public:
     choose_round();
     auto plan = make_plan(scenario_with({}));
     nodes_ = plan.nodes.size();
-    auto factory = plan.content.protocol.factory();
-    used_ = factory->uses(plan.environment->communication);
+    auto factory = plan.scenario.protocol.factory();
+    used_ = factory->uses(plan.training.communication);
     steps_between_averages_ = factory->local_steps() * rounds_to_send_all(plan);
     check_options();
     ends("ideal links", "ideal", {});
@@ -139,7 +139,7 @@ private:
                               size_t threads = 1, size_t processes = 1) const {
     auto loaded = scenario_with(more);
     normalize_scenario(loaded);
-    auto& scenario = loaded.content;
+    auto& scenario = loaded.scenario;
     scenario.name = name;
     auto file = options_.folder / (name + ".toml");
     auto out = threads > 1 ? fmt::format("{}-{}-threads", name, threads) : name;
@@ -273,7 +273,7 @@ private:
   /// message carries only a subset.
   static int64_t rounds_to_send_all(const run_plan& plan) {
     auto setting = setting_of(plan, plan.nodes.front(), 0);
-    auto cost = plan.content.protocol.factory()->cost(setting);
+    auto cost = plan.scenario.protocol.factory()->cost(setting);
     if (cost.vectors <= 0 || cost.vectors >= cost.messages)
       return 1;
     // A message carries at least one parameter.
@@ -333,7 +333,7 @@ private:
     double messages = 0, vectors = 0, round_messages = 0, round_vectors = 0;
     for (const auto& node : plan.nodes) {
       auto cost
-        = plan.content.protocol.factory()->cost(setting_of(plan, node, 0));
+        = plan.scenario.protocol.factory()->cost(setting_of(plan, node, 0));
       auto count = static_cast<double>(steps / cost.steps);
       messages += cost.messages * count;
       vectors += cost.vectors * count;

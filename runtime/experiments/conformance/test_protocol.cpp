@@ -48,7 +48,7 @@ void select_kernels(std::vector<std::string> settings,
     return !x.starts_with("cpu_kernels") && !x.starts_with("intra_op_threads");
   });
   select_kernels_for(
-    parse_scenario("", "the command line", settings, known).content);
+    parse_scenario("", "the command line", settings, known).scenario);
 }
 
 } // namespace

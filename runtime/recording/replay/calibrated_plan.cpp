@@ -98,7 +98,7 @@ run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
                               const components& known, setup_phase* setup) {
   auto calibrated
-    = with_traces(std::move(original.content), measure_run(file), times);
+    = with_traces(std::move(original.scenario), measure_run(file), times);
   auto loaded
     = load_recorded(to_toml(calibrated), "the calibrated scenario", known);
   auto result = make_plan(std::move(loaded), setup);

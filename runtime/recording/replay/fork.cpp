@@ -139,7 +139,7 @@ fork_point find_fork_point(recording_file& file, const run_plan& plan,
 int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   if (!e.protocol->forms_ring()
       || std::ranges::none_of(settings, changes_update_rule))
     return at;
@@ -160,19 +160,24 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
 }
 
 std::vector<scenario_change>
-prepare_fork(recording_file& file, run_plan& plan, int64_t after,
-             const std::vector<std::string>& settings,
-             const components& known) {
+fork_changes(recording_file& file, int64_t after,
+             const std::vector<std::string>& settings) {
   auto result = changes_of(file);
   std::erase_if(result,
                 [&](const scenario_change& x) { return x.after > after; });
   if (!settings.empty())
     result.push_back({after, with_pinned_matrix(settings)});
-  plan.changes.reset();
-  if (!result.empty())
-    plan.changes
-      = std::make_shared<change_schedule>(to_toml(plan.content), result, known);
   return result;
+}
+
+run_plan with_changes(run_plan plan,
+                      const std::vector<scenario_change>& changes,
+                      const components& known) {
+  plan.changes.reset();
+  if (!changes.empty())
+    plan.changes = std::make_shared<change_schedule>(to_toml(plan.scenario),
+                                                     changes, known);
+  return plan;
 }
 
 } // namespace caps

@@ -60,12 +60,17 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings);
 
-/// Schedules `settings` to take effect after event `after`. Returns all changes
-/// of the new run, including those inherited from the recording.
+/// Returns all scenario changes of a fork after event `after`: those inherited
+/// from the recording, then `settings`.
+std::vector<scenario_change>
+fork_changes(recording_file& file, int64_t after,
+             const std::vector<std::string>& settings);
+
+/// Returns `plan` with `changes` in place of its own.
 /// @param plan the plan of the recorded run, or of its calibrated simulation
 /// @throws input_error if a setting cannot change during a run
-std::vector<scenario_change>
-prepare_fork(recording_file& file, run_plan& plan, int64_t after,
-             const std::vector<std::string>& settings, const components& known);
+[[nodiscard]] run_plan with_changes(run_plan plan,
+                                    const std::vector<scenario_change>& changes,
+                                    const components& known);
 
 } // namespace caps

@@ -101,12 +101,9 @@ bool compare_orders(race& x, const rerun::snapshot& before,
 }
 
 /// Returns the node's next `gradients` batch losses after the race.
-std::vector<double> losses_after(recording_file& file, run_plan plan,
+std::vector<double> losses_after(recording_file& file, const run_plan& plan,
                                  const race& x, bool swapped, int64_t gradients,
                                  const run_settings& settings) {
-  // Copy the environment so that scenario changes do not leak into the other
-  // run.
-  plan.environment = std::make_shared<node_environment>(*plan.environment);
   auto events = ordered_race_events(x, swapped);
   replay_spec spec{.order_until = x.first.sequence - 1,
                    .extra_events = {events.begin(), events.end()}};
@@ -143,7 +140,7 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
     if (before == nullptr)
       throw input_error(fmt::format(
         "cannot snapshot protocol '{}': it does not implement visit_state",
-        plan.content.protocol.name()));
+        plan.scenario.protocol.name()));
     if (compare_orders(x, *before, plan, settings.threads, inputs))
       result.push_back(std::move(x));
   }

@@ -42,7 +42,8 @@ run_plan plan_of(recording_file& file, const components& known,
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
   auto plan = plan_without_events_of(file, known, setup);
-  load_all_node_data(plan);
+  for (auto& text : load_all_node_data(plan))
+    plan.warnings.push_back(std::move(text));
   return plan;
 }
 
@@ -57,8 +58,8 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
   // The scenario may resolve differently on this host. Check the node count
   // first, so that a crafted file cannot trigger planning for nodes that never
   // existed.
-  auto nodes = loaded.content.nodes
-               + loaded.content.protocol.factory()->servers().servers;
+  auto nodes = loaded.scenario.nodes
+               + loaded.scenario.protocol.factory()->servers().servers;
   if (static_cast<int64_t>(file.nodes().size()) != nodes)
     throw input_error(fmt::format(
       "{}: the recording has {} nodes, but its scenario yields {} on this host",

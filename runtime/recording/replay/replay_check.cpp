@@ -85,7 +85,7 @@ private:
   stored_snapshot recorded_;
 };
 
-replay_report check_by_simulation(recording_file& file, run_plan& plan,
+replay_report check_by_simulation(recording_file& file, const run_plan& plan,
                                   const run_settings& settings) {
   replay_report result;
   tensor_search search{file, plan};
@@ -118,7 +118,7 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
   if (state == nullptr)
     throw input_error(fmt::format(
       "cannot snapshot protocol '{}': it does not implement visit_state",
-      plan.content.protocol.name()));
+      plan.scenario.protocol.name()));
   return std::make_unique<rerun>(plan, threads, load_rerun_inputs(file, plan),
                                  *state);
 }
@@ -274,7 +274,7 @@ bool is_simulation(recording_file& file, const run_plan& plan) {
   // Only the nodes can follow the real-clock prefix of a fork.
   auto has_real_membership
     = plan.membership != nullptr && replay_prefix_length(file) > 0;
-  return plan.content.clock == "virtual" && !has_real_membership
+  return plan.scenario.clock == "virtual" && !has_real_membership
          && !was_interrupted(file) && !last_gap(file)
          && failed_events_of(file).empty();
 }
@@ -324,7 +324,7 @@ std::string replay_report::text() const {
   return result;
 }
 
-replay_report check_replay(recording_file& file, run_plan& plan,
+replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings) {
   reject_shard(file);
   return with_early_end(

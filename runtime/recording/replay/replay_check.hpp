@@ -53,7 +53,7 @@ struct replay_report {
 /// @param plan the plan of the recorded run
 /// @throws error with `exit_code::interrupted` if canceled
 /// @throws input_error if the file is a shard
-replay_report check_replay(recording_file& file, run_plan& plan,
+replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings);
 
 /// Like `check_replay` in recorded order, but snapshots all nodes after event

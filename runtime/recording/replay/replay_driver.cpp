@@ -8,16 +8,13 @@
 
 namespace caps {
 
-replay_driver::replay_driver(node_environment& environment,
-                             std::shared_ptr<const change_schedule> changes,
+replay_driver::replay_driver(std::shared_ptr<const change_schedule> changes,
                              options how)
-  : environment_(environment), previous_sink_(environment.events),
-    changes_(std::move(changes)), options_(std::move(how)) {
-  environment_.events = this;
-}
+  : changes_(std::move(changes)), options_(std::move(how)) {}
 
-replay_driver::~replay_driver() {
-  environment_.events = previous_sink_;
+void replay_driver::attach(node_environment& environment) {
+  environment_ = &environment;
+  environment.events = this;
 }
 
 compute_service& replay_driver::wrap_compute(compute_service& inner) {
@@ -27,8 +24,8 @@ compute_service& replay_driver::wrap_compute(compute_service& inner) {
 
 void replay_driver::seek(int64_t sequence) {
   position_ = sequence;
-  if (changes_)
-    changes_->up_to(position_, environment_);
+  if (changes_ && environment_ != nullptr)
+    changes_->up_to(position_, *environment_);
 }
 
 std::optional<divergence>
@@ -70,7 +67,7 @@ void replay_driver::end(const event_end& x) {
   if (options_.recorder != nullptr)
     options_.recorder->end(x);
   if (changes_)
-    changes_->after(x.ticket.sequence, environment_);
+    changes_->after(x.ticket.sequence, *environment_);
   if (auto recorded = std::exchange(expected_, std::nullopt))
     outcome_ = compare_event(*recorded, x);
   if (options_.on_event)

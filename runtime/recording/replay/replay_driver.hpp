@@ -32,15 +32,15 @@ public:
     std::function<void(const event_end&)> on_event{};
   };
 
-  /// Replaces the event sink of `environment` until destruction.
   /// @param changes may be null
-  replay_driver(node_environment& environment,
-                std::shared_ptr<const change_schedule> changes, options how);
-
-  ~replay_driver() override;
+  replay_driver(std::shared_ptr<const change_schedule> changes, options how);
 
   replay_driver(const replay_driver&) = delete;
   replay_driver& operator=(const replay_driver&) = delete;
+
+  /// Becomes the event sink of `environment`, and applies scenario changes to
+  /// it from now on. Call once, before the nodes are spawned.
+  void attach(node_environment& environment);
 
   /// Returns the compute service that the nodes must use if `hold` is called.
   compute_service& wrap_compute(compute_service& inner);
@@ -49,6 +49,7 @@ public:
   int64_t position() const noexcept { return position_; }
 
   /// Continues after event `sequence`, for nodes restored from a snapshot.
+  /// Applies the earlier changes if an environment is attached.
   void seek(int64_t sequence);
 
   /// Starts holding back all deliveries.
@@ -90,8 +91,7 @@ private:
                                const cost& step_cost) override;
   compute_pool& pool() override { return compute_->pool(); }
 
-  node_environment& environment_;
-  event_sink* previous_sink_;
+  node_environment* environment_ = nullptr;
   std::shared_ptr<const change_schedule> changes_;
   options options_;
   compute_service* compute_ = nullptr;

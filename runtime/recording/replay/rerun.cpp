@@ -6,6 +6,7 @@
 #include "actors/observation/start_sequence.hpp"
 #include "messages/actors.hpp"
 #include "models/io/state_archive.hpp"
+#include "runtime/engine/cluster.hpp"
 #include "runtime/engine/sim_snapshotter.hpp"
 #include "runtime/engine/virtual_compute.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
@@ -35,7 +36,7 @@ caf::behavior discarding_actor(caf::event_based_actor* self) {
 caf::actor_system_config& configured(caf::actor_system_config& config,
                                      const run_plan& plan) {
   add_messages(config);
-  plan.content.messages.configure(config);
+  plan.scenario.messages.configure(config);
   virtual_scheduler::configure(config);
   return config;
 }
@@ -64,15 +65,13 @@ public:
 class rerun::impl {
 public:
   impl(const run_plan& plan, size_t threads, rerun_inputs inputs)
-    : compute_(threads),
-      environment_(std::make_shared<node_environment>(*plan.environment)),
-      driver_(*environment_, plan.changes, {}),
+    : compute_(threads), driver_(plan.changes, {}),
+      environment_(make_node_environment(plan, driver_.wrap_compute(compute_),
+                                         nullptr, saved_states_)),
       system_(configured(config_, plan)),
       scheduler_(*virtual_scheduler::of(system_)) {
     driver_.hold(std::move(inputs));
-    environment_->compute = &driver_.wrap_compute(compute_);
-    if (environment_->states) // do not share saved states with other runs
-      environment_->states = std::make_shared<memory_state_store>();
+    driver_.attach(*environment_);
     spawn(plan);
   }
 
@@ -220,8 +219,9 @@ private:
   }
 
   virtual_compute compute_;
-  std::shared_ptr<node_environment> environment_;
+  memory_state_store saved_states_;
   replay_driver driver_;
+  std::shared_ptr<node_environment> environment_;
   caf::actor_system_config config_;
   caf::actor_system system_;
   virtual_scheduler& scheduler_;

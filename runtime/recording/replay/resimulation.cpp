@@ -11,18 +11,18 @@
 
 namespace caps {
 
-resimulation::resimulation(recording_file& file, run_plan& plan,
+resimulation::resimulation(recording_file& file, const run_plan& plan,
                            run_settings settings, replay_spec spec)
   : file_(file), plan_(plan), settings_(std::move(settings)),
     spec_(std::move(spec)),
     matched_(settings_.from != nullptr ? settings_.from->position : 0),
     rows_(file, matched_ + 1) {}
 
-run_end resimulation::run(run_observer& observer) {
+run_end resimulation::run(const run_services& services) {
   is_done_ = [this](const event_end&) { return divergence_.has_value(); };
   run_end result;
   try {
-    result = execute(observer, plan_.environment->events);
+    result = execute(plan_, services);
   } catch (const input_error& e) {
     if (settings_.from == nullptr)
       throw;
@@ -38,10 +38,11 @@ run_end resimulation::run(run_observer& observer) {
 void resimulation::run_until(stop_condition is_done) {
   is_done_ = std::move(is_done);
   // Evaluation does not affect the events, so skip it.
-  plan_.data.test = nullptr;
-  plan_.validation.clear();
+  auto plan = plan_;
+  plan.data.test = nullptr;
+  plan.validation_samples.clear();
   null_observer no_outputs;
-  execute(no_outputs, nullptr);
+  execute(plan, {no_outputs});
   throw_if_interrupted(settings_.interrupted);
   event_row missing;
   if (!stop_ && !divergence_ && matched_ < spec_.compare_until
@@ -50,12 +51,12 @@ void resimulation::run_until(stop_condition is_done) {
       = divergence{missing, std::nullopt, {"the run ends before this event"}};
 }
 
-run_end resimulation::execute(run_observer& observer, event_sink* recorder) {
-  auto snapshots = intervals_of(plan_).snapshots;
-  replay_driver driver{
-    *plan_.environment,
-    plan_.changes,
-    {recorder, snapshots, std::bind_front(&resimulation::on_event, this)}};
+run_end resimulation::execute(const run_plan& plan,
+                              const run_services& services) {
+  auto snapshots = intervals_of(plan).snapshots;
+  replay_driver driver{plan.changes,
+                       {services.events, snapshots,
+                        std::bind_front(&resimulation::on_event, this)}};
   if (settings_.from != nullptr)
     driver.seek(settings_.from->position);
   std::optional<replay_prefix> prefix;
@@ -64,8 +65,10 @@ run_end resimulation::execute(run_observer& observer, event_sink* recorder) {
                    spec_.extra_events);
   auto settings = settings_;
   settings.interrupted = &stop_;
-  settings.sequencer = prefix ? &*prefix : nullptr;
-  return run_virtual(plan_, settings, observer);
+  // The driver takes the place of the event sink and forwards to it.
+  return run_virtual(plan, settings, {services.observer},
+                     {prefix ? &*prefix : nullptr,
+                      std::bind_front(&replay_driver::attach, &driver)});
 }
 
 rerun_inputs resimulation::prefix_inputs() const {

@@ -37,16 +37,16 @@ public:
 
   /// Starts at the run snapshot `settings.from`, if any. `file` and `plan` must
   /// outlive this object.
-  resimulation(recording_file& file, run_plan& plan, run_settings settings,
-               replay_spec spec);
+  resimulation(recording_file& file, const run_plan& plan,
+               run_settings settings, replay_spec spec);
 
-  /// Runs to the end and forwards all events to the plan's event sink, if any.
+  /// Runs to the end.
   /// @throws error if the run diverges from the recording
   /// @throws input_error if the run snapshot does not match the plan
-  run_end run(run_observer& observer);
+  run_end run(const run_services& services);
 
   /// Runs without outputs until `is_done` holds or the run ends, even past a
-  /// divergence. Removes the evaluation data from the plan.
+  /// divergence. Skips evaluation.
   /// @throws error with `exit_code::interrupted` if canceled
   void run_until(stop_condition is_done);
 
@@ -58,13 +58,13 @@ public:
   }
 
 private:
-  run_end execute(run_observer& observer, event_sink* recorder);
+  run_end execute(const run_plan& plan, const run_services& services);
   rerun_inputs prefix_inputs() const;
   void on_event(const event_end& x);
   void compare(const event_end& x);
 
   recording_file& file_;
-  run_plan& plan_;
+  const run_plan& plan_;
   run_settings settings_;
   replay_spec spec_;
   std::atomic<int64_t> matched_;

@@ -12,18 +12,15 @@
 
 namespace caps {
 
-namespace {
-
-/// Returns the last event before a node starts its final rounds.
 int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
-  const auto& e = *plan.environment;
+  const auto& e = plan.training;
   // Local-update protocols shorten or merge their last two rounds. Peers that
   // do not wait suspend failure detection for the last eight.
   auto rounds = e.communication.mode == communication_mode::sync ? 3 : 9;
   auto step = e.steps_total() - rounds * e.communication.schedule->round();
   query first{file, "SELECT min(sequence) FROM event WHERE node_step >= CASE "
                     "WHEN destination < ? THEN ? ELSE ? END"};
-  first.bind(plan.content.nodes);
+  first.bind(plan.scenario.nodes);
   // The local steps of federated clients say nothing about the round.
   first.bind(e.unit == progress_unit::round
                ? std::numeric_limits<int64_t>::max()
@@ -32,8 +29,6 @@ int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
   auto found = first.next() ? first.integer(0) : std::nullopt;
   return found ? *found - 1 : file.last();
 }
-
-} // namespace
 
 std::vector<std::string>
 take_length_settings(std::vector<std::string>& settings) {
@@ -48,28 +43,26 @@ take_length_settings(std::vector<std::string>& settings) {
   return result;
 }
 
-int64_t extend_run(recording_file& file, run_plan& plan,
-                   const std::vector<std::string>& settings,
-                   const components& known) {
+run_plan extended_plan(recording_file& file, const run_plan& plan,
+                       const std::vector<std::string>& settings,
+                       const components& known) {
   auto path = file.path().string();
-  auto is_federated = plan.content.unit() == progress_unit::round;
+  auto is_federated = plan.scenario.unit() == progress_unit::round;
   auto length = is_federated ? &scenario::rounds : &scenario::steps;
   auto unit = is_federated ? "rounds" : "steps";
-  if (plan.content.*length == 0)
+  if (plan.scenario.*length == 0)
     throw input_error(fmt::format(
       "--set training.{}: cannot extend {}, whose length was set by "
       "training.epochs; start a new run from its weights with model.init_from",
       unit, path));
   auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
                                         path + " (scenario)", settings, known);
-  if (loaded.content.*length < plan.content.*length)
+  if (loaded.scenario.*length < plan.scenario.*length)
     throw input_error(fmt::format(
       "--set training.{0}: cannot shorten {1}; use at least its {2} {0}", unit,
-      path, plan.content.*length));
-  auto result = last_before_final_rounds(file, plan);
-  auto changes = plan.changes;
-  plan = make_plan(std::move(loaded));
-  plan.changes = std::move(changes);
+      path, plan.scenario.*length));
+  auto result = make_plan(std::move(loaded));
+  result.changes = plan.changes;
   return result;
 }
 

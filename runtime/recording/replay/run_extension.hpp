@@ -19,13 +19,17 @@ namespace caps {
 std::vector<std::string>
 take_length_settings(std::vector<std::string>& settings);
 
-/// Replaces the plan of a recorded run by one with `settings` from
+/// Returns the last recorded event that a greater length cannot affect: the one
+/// before a node starts its final rounds.
+/// @param plan the plan of the recorded run
+int64_t last_before_final_rounds(recording_file& file, const run_plan& plan);
+
+/// Returns the plan of a recorded run with `settings` from
 /// `take_length_settings`.
-/// @returns the last recorded event that the new length cannot affect
 /// @throws input_error unless the run has `training.steps` and the new value is
 ///   at least as large
-int64_t extend_run(recording_file& file, run_plan& plan,
-                   const std::vector<std::string>& settings,
-                   const components& known);
+run_plan extended_plan(recording_file& file, const run_plan& plan,
+                       const std::vector<std::string>& settings,
+                       const components& known);
 
 } // namespace caps

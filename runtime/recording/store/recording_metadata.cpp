@@ -49,16 +49,16 @@ std::string_view role_text(node_role role) {
 
 } // namespace
 
-recording_metadata recording_metadata_of(run_plan& plan) {
+recording_metadata recording_metadata_of(const run_plan& plan) {
   recording_metadata result;
   auto& meta = result.meta;
-  const auto& x = plan.content;
+  const auto& x = plan.scenario;
   meta["schema"] = std::to_string(recording_version);
   meta["state_format"] = run_state_format;
   meta["version"] = version_text();
   meta["arithmetic"] = current_cpu_kernels().json();
   meta["numerics"] = numerics_revision;
-  meta["scenario"] = to_toml(plan.content);
+  meta["scenario"] = to_toml(plan.scenario);
   meta["scenario_name"] = x.name;
   meta["seed"] = std::to_string(x.seed);
   meta["clock"] = x.clock;

@@ -6,6 +6,6 @@
 namespace caps {
 
 /// Builds the initial `meta` and `node` rows for a recording of `plan`.
-recording_metadata recording_metadata_of(run_plan& plan);
+recording_metadata recording_metadata_of(const run_plan& plan);
 
 } // namespace caps

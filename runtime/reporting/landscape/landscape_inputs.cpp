@@ -27,7 +27,7 @@ constexpr int64_t trajectory_points_max = 400;
 
 std::vector<int64_t> training_samples(const run_plan& plan) {
   std::set<int64_t> all;
-  for (const auto& shard : plan.shard_of_node)
+  for (const auto& shard : plan.node_shards)
     all.insert(shard.begin(), shard.end());
   return {all.begin(), all.end()};
 }
@@ -90,7 +90,7 @@ private:
           = path.name.empty() ? name : fmt::format("{}, {}", name, path.name);
       else if (path.name.empty())
         path.name
-          = plan.environment->servers.empty() ? "mean of all nodes" : "server";
+          = plan.training.servers.empty() ? "mean of all nodes" : "server";
       // Convert to a common dtype.
       for (auto& point : path.points)
         point.weights = point.weights.to(result_.origin.scalar_type());
@@ -102,7 +102,7 @@ private:
     first_ = x.run().source;
     result_.title = x.run().name;
     result_.model = plan.model;
-    result_.batch_size = plan.content.evaluation_batch_size;
+    result_.batch_size = plan.scenario.evaluation_batch_size;
     if (how_.samples == landscape_samples::test) {
       auto test = test_samples(plan);
       result_.data = test.data;
@@ -123,7 +123,7 @@ private:
     std::vector<at::Tensor> ends;
     for (const auto& path : run_trajectories)
       ends.push_back(path.points.back().weights);
-    auto type = plan.environment->options.dtype();
+    auto type = plan.training.options.dtype();
     if (ends.size() == 1)
       result_.origin = ends.front();
     else if (!ends.empty())

@@ -70,7 +70,7 @@ public:
 
   std::vector<trajectory> read(const trajectory_choice& whose,
                                size_t points_max) {
-    const auto& servers = plan_.environment->servers;
+    const auto& servers = plan_.training.servers;
     if (!servers.empty()) {
       std::vector<node_id> all;
       for (const auto& x : servers)
@@ -148,7 +148,7 @@ private:
       vectors.push_back(read_vector(file_, x.id));
       result.step = std::max(result.step, x.step);
     }
-    auto shared = !plan_.environment->servers.empty();
+    auto shared = !plan_.training.servers.empty();
     if (!shared)
       for (const auto& x : vectors)
         check(x);
@@ -156,7 +156,7 @@ private:
                      : shared            ? at::cat(vectors)
                                          : mean_of(vectors);
     check(result.weights);
-    result.weights = result.weights.to(plan_.environment->options.dtype());
+    result.weights = result.weights.to(plan_.training.options.dtype());
     return result;
   }
 

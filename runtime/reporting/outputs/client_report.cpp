@@ -19,17 +19,16 @@ namespace caps {
 
 namespace {
 
-metric_set evaluate_client(const run_plan& plan, const node_snapshot& model,
+metric_set evaluate_client(const client_report_config& config,
+                           const node_snapshot& model,
                            std::span<const int64_t> samples) {
-  auto device = plan.environment->options.device();
-  auto weights = to_tensor(model.weights).to(device);
-  auto buffers = to_tensor(model.buffers).to(device);
-  const auto& data = *plan.client_test.data;
+  auto weights = to_tensor(model.weights).to(config.device);
+  auto buffers = to_tensor(model.buffers).to(config.device);
+  const auto& data = *config.data;
   std::vector<evaluation_sum> sums;
-  for (auto chunk :
-       evaluation_chunks(samples, plan.content.evaluation_batch_size))
-    sums.push_back(plan.model->evaluate(weights, buffers, data, chunk,
-                                        plan.content.evaluation_top_k));
+  for (auto chunk : evaluation_chunks(samples, config.batch_size))
+    sums.push_back(
+      config.model->evaluate(weights, buffers, data, chunk, config.top_k));
   return to_metric_set(to_evaluation(combine(sums), data.shape()));
 }
 
@@ -78,22 +77,20 @@ void client_report::notify(const run_event& event) {
 }
 
 const node_snapshot* client_report::model_of(size_t client) const {
-  const auto& servers = plan_.environment->servers;
-  auto i = models_.find(servers.empty() ? static_cast<node_id>(client)
-                                        : servers.front().server);
+  auto i = models_.find(config_.server.value_or(static_cast<node_id>(client)));
   return i != models_.end() ? &i->second : nullptr;
 }
 
 void client_report::evaluate(size_t threads) {
-  const auto& samples = plan_.client_test.samples;
+  const auto& samples = config_.test_samples;
   results_.resize(samples.size());
   compute_pool pool{event_loop_pool_size(threads)};
   std::vector<compute_pool::ticket> tickets;
   for (size_t i = 0; i < samples.size(); ++i)
     if (auto model = model_of(i); model != nullptr && !samples[i].empty())
-      tickets.push_back(pool.submit(on_thread_stream(
-        plan_.environment->options.device(), [this, &samples, model, i] {
-          results_[i] = evaluate_client(plan_, *model, samples[i]);
+      tickets.push_back(pool.submit(
+        on_thread_stream(config_.device, [this, &samples, model, i] {
+          results_[i] = evaluate_client(config_, *model, samples[i]);
         })));
   for (const auto& ticket : tickets)
     pool.wait(ticket);
@@ -111,14 +108,14 @@ std::string client_report::csv() const {
   std::string result = "client,node,train_samples,test_samples";
   for (const auto& name : metrics)
     result += "," + csv_text("test_" + name);
-  const auto& ids = plan_.data.clients.ids;
-  const auto& sizes = plan_.environment->shard_sizes;
+  const auto& ids = config_.client_ids;
+  const auto& sizes = config_.shard_sizes;
   for (size_t i = 0; i < results_.size(); ++i) {
     auto trains = i < sizes.size();
     result += fmt::format(
       "\n{},{},{},{}", ids.empty() ? std::to_string(i) : csv_text(ids[i]),
       trains ? std::to_string(i) : "", trains ? sizes[i] : 0,
-      plan_.client_test.samples[i].size());
+      config_.test_samples[i].size());
     for (const auto& name : metrics)
       result += "," + csv_field(results_[i].get(name));
   }
@@ -130,8 +127,7 @@ json_object client_report::json() const {
   json_object result{{"count", results_.size()},
                      {"evaluated", std::ssize(results_) - skipped}};
   for (const auto& name : names()) {
-    client_distribution x{results_,
-                          plan_.content.evaluation_metric.objective(name)};
+    client_distribution x{results_, config_.selection.objective(name)};
     auto& own = result["test_" + name];
     own["mean"] = x.mean();
     own["worst"] = x.worst();
@@ -143,7 +139,7 @@ json_object client_report::json() const {
 
 std::string client_report::text() const {
   auto metrics = names();
-  auto primary = plan_.content.evaluation_metric.primary(metrics);
+  auto primary = config_.selection.primary(metrics);
   if (!metrics.contains(primary.name))
     return {};
   client_distribution x{results_, primary};

@@ -1,23 +1,45 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "runtime/engine/plan.hpp"
+#include "models/data/partition.hpp"
+#include "models/training/task.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
 
 #include <cstddef>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caps {
 
+/// The model and data of a per-client evaluation.
+struct client_report_config {
+  std::shared_ptr<const task> model;
+  c10::Device device = c10::kCPU;
+  std::shared_ptr<const dataset> data;
+  /// Indices into `data` by client, possibly empty. Client i is node i.
+  shards test_samples;
+  /// Training samples by client; further clients have none.
+  std::vector<int64_t> shard_sizes;
+  /// The clients' ids in the dataset; empty if it has none.
+  std::vector<std::string> client_ids;
+  /// The node whose model all clients use; unset for each peer's own.
+  std::optional<node_id> server;
+  int64_t batch_size = 0;
+  int64_t top_k = 0;
+  metric_selection selection;
+};
+
 /// Per-client evaluation. Collects the final models of a run and evaluates
-/// them on `run_plan::client_test`: the servers' model for every client, or
-/// each peer's own model.
+/// them on each client's test samples.
 class client_report final : public run_observer {
 public:
-  /// @param plan must outlive this object
-  explicit client_report(const run_plan& plan) : plan_(plan) {}
+  explicit client_report(client_report_config config)
+    : config_(std::move(config)) {}
 
   void notify(const run_event& event) override;
 
@@ -40,7 +62,7 @@ private:
 
   metric_names names() const;
 
-  const run_plan& plan_;
+  client_report_config config_;
   std::map<node_id, node_snapshot> models_;
   /// By client; empty without a model or test samples.
   std::vector<metric_set> results_;

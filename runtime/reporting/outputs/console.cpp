@@ -46,6 +46,28 @@ std::string progress_metrics(const metric_aggregate& x) {
   return result;
 }
 
+std::string quantity(int64_t n, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", n, n == 1 ? one : many);
+}
+
+std::string describe_roles(const run_description& run) {
+  if (run.servers == 0)
+    return fmt::format("{} ({})", quantity(run.nodes, "node", "nodes"),
+                       run.topology);
+  if (run.unit == progress_unit::round)
+    return quantity(run.nodes, "client", "clients") + ", 1 server";
+  return fmt::format(
+    "{}, {}", quantity(run.nodes, "worker", "workers"),
+    quantity(run.servers, "parameter server", "parameter servers"));
+}
+
+std::string describe_parallelism(const run_description& run) {
+  if (run.processes <= 1)
+    return quantity(static_cast<int64_t>(run.threads), "thread", "threads");
+  return fmt::format("{} processes, {} membership", run.processes,
+                     run.is_elastic ? "elastic" : "fixed");
+}
+
 } // namespace
 
 std::string human_bytes(double bytes) {
@@ -66,8 +88,16 @@ std::string human_seconds(double seconds) {
   return fmt::format("{} h {:02} min", whole / 3600, whole / 60 % 60);
 }
 
-console::console(std::FILE* out, const options& run)
-  : out_(out), run_(run), terminal_(isatty(fileno(out)) != 0) {}
+console::console(std::FILE* out, run_description run)
+  : out_(out), run_(std::move(run)), terminal_(isatty(fileno(out)) != 0) {}
+
+void console::print_header(const std::filesystem::path& results) {
+  print(fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
+                    "results in {}\n",
+                    run_.scenario, describe_roles(run_), run_.protocol,
+                    run_.model, run_.parameters, run_.dataset, run_.clock,
+                    describe_parallelism(run_), results.string()));
+}
 
 void console::print(std::string_view text) {
   std::fwrite(text.data(), 1, text.size(), out_);
@@ -99,7 +129,7 @@ void console::count_steps(node_id node, int64_t step) {
 void console::add_row(const metrics_row& row) {
   count_steps(row.node, row.step);
   last_[row.node] = row;
-  if (!run_.served)
+  if (run_.servers == 0)
     collect(row);
   else if (row.node == run_.nodes && !row.crashed)
     print_evaluation({row});
@@ -185,10 +215,10 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   auto text = fmt::format("{} {}/{}  {:.1f} s (run time {} s)",
                           unit_name(run_.unit), first.position, run_.length,
                           watch_.seconds(), fmt::format("{:.2f}", first.time));
-  if (!run_.served && rows.size() < static_cast<size_t>(run_.nodes))
+  if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
   text += progress_metrics(metrics);
-  if (!run_.served && first.consensus_distance)
+  if (run_.servers == 0 && first.consensus_distance)
     text
       += fmt::format("  consensus distance {:.4g}", *first.consensus_distance);
   print(text + "\n");

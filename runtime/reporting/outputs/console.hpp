@@ -2,9 +2,11 @@
 
 #include "actors/observation/run_observer.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <string>
 #include <string_view>
@@ -19,25 +21,15 @@ class memory_meter;
 /// remaining time.
 class console final : public run_observer {
 public:
-  struct options {
-    /// Number of training nodes.
-    int64_t nodes = 0;
-    int64_t length = 0;
-    /// Total steps of all nodes, or the rounds of a federated run.
-    int64_t steps_total = 0;
-    /// Whether the run uses parameter servers, whose rows then provide the
-    /// evaluation results.
-    bool served = false;
-    /// The unit of `length`.
-    progress_unit unit = progress_unit::epoch;
-  };
-
   /// Writes to `out`, which it does not own.
-  console(std::FILE* out, const options& run);
+  console(std::FILE* out, run_description run);
 
   /// Prints text. Write errors are ignored, so a closed pipe does not stop the
   /// run.
   void print(std::string_view text);
+
+  /// Prints what is about to run, and where its results go.
+  void print_header(const std::filesystem::path& results);
 
   /// Adds availability statistics to the final output. `x` must receive events
   /// before this observer and outlive it.
@@ -64,7 +56,7 @@ private:
   std::FILE* out_;
   const availability* availability_ = nullptr;
   const memory_meter* memory_ = nullptr;
-  options run_;
+  run_description run_;
   bool terminal_;
   bool bar_shown_ = false;
   stopwatch watch_;

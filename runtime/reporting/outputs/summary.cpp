@@ -111,9 +111,9 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
 
 } // namespace
 
-summary::summary(std::filesystem::path file, summary_metadata facts,
+summary::summary(std::filesystem::path file, run_description run,
                  memory_meter& memory)
-  : file_(std::move(file)), facts_(std::move(facts)), memory_(memory) {}
+  : file_(std::move(file)), run_(std::move(run)), memory_(memory) {}
 
 void summary::notify(const run_event& event) {
   match(
@@ -139,7 +139,7 @@ int64_t summary::steps() const {
 }
 
 void summary::count_steps(node_id node, int64_t step) {
-  if (node >= facts_.training_nodes)
+  if (node >= run_.nodes)
     return; // server versions do not count as steps
   auto& last = steps_[node];
   last = std::max(last, step);
@@ -156,35 +156,34 @@ void summary::add_row(const metrics_row& row) {
 
 void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
-  auto metrics
-    = final_aggregate(last_, end.excluded_nodes, facts_.training_nodes);
-  metrics.names.insert(facts_.declared.begin(), facts_.declared.end());
+  auto metrics = final_aggregate(last_, end.excluded_nodes, run_.nodes);
+  metrics.names.insert(run_.declared.begin(), run_.declared.end());
   metrics.mean_model = mean_model_;
   double virtual_seconds = 0;
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
   for (const auto& [node, row] : last_) {
-    nodes.push_back(to_json(row, metrics.names, facts_.unit));
+    nodes.push_back(to_json(row, metrics.names, run_.unit));
     virtual_seconds = std::max(virtual_seconds, row.time);
     bytes += row.bytes_sent;
     messages += row.messages_sent;
   }
   json_object out;
-  out["scenario"] = facts_.scenario;
-  out["seed"] = facts_.seed;
+  out["scenario"] = run_.scenario;
+  out["seed"] = run_.seed;
   out["status"] = run_status(end.code, end.degraded);
   out["warnings"] = end.warnings;
   out["exit_code"] = static_cast<int>(end.code);
   out["error"]
     = end.text.empty() ? json_object(nullptr) : json_object(end.text);
-  out["protocol"] = facts_.protocol;
-  out["model"] = facts_.model;
-  out["parameters"] = facts_.parameters;
-  out["clock"] = facts_.clock;
+  out["protocol"] = run_.protocol;
+  out["model"] = run_.model;
+  out["parameters"] = run_.parameters;
+  out["clock"] = run_.clock;
   out["version"] = version_text();
   out["arithmetic"] = json_object::parse(current_cpu_kernels().json());
-  out["threads"] = facts_.threads;
-  out["processes"] = facts_.processes;
+  out["threads"] = run_.threads;
+  out["processes"] = run_.processes;
   out["steps"] = steps();
   out["virtual_seconds"] = virtual_seconds;
   out["wall_seconds"] = seconds;
@@ -197,8 +196,8 @@ void summary::finish(const run_end& end) {
   out["bytes_sent"] = bytes;
   out["messages_sent"] = messages;
   out["consensus_distance"] = to_json(consensus_distance_);
-  out["primary_metric"] = to_json(facts_.selection.primary(metrics.names));
-  for (const auto& [key, value] : metrics.fields(facts_.selection))
+  out["primary_metric"] = to_json(run_.selection.primary(metrics.names));
+  for (const auto& [key, value] : metrics.fields(run_.selection))
     out[key] = to_json(value);
   out["nodes"] = nodes;
   out["excluded_nodes"] = end.excluded_nodes;

@@ -5,6 +5,7 @@
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
+#include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <filesystem>
@@ -17,31 +18,13 @@ namespace caps {
 
 class client_report;
 
-/// Run metadata that is known before training starts.
-struct summary_metadata {
-  std::string scenario;
-  uint64_t seed = 0;
-  std::string clock;
-  std::string protocol;
-  std::string model;
-  size_t threads = 1;
-  size_t processes = 1;
-  int64_t parameters = 0;
-  /// Number of training nodes; parameter servers have higher ids.
-  int64_t training_nodes = 0;
-  metric_selection selection{};
-  /// Metrics that are listed even if the run ends before measuring them.
-  metric_names declared{};
-  progress_unit unit = progress_unit::epoch;
-};
-
 /// Collects a run's results and writes summary.json at the end. Also provides
 /// the output of `--json`.
 class summary final : public run_observer {
 public:
   /// Writes no file if `file` is empty.
   /// @param memory must outlive this observer
-  summary(std::filesystem::path file, summary_metadata facts,
+  summary(std::filesystem::path file, run_description run,
           memory_meter& memory);
 
   /// Includes the recording's statistics. `x` must finish before this observer
@@ -73,7 +56,7 @@ private:
   int64_t steps() const;
 
   std::filesystem::path file_;
-  summary_metadata facts_;
+  run_description run_;
   memory_meter& memory_;
   stopwatch since_start_;
   /// Steps completed before the run was resumed.

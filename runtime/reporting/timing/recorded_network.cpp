@@ -57,10 +57,10 @@ link_model with_mean_latency(link_model x) {
 recorded_network::recorded_network(const loaded_scenario& settings,
                                    const recording_file& file, int64_t after)
   : after_(after),
-    topology_(plan_network(settings.content.network, std::ssize(file.nodes()),
+    topology_(plan_network(settings.scenario.network, std::ssize(file.nodes()),
                            settings.places)),
-    default_model_(with_mean_latency(settings.content.link)) {
-  const auto& overrides = settings.content.link_overrides;
+    default_model_(with_mean_latency(settings.scenario.link)) {
+  const auto& overrides = settings.scenario.link_overrides;
   auto is_undirected = !overrides.empty() && has_undirected_graph(file);
   for (const auto& x : overrides) {
     auto from = static_cast<node_id>(x.from);

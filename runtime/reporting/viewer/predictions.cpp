@@ -164,7 +164,7 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
   if (test.data == nullptr || test.indices.empty())
     throw input_error("this run has no test samples");
   auto count = std::min(samples_shown, test.indices.size());
-  auto type = c10::typeMetaToScalarType(plan.environment->options.dtype());
+  auto type = c10::typeMetaToScalarType(plan.training.options.dtype());
   return subjects_[file.path().string()]
          = {plan.model, test.data->shape(),
             test.data->gather(std::span{test.indices}.first(count), type), type,

@@ -149,7 +149,7 @@ exit_code serve_viewer(const viewer_options& options, const components& known) {
   predictions nets{known};
   x.helpers.exact_states = [&](recording_file& file) {
     auto plan = plan_of(file, known);
-    if (plan.content.intra_op_threads != intra_op_threads())
+    if (plan.scenario.intra_op_threads != intra_op_threads())
       throw input_error(fmt::format(
         "{}: has another intra_op_threads than the first run; to re-execute "
         "it, view it alone",

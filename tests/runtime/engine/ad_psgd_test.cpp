@@ -73,12 +73,11 @@ result_collector run(const list& more) {
   settings.insert(settings.end(), more.begin(), more.end());
   auto plan = small_plan(settings);
   result_collector result;
-  auto end = run_virtual(plan, {}, result);
+  auto end = run_virtual(plan, {}, {result});
   INFO(end.text);
   REQUIRE(end.text.empty());
   for (const auto& [node, steps] : result.steps)
-    REQUIRE(steps
-            == plan.environment->epochs * plan.environment->steps_per_epoch);
+    REQUIRE(steps == plan.training.epochs * plan.training.steps_per_epoch);
   return result;
 }
 
@@ -130,7 +129,7 @@ TEST_CASE("AD-PSGD on a single node is plain SGD", "[ad_psgd]") {
   list sgd{"nodes.count=1", "data.groups=1", "protocol.name=dsgd"};
   auto plan = small_plan(sgd);
   result_collector dsgd;
-  REQUIRE(run_virtual(plan, {}, dsgd).text.empty());
+  REQUIRE(run_virtual(plan, {}, {dsgd}).text.empty());
   CHECK(at::equal(alone.weights.at(0), dsgd.weights.at(0)));
 }
 

@@ -70,7 +70,7 @@ struct result final : run_observer {
 result run(const words& settings) {
   auto plan = plan_with(settings);
   result x;
-  x.end = run_virtual(plan, {}, x);
+  x.end = run_virtual(plan, {}, {x});
   REQUIRE(x.end.text.empty());
   REQUIRE(x.buffers.size() == 4);
   return x;
@@ -162,7 +162,7 @@ TEST_CASE("an ineffective training.buffers is reported", "[averaged_buffers]") {
     contains("training.buffers: is not used by sync_sgd"));
   auto plan
     = plan_with({"model={name=\"logistic\"}", "training.buffers=local"});
-  CHECK_FALSE(plan.environment->averages_buffers);
+  CHECK_FALSE(plan.training.averages_buffers);
   REQUIRE(plan.warnings.size() == 1);
   CHECK_THAT(
     plan.warnings.front(),
@@ -178,7 +178,7 @@ TEST_CASE("averaging statistics during a gradient computation is deterministic",
     run_settings settings;
     settings.threads = threads;
     result x;
-    x.end = run_virtual(plan, settings, x);
+    x.end = run_virtual(plan, settings, {x});
     CHECK(x.end.text == "");
     return x;
   };

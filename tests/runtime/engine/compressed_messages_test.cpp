@@ -84,8 +84,9 @@ recorder execute(const settings_list& settings) {
   recorder result;
   run_settings how;
   how.threads = 2;
-  result.end = plan.content.clock == "virtual" ? run_virtual(plan, how, result)
-                                               : run_real(plan, how, result);
+  result.end = plan.scenario.clock == "virtual"
+                 ? run_virtual(plan, how, {result})
+                 : run_real(plan, how, {result});
   INFO(result.end.text);
   REQUIRE(result.end.code == exit_code::success);
   return result;
@@ -265,10 +266,10 @@ TEST_CASE("overriding the compressor drops the original's options",
   auto known = built_in_components();
   constexpr auto text
     = "[protocol]\ncompressor = \"caps\"\nround_factor = 3\nmix = \"fresh\"\n";
-  auto content
+  auto parsed
     = parse_scenario(text, "file", {"protocol.compressor=top_k"}, known)
-        .content;
-  auto resolved = to_toml(content);
+        .scenario;
+  auto resolved = to_toml(parsed);
   CHECK_THAT(resolved, contains("compressor = \"top_k\""));
   CHECK_THAT(resolved, contains("mix = \"fresh\""));
   CHECK_THROWS_WITH(

@@ -81,9 +81,9 @@ public:
       settings.insert(settings.end(), {"data.spread=0", "data.noise=0"});
     auto plan = make_plan(
       parse_scenario(ring, "test", settings, built_in_components()));
-    shards_ = plan.shard_of_node;
+    shards_ = plan.node_shards;
     data_ = plan.data.train;
-    REQUIRE(run_virtual(plan, run_settings{}, *this).text == "");
+    REQUIRE(run_virtual(plan, run_settings{}, {*this}).text == "");
   }
 
   /// The largest relative distance of `nodes` from the minimizer of their data.
@@ -120,7 +120,7 @@ private:
   }
 
   std::shared_ptr<const dataset> data_;
-  decltype(run_plan::shard_of_node) shards_;
+  decltype(run_plan::node_shards) shards_;
   std::map<node_id, at::Tensor> weights_;
 };
 
@@ -153,7 +153,7 @@ std::vector<variant> variants_in(const std::string& mode) {
     auto settings = x.settings;
     settings.push_back("protocol.name=" + x.protocol);
     auto loaded = parse_scenario(ring, "test", settings, built_in_components());
-    auto modes = loaded.content.protocol.factory()->modes();
+    auto modes = loaded.scenario.protocol.factory()->modes();
     x.settings.push_back("communication.mode=" + mode);
     // The other tests cover each protocol's default mode.
     if (modes.front() != wanted && std::ranges::count(modes, wanted) > 0)

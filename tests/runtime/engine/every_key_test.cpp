@@ -246,13 +246,13 @@ std::string table_of(const std::string& key) {
 }
 
 /// Returns a fingerprint of a run's weights, messages and metrics.
-std::string fingerprint(run_plan& plan) {
+std::string fingerprint(const run_plan& plan) {
   test::temporary_folder folder;
   auto run = test::record(folder / "run.caps", plan, 1);
   auto result = run.end.text + "\n";
   for (const auto& [node, bytes] : run.weights)
     result += fmt::format("{} {}\n", node, std::hash<std::string>{}(bytes));
-  if (plan.content.recording == "off")
+  if (plan.scenario.recording == "off")
     return result;
   SQLite::Database file{run.file.string()};
   for (auto query :
@@ -357,9 +357,9 @@ void check_keys(const key_context& context) {
   INFO(fmt::format("{}", fmt::join(settings, "  ")));
   auto loaded = parse_scenario(randomized_scenario, "base.toml", settings,
                                built_in_components());
-  loaded.content.mode = make_plan(loaded).content.mode; // resolves "auto"
+  loaded.scenario.mode = make_plan(loaded).scenario.mode; // resolves "auto"
   scenario_changer changer;
-  loaded.content.visit(changer);
+  loaded.scenario.visit(changer);
   std::map<words, outcome> known;
   words silent;
   for (const auto& [key, values] : changer.found) {

@@ -30,7 +30,7 @@ TEST_CASE("an interrupted run always evaluates the weights that it saves",
     run_settings settings;
     settings.interrupted = &interrupted;
     INFO(steps);
-    CHECK(run_virtual(plan, settings, seen).code == exit_code::interrupted);
+    CHECK(run_virtual(plan, settings, {seen}).code == exit_code::interrupted);
     CHECK(kept.size() == 3);
     CHECK(measured == kept);
   }

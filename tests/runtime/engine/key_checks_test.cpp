@@ -41,7 +41,7 @@ TEST_CASE("keys that a protocol ignores are rejected", "[key_checks]") {
   // Overriding the protocol drops the file's keys that it does not use.
   auto plan
     = load("optimizer.lr = 0.5\n", {"protocol={name=\"c_admm\", mu=500}"});
-  CHECK_THAT(to_toml(plan.content), contains("\nlr = 0.01\n"));
+  CHECK_THAT(to_toml(plan.scenario), contains("\nlr = 0.01\n"));
 }
 
 TEST_CASE("ineffective keys cause a warning", "[key_checks]") {

@@ -83,7 +83,7 @@ TEST_CASE_METHOD(text_fixture, "fine-tuning keeps the saved vocabulary",
                  "[language_model]") {
   auto original = plan({});
   test::instance x{
-    original.content.model.factory()->make(original.data.train->shape())};
+    original.scenario.model.factory()->make(original.data.train->shape())};
   auto saved = export_weights(x.model->layout(), x.weights, x.buffers);
   saved.metadata = data_metadata(original);
   test::write_text(folder / "weights", to_safetensors(saved));

@@ -56,7 +56,7 @@ public:
 result_collector run(const list& settings) {
   auto plan = small_plan(settings);
   result_collector result;
-  auto end = run_virtual(plan, {}, result);
+  auto end = run_virtual(plan, {}, {result});
   INFO(end.text);
   REQUIRE(end.text.empty());
   return result;

@@ -58,7 +58,7 @@ struct observed_run {
 observed_run run(const list& settings) {
   auto plan = small_plan(settings);
   view_collector seen;
-  auto end = run_virtual(plan, {}, seen);
+  auto end = run_virtual(plan, {}, {seen});
   return {end, seen.views, seen.steps, seen.last};
 }
 

@@ -46,8 +46,8 @@ protocol.name = "sync_sgd"
   auto result
     = make_plan(parse_scenario(text, "test", more, built_in_components()));
   auto numel = result.model->layout().numel();
-  result.environment->start_weights = at::zeros({numel}, at::kDouble);
-  result.environment->start_buffers = at::zeros({0}, at::kDouble);
+  result.training.start_weights = at::zeros({numel}, at::kDouble);
+  result.training.start_buffers = at::zeros({0}, at::kDouble);
   return result;
 }
 
@@ -89,13 +89,13 @@ public:
   at::Tensor weights;
 };
 
-recorder execute(run_plan& plan) {
+recorder execute(const run_plan& plan) {
   recorder result;
   run_settings settings;
   settings.threads = 2;
-  result.end = plan.content.clock == "virtual"
-                 ? run_virtual(plan, settings, result)
-                 : run_real(plan, settings, result);
+  result.end = plan.scenario.clock == "virtual"
+                 ? run_virtual(plan, settings, {result})
+                 : run_real(plan, settings, {result});
   return result;
 }
 
@@ -144,7 +144,7 @@ TEST_CASE("sync_sgd with n workers equals SGD with n times the batch size",
   // gradient of the union at 1/n of the learning rate.
   sgd rule{{.learning_rate = 0.01 / 4, .momentum = 0.9}};
   std::vector<int64_t> all;
-  for (const auto& shard : plan.shard_of_node)
+  for (const auto& shard : plan.node_shards)
     all.insert(all.end(), shard.begin(), shard.end());
   REQUIRE(all.size() == 96);
   auto expected = at::zeros({7}, at::kDouble);
@@ -205,7 +205,7 @@ TEST_CASE("async_sgd with one worker is plain SGD", "[parameter_server]") {
                        fmt::format("clock.kind={}", clock)});
   sgd rule{{.learning_rate = 0.003, .momentum = 0.9}};
   sampler walk{
-    plan.shard_of_node[0], {.batch_size = 5}, random_stream{5, 0, "shuffle"}};
+    plan.node_shards[0], {.batch_size = 5}, random_stream{5, 0, "shuffle"}};
   auto expected = at::zeros({7}, at::kDouble);
   for (int step = 0; step < 3 * 20; ++step) {
     auto batch = walk.next();
@@ -239,7 +239,7 @@ TEST_CASE("async_sgd corrects stale gradients as published",
   std::vector<std::map<int64_t, double>> histograms(2);
   for (int64_t step = 0; step < 16; ++step) {
     size_t i = left[1] == 0 || (left[0] > 0 && time[0] < time[1]) ? 0 : 1;
-    auto g = gradient_at(plan, pulled[i], plan.shard_of_node[i]);
+    auto g = gradient_at(plan, pulled[i], plan.node_shards[i]);
     auto staleness = step - version[i];
     ++histograms[i][staleness];
     auto rate = inverse && staleness > 1
@@ -294,8 +294,8 @@ TEST_CASE("sync_sgd drops late gradients of backup workers",
   sgd rule{{.learning_rate = 0.01 / 3}};
   std::vector<int64_t> first;
   for (size_t i = 0; i < 3; ++i)
-    first.insert(first.end(), plan.shard_of_node[i].begin(),
-                 plan.shard_of_node[i].end());
+    first.insert(first.end(), plan.node_shards[i].begin(),
+                 plan.node_shards[i].end());
   auto expected = at::zeros({7}, at::kDouble);
   for (int step = 0; step < 25; ++step)
     rule.step(expected, gradient_at(plan, expected, first), expected);

@@ -119,7 +119,7 @@ TEST_CASE("rules that divide by the learning rate reject a rate of zero",
 TEST_CASE("device names are resolved or rejected", "[plan]") {
   CHECK(find_device("cpu").is_cpu());
   CHECK(find_device("auto").is_cpu() == !at::hasCUDA());
-  CHECK(small_plan({"model.device=auto"}).environment->options.device()
+  CHECK(small_plan({"model.device=auto"}).training.options.device()
         == find_device("auto"));
   for (auto name : {"gpu", "cuda:", "cuda:x", "cuda:-1", "cuda0", ""})
     CHECK_THROWS_WITH(find_device(name), contains("expected auto"));

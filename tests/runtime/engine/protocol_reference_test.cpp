@@ -106,7 +106,7 @@ TEST_CASE("Streaming DiLoCo fragments follow their golden trajectories",
   auto plan = caps::test::plan_of(x, static_cast<int64_t>(steps));
   auto all = caps::test::trajectory_of(plan);
   size_t checked = 0;
-  for (const auto& server : plan.environment->servers) {
+  for (const auto& server : plan.training.servers) {
     auto part = [&](const vector& theta) {
       auto first = theta.begin() + server.part.offset;
       return vector(first, first + server.part.numel);

@@ -39,7 +39,7 @@ final_model train(const list& settings) {
     if (!x.buffers.empty())
       result.buffers = to_tensor(x.buffers).clone();
   }};
-  REQUIRE(run_virtual(plan, {}, collect).text == "");
+  REQUIRE(run_virtual(plan, {}, {collect}).text == "");
   return result;
 }
 

@@ -54,10 +54,10 @@ run_history execute(list settings, const list& more = {}) {
   run_history result;
   run_settings how;
   how.threads = 2;
-  if (plan.content.clock == "virtual")
-    run_virtual(plan, how, result);
+  if (plan.scenario.clock == "virtual")
+    run_virtual(plan, how, {result});
   else
-    run_real(plan, how, result);
+    run_real(plan, how, {result});
   return result;
 }
 

@@ -46,7 +46,7 @@ struct step_results final : run_observer {
 step_results train(const list& settings) {
   auto plan = small_plan(settings);
   step_results result;
-  REQUIRE(run_virtual(plan, {}, result).text == "");
+  REQUIRE(run_virtual(plan, {}, {result}).text == "");
   return result;
 }
 
@@ -100,8 +100,11 @@ TEST_CASE("a longer run repeats the events before the final rounds",
       = record(folder / "b.caps", common + list{"training.steps=31"}, 1);
     recording_file file{shorter.file};
     auto plan = small_plan(common + list{"training.steps=20"});
-    auto last
-      = extend_run(file, plan, {"training.steps=31"}, built_in_components());
+    auto last = last_before_final_rounds(file, plan);
+    CHECK(
+      extended_plan(file, plan, {"training.steps=31"}, built_in_components())
+        .training.steps_total()
+      == 31);
     CHECK(last > file.last() / 4);
     auto prefix = [last](const recorded_run& x) {
       auto rows = contents(x, "event");

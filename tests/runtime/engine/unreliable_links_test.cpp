@@ -87,7 +87,7 @@ link_observer execute(const std::vector<std::string>& settings,
     parse_scenario(text + more, "test", settings, built_in_components()));
   link_observer result;
   run_settings one_thread;
-  result.end = run_virtual(plan, one_thread, result);
+  result.end = run_virtual(plan, one_thread, {result});
   return result;
 }
 

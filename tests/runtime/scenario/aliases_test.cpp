@@ -65,9 +65,9 @@ TEST_CASE("old and new spellings override each other", "[aliases]") {
     "include = 'base.toml'\n[communication]\nmax_missed = 8\ntimeout = '2s'");
   auto got = load_scenario(folder / "top.toml", {"swaps.timeout=3s"},
                            built_in_components());
-  CHECK(got.content.mode == "async");
-  CHECK(got.content.max_missed == 8);
-  CHECK(got.content.exchange_timeout == "3s");
+  CHECK(got.scenario.mode == "async");
+  CHECK(got.scenario.max_missed == 8);
+  CHECK(got.scenario.exchange_timeout == "3s");
   REQUIRE(got.places.warnings().size() == 4);
   CHECK_THAT(
     got.places.warnings()[0],
@@ -89,7 +89,7 @@ TEST_CASE("a recorded async_step never waits and does not relax", "[aliases]") {
   auto got = parse_recorded_scenario(
     "swaps.step = 'async_step'\nprotocol.name = '" + protocol + "'", "run.caps",
     {}, built_in_components());
-  auto plan = plan_communication(got.content, got.places).second;
+  auto plan = plan_communication(got.scenario, got.places).second;
   CHECK(plan.mode == communication_mode::overlap);
   CHECK(plan.dual_relaxation == 1);
   CHECK(got.places.warnings().empty());
@@ -118,13 +118,13 @@ TEST_CASE("deprecated options of all components are accepted", "[aliases]") {
       reversed.insert(reversed.begin(), {alias.to, alias.from});
   for (const auto& settings : choices) {
     INFO(settings.back());
-    auto current = parse_scenario("", "a.toml", settings, known).content;
+    auto current = parse_scenario("", "a.toml", settings, known).scenario;
     auto table = parse_toml(to_toml(current), "a.toml");
     REQUIRE_FALSE(apply_aliases({&table, 1}, false, reversed).empty());
     std::ostringstream old;
     old << table;
     auto restored = parse_recorded_scenario(old.str(), "a.toml", {}, known);
-    CHECK(to_toml(restored.content) == to_toml(current));
+    CHECK(to_toml(restored.scenario) == to_toml(current));
   }
 }
 
@@ -138,7 +138,7 @@ TEST_CASE("an old recording has no intercept, also when forked", "[aliases]") {
     auto got = parse_recorded_scenario(
       "[model]\nname = 'least_squares'\nweight = []\n" + more, "run.caps",
       {"optimizer.lr=0.5"}, built_in_components());
-    return to_toml(got.content);
+    return to_toml(got.scenario);
   };
   CHECK_THAT(recorded(""), contains("intercept = false"));
   CHECK_THAT(recorded("intercept = true"), contains("intercept = true"));
@@ -172,7 +172,7 @@ TEST_CASE("recordings that predate a key keep their arithmetic", "[aliases]") {
     "protocol = {name = 'sync_sgd', servers = 1}\n"
     "data = {name = 'csv', validation = 5}",
     "old", {}, caps::built_in_components());
-  CHECK_THAT(caps::to_toml(loaded.content),
+  CHECK_THAT(caps::to_toml(loaded.scenario),
              contains("weighting = \"uniform\"")
                && contains("fit_on_validation = true"));
 }

@@ -18,9 +18,9 @@ loaded_scenario read(const std::string& text,
   return parse_scenario(text, "test.toml", settings, built_in_components());
 }
 
-scenario content(const std::string& text,
-                 const std::vector<std::string>& settings = {}) {
-  return read(text, settings).content;
+scenario scenario_of(const std::string& text,
+                     const std::vector<std::string>& settings = {}) {
+  return read(text, settings).scenario;
 }
 
 std::string as_toml(scenario x) {
@@ -36,7 +36,7 @@ void refuse(const std::string& text, const std::string& expected,
 } // namespace
 
 TEST_CASE("an empty scenario has the documented defaults", "[scenario]") {
-  auto x = content("");
+  auto x = scenario_of("");
   CHECK(x.name.empty()); // load_scenario uses the file name
   CHECK(x.seed == 1);
   CHECK(x.nodes == 3);
@@ -81,11 +81,11 @@ from = 1
 to = 2
 message_loss = 0.25
 )"}}) {
-    auto once = as_toml(content(text));
-    CHECK(as_toml(content(once)) == once);
+    auto once = as_toml(scenario_of(text));
+    CHECK(as_toml(scenario_of(once)) == once);
   }
-  auto x = content("[[node]]\nid = 1\nslowdown = 2.5\n[link]\ndrop = 0.5\n"
-                   "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
+  auto x = scenario_of("[[node]]\nid = 1\nslowdown = 2.5\n[link]\ndrop = 0.5\n"
+                       "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
   REQUIRE(x.node_overrides.size() == 1);
   CHECK(x.node_overrides[0].compute.slowdown == 2.5);
   REQUIRE(x.link_overrides.size() == 1);
@@ -95,15 +95,16 @@ message_loss = 0.25
 TEST_CASE("--set overrides the file, and the last override wins",
           "[scenario]") {
   auto text = "seed = 2\n[optimizer]\nlr = 0.5\n";
-  auto x = content(text, {"optimizer.lr=0.25", "seed=9", "optimizer.lr=0.125"});
+  auto x
+    = scenario_of(text, {"optimizer.lr=0.25", "seed=9", "optimizer.lr=0.125"});
   CHECK(x.seed == 9);
   CHECK(read(text, {"seed=3"}).places.where("seed") == "--set seed=3");
   CHECK(read(text).places.where("seed") == "test.toml:1:8");
   CHECK(read(text).places.where("optimizer.momentum") == "test.toml:2:1");
   CHECK(to_toml(x).find("lr = 0.125") != std::string::npos);
   // Bare words and arrays need no quotes.
-  CHECK(content("", {"topology.kind=star"}).topology.name() == "star");
-  CHECK(content("", {"topology.kind=edges", "topology.edges=[0, 1]"})
+  CHECK(scenario_of("", {"topology.kind=star"}).topology.name() == "star");
+  CHECK(scenario_of("", {"topology.kind=edges", "topology.edges=[0, 1]"})
           .topology.name()
         == "edges");
 }
@@ -111,7 +112,7 @@ TEST_CASE("--set overrides the file, and the last override wins",
 TEST_CASE("overriding a component drops the original's options", "[scenario]") {
   // "mu" belongs to the file's protocol; dsgd has no such option.
   auto text = "[protocol]\nname = \"c_admm\"\nmu = 3\n";
-  CHECK(content(text, {"protocol.name=dsgd"}).protocol.name() == "dsgd");
+  CHECK(scenario_of(text, {"protocol.name=dsgd"}).protocol.name() == "dsgd");
   refuse("[protocol]\nname = \"dsgd\"\nmu = 3\n",
          "test.toml:3:1: unknown key 'protocol.mu'");
 }
@@ -129,10 +130,10 @@ TEST_CASE("a scenario overrides the files that it includes", "[scenario]") {
                         "[protocol]\nname = \"dsgd\"\n");
   auto known = built_in_components();
   auto x = load_scenario(folder / "sub/top.toml", {}, known);
-  CHECK(x.content.name == "top");
-  CHECK(x.content.seed == 4);
-  CHECK(x.content.protocol.name() == "dsgd");
-  auto text = to_toml(x.content);
+  CHECK(x.scenario.name == "top");
+  CHECK(x.scenario.seed == 4);
+  CHECK(x.scenario.protocol.name() == "dsgd");
+  auto text = to_toml(x.scenario);
   CHECK_THAT(text, contains("lr = 2"));
   CHECK_THAT(text, contains("momentum = 0.5"));
   CHECK_THAT(x.places.where("optimizer.momentum"), contains("base.toml:4:"));

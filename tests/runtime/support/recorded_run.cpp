@@ -62,14 +62,15 @@ namespace {
 /// Records the run that `execute` performs. The recording has the extra
 /// metadata `more` and copies `original` up to event `after`.
 template <class F>
-recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
+recorded_run record_as(const std::filesystem::path& file, const run_plan& plan,
                        const std::map<std::string, std::string>& more,
                        recording_file* original, int64_t after, F execute) {
   recorded_run result;
   result.file = file;
   observers all;
+  run_services services{all};
   recorder* recording = nullptr;
-  auto level = parse_recording_level(plan.content.recording);
+  auto level = parse_recording_level(plan.scenario.recording);
   if (level != recording_level::off) {
     recorder_options options{
       file,
@@ -78,14 +79,14 @@ recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
       [&](const std::string& why) { result.failures.push_back(why); },
       after > 0 ? original : nullptr,
       after,
-      plan.content.recording_steps,
-      plan.content.recording_budget};
+      plan.scenario.recording_steps,
+      plan.scenario.recording_budget};
     auto facts = recording_metadata_of(plan);
     for (const auto& [key, value] : more)
       facts.meta[key] = value;
     recording = &all.add<recorder>(options, std::move(facts));
     if (recording->wants_events())
-      plan.environment->events = recording;
+      services.events = recording;
   }
   // Collect the results that recording must not affect.
   all.subscribe([&](const node_snapshot& x) {
@@ -97,24 +98,25 @@ recorded_run record_as(const std::filesystem::path& file, run_plan& plan,
       x.weights.storage()->copy_to(reinterpret_cast<std::byte*>(bytes.data()));
     result.bytes_sent += x.bytes_sent;
   });
-  result.end = execute(all);
+  result.end = execute(services);
   if (recording != nullptr)
     result.outcome = recording->outcome();
-  plan.environment->events = nullptr;
   return result;
 }
 
 } // namespace
 
-recorded_run record(const std::filesystem::path& file, run_plan& plan,
+recorded_run record(const std::filesystem::path& file, const run_plan& plan,
                     size_t threads,
                     const std::map<std::string, std::string>& facts) {
   run_settings settings;
   settings.threads = threads;
-  return record_as(file, plan, facts, nullptr, 0, [&](run_observer& all) {
-    return plan.content.clock == "virtual" ? run_virtual(plan, settings, all)
-                                           : run_real(plan, settings, all);
-  });
+  return record_as(file, plan, facts, nullptr, 0,
+                   [&](const run_services& services) {
+                     return plan.scenario.clock == "virtual"
+                              ? run_virtual(plan, settings, services)
+                              : run_real(plan, settings, services);
+                   });
 }
 
 recorded_run fork(const recorded_run& original,
@@ -124,8 +126,9 @@ recorded_run fork(const recorded_run& original,
   recording_file source{original.file};
   auto plan = plan_of(source, known);
   check_fork(source, after);
-  plan.content.clock = "virtual";
-  auto changes = prepare_fork(source, plan, after, settings, known);
+  plan.scenario.clock = "virtual";
+  auto changes = fork_changes(source, after, settings);
+  plan = with_changes(std::move(plan), changes, known);
   std::map<std::string, std::string> more;
   if (!changes.empty())
     more["changes"] = to_json(changes);
@@ -133,13 +136,13 @@ recorded_run fork(const recorded_run& original,
   if (start == fork_start::last_state)
     state = run_snapshot_before(source, after);
   auto from = state ? state->position : 0;
-  auto run = [&](run_observer& all) {
+  auto run = [&](const run_services& services) {
     run_settings own;
     own.threads = 2;
     own.from = state ? &*state : nullptr;
     resimulation replay{source, plan, own,
                         fork_spec(source, plan, after, own.from)};
-    return replay.run(all);
+    return replay.run(services);
   };
   auto result = record_as(file, plan, more, &source, from, run);
   result.from = from;
@@ -152,11 +155,11 @@ recorded_run go_on(const recorded_run& original,
   recording_file source{original.file};
   auto plan = plan_of(source, built_in_components());
   return record_as(file, plan, {}, &source, from.position,
-                   [&](run_observer& all) {
+                   [&](const run_services& services) {
                      run_settings own;
                      own.threads = 3;
                      own.from = &from;
-                     return run_real(plan, own, all);
+                     return run_real(plan, own, services);
                    });
 }
 

@@ -41,11 +41,11 @@ recorded_run record(const std::filesystem::path& file,
                     const std::vector<std::string>& settings, size_t threads);
 
 /// Runs and records `plan`; `facts` override the recording's metadata.
-recorded_run record(const std::filesystem::path& file, run_plan& plan,
+recorded_run record(const std::filesystem::path& file, const run_plan& plan,
                     size_t threads,
                     const std::map<std::string, std::string>& facts = {});
 
-/// Forks a recorded run after an event. Propagates errors from `prepare_fork`.
+/// Forks a recorded run after an event. Propagates errors from `with_changes`.
 recorded_run fork(const recorded_run& original,
                   const std::filesystem::path& file, int64_t after,
                   const std::vector<std::string>& settings,

@@ -216,8 +216,8 @@ void inject_losses(const reference& x, run_plan& plan) {
   plan.data.train = std::make_shared<row_dataset>(
     at::tensor(rows).view({samples, -1}), at::tensor(targets));
   plan.data.test = nullptr;
-  plan.environment->train = plan.data.train;
-  plan.environment->steps_per_epoch = 1;
+  plan.training.train = plan.data.train;
+  plan.training.steps_per_epoch = 1;
 }
 
 /// The neighbor order determines the order of averaging and of exchanges.
@@ -234,9 +234,9 @@ void inject_neighbor_order(const reference& x, run_plan& plan) {
       node.out_neighbors.push_back(id);
     }
   }
-  plan.environment->communication.schedule = with_local_steps(
-    plan.content.communication.factory()->make({x.neighbors, false, 1}),
-    plan.content.protocol.factory()->local_steps());
+  plan.training.communication.schedule = with_local_steps(
+    plan.scenario.communication.factory()->make({x.neighbors, false, 1}),
+    plan.scenario.protocol.factory()->local_steps());
 }
 
 } // namespace
@@ -246,11 +246,11 @@ run_plan plan_of(const reference& x, int64_t steps,
   auto plan = make_plan(parse_scenario(scenario_of(x, steps), x.name, settings,
                                        built_in_components()));
   plan.model = make_native_task(std::make_shared<flat_regression>(x.layout));
-  plan.environment->model = plan.model;
+  plan.training.model = plan.model;
   inject_losses(x, plan);
   if (x.center.empty())
     inject_neighbor_order(x, plan);
-  auto& servers = plan.environment->servers;
+  auto& servers = plan.training.servers;
   auto count = static_cast<int64_t>(servers.size());
   for (int64_t i = 0; i < count; ++i) {
     auto& server = servers[static_cast<size_t>(i)];
@@ -260,12 +260,13 @@ run_plan plan_of(const reference& x, int64_t steps,
   }
   for (size_t i = 0; i < x.nodes; ++i)
     REQUIRE(x.start[i] == x.start[0]);
-  plan.environment->start_weights = at::tensor(x.start[0]);
-  plan.environment->start_buffers = at::tensor(vector{});
+  plan.training.start_weights = at::tensor(x.start[0]);
+  plan.training.start_buffers = at::tensor(vector{});
   return plan;
 }
 
-std::vector<std::vector<vector>> trajectory_of(run_plan& plan, size_t threads) {
+std::vector<std::vector<vector>> trajectory_of(const run_plan& plan,
+                                               size_t threads) {
   std::vector<std::vector<vector>> steps;
   lambda_observer recorder{[&](const node_snapshot& x) {
     auto step = static_cast<size_t>(x.stamp.step);
@@ -278,7 +279,7 @@ std::vector<std::vector<vector>> trajectory_of(run_plan& plan, size_t threads) {
   }};
   run_settings settings;
   settings.threads = threads;
-  auto end = run_virtual(plan, settings, recorder);
+  auto end = run_virtual(plan, settings, {recorder});
   INFO(end.text);
   REQUIRE(end.code == exit_code::success);
   return steps;

@@ -14,7 +14,7 @@ run_plan plan_of(const reference& x, int64_t steps,
 
 /// Runs `plan` on the virtual clock and returns the parameters as [step][node],
 /// starting with step 1. Fails the test if the run fails.
-std::vector<std::vector<vector>> trajectory_of(run_plan& plan,
+std::vector<std::vector<vector>> trajectory_of(const run_plan& plan,
                                                size_t threads = 1);
 
 } // namespace caps::test

@@ -13,7 +13,7 @@ TEST_CASE("queued messages are superseded only if nodes never wait",
           "[link_config]") {
   auto may = [](const std::string& settings) {
     auto plan = test::small_plan({settings});
-    auto where = placement::round_robin(plan.environment->nodes, 2);
+    auto where = placement::round_robin(plan.training.nodes, 2);
     return limits_of(plan, where, 0).at(1).drop_superseded;
   };
   CHECK(may("communication.mode=overlap"));
@@ -27,7 +27,7 @@ TEST_CASE("the send queue limit scales with the number of edges",
           "[link_config]") {
   auto plan = test::small_plan(
     {"nodes.count=12", "topology.kind=full", "data.features=100000"});
-  auto where = placement::round_robin(plan.environment->nodes, 2);
+  auto where = placement::round_robin(plan.training.nodes, 2);
   auto limits = limits_of(plan, where, 0).at(1);
   CHECK(limits.waiting_bytes >= 2 * 36 * limits.payload_bytes);
 }

@@ -196,7 +196,7 @@ TEST_CASE("a run snapshot from another configuration is rejected", "[fork]") {
     auto plan = small_plan(other);
     null_observer nobody;
     try {
-      run_virtual(plan, settings, nobody);
+      run_virtual(plan, settings, {nobody});
     } catch (const input_error& e) {
       return e.what();
     }

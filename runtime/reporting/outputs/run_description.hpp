@@ -1,0 +1,44 @@
+#pragma once
+
+#include "actors/observation/progress_unit.hpp"
+#include "actors/observation/run_observer.hpp"
+#include "runtime/reporting/outputs/metric_aggregate.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace caps {
+
+/// What the console and the summary know of a run before training starts.
+struct run_description {
+  // Names of the scenario and its components.
+  std::string scenario;
+  std::string clock;
+  std::string protocol;
+  std::string model;
+  std::string dataset;
+  std::string topology;
+
+  uint64_t seed = 0;
+  size_t threads = 1;
+  size_t processes = 1;
+  /// Number of model parameters.
+  int64_t parameters = 0;
+  /// Number of training nodes; parameter servers have higher ids.
+  int64_t nodes = 0;
+  /// Number of parameter servers. If there are any, their rows provide the
+  /// evaluation results.
+  int64_t servers = 0;
+  bool is_elastic = false;
+  progress_unit unit = progress_unit::epoch;
+  /// Length of the run in `unit`.
+  int64_t length = 0;
+  /// Total steps of all nodes, or the rounds of a federated run.
+  int64_t steps_total = 0;
+  metric_selection selection;
+  /// Metrics that are listed even if the run ends before measuring them.
+  metric_names declared;
+};
+
+} // namespace caps
