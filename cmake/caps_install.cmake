@@ -1,6 +1,7 @@
-# Installs the program, the example scenarios, the man page, shell completions,
-# the plugin headers and a CMake package for find_package(caps). No libraries
-# are installed: plugins resolve their symbols against the program.
+# Installs the program, its Python package, the example scenarios, the man page,
+# shell completions, the plugin headers and a CMake package for
+# find_package(caps). No libraries are installed: plugins resolve their symbols
+# against the program.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -11,6 +12,10 @@ set(caps_package ${CMAKE_INSTALL_LIBDIR}/cmake/caps)
 install(TARGETS caps_runtime_program COMPONENT runtime)
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps
   COMPONENT runtime PATTERN runs EXCLUDE PATTERN __pycache__ EXCLUDE)
+
+# For reports, figures and studies. The wheel has the package in its usual place.
+install(DIRECTORY runtime/python/caps_runtime
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/caps/runtime/python PATTERN __pycache__ EXCLUDE)
 
 # The program generates these files, so they always match its options.
 foreach(what IN ITEMS man bash zsh)

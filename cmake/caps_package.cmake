@@ -12,8 +12,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # Not linked directly, but LibTorch falls back to a slow BLAS without it.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS libopenblas0-pthread)
-string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", gnuplot-nox")
-# For the example scenarios and for figures in reports.
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
-  "dataset-fashion-mnist, fortunes, librsvg2-bin")
+# For the example scenarios, and for reports, figures and studies.
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "dataset-fashion-mnist, fortunes, \
+python3-jinja2, python3-matplotlib, python3-optuna, python3-pandas")
 include(CPack)

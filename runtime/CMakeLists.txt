@@ -18,3 +18,8 @@ set_target_properties(caps_runtime_program PROPERTIES
 caps_use_jemalloc(caps_runtime_program)
 target_link_libraries(caps_runtime_program PRIVATE caps::runtime)
 caps_optimize(caps_runtime_program -Og)
+
+# The program in the build tree hands reports and studies to the package in the
+# source tree.
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/python ${PROJECT_BINARY_DIR}/python
+  SYMBOLIC)

@@ -4,6 +4,7 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/bridge/worker_archive.hpp"
 #include "runtime/os/memory_file.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/socket_pair.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -30,11 +31,6 @@ constexpr auto worker_bootstrap
     "from _caps_runtime._worker import main; main(3, 4, sys.argv[1])";
 
 constexpr std::chrono::seconds python_exit_grace{3};
-
-std::string python_interpreter() {
-  const auto* chosen = std::getenv("CAPS_PYTHON");
-  return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
-}
 
 const char* role_name(worker_role role) {
   return role == worker_role::task ? "task" : "protocol";

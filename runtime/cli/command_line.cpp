@@ -1,6 +1,7 @@
 #include "runtime/cli/command_line.hpp"
 
 #include "runtime/engine/built_in_components.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/aliases.hpp"
@@ -59,6 +60,12 @@ void reject_options_before_subcommand(const CLI::App& app) {
                       subcommand->get_name()));
 }
 
+bool is_python_command(const CLI::App& app, const std::string& name) {
+  return std::ranges::any_of(app.get_subcommands({}), [&](const auto* command) {
+    return command->get_name() == name && command->get_prefix_command();
+  });
+}
+
 } // namespace
 
 command_line::command_line() : app_(program_description, "caps_runtime") {
@@ -76,9 +83,21 @@ command_line::command_line() : app_(program_description, "caps_runtime") {
   app_.footer(help_footer);
 }
 
+void command_line::add_python(const std::string& name,
+                              const std::string& description) {
+  auto* command = app_.add_subcommand(name, description)->group(group_);
+  command->prefix_command();
+  actions_[command]
+    = [this, name]() -> exit_code { exec_python_command(name, forwarded_); };
+}
+
 std::optional<int> command_line::parse(std::vector<std::string> arguments) {
   for (const auto& x : apply_command_aliases(arguments))
     std::cerr << "warning: " << x << '\n';
+  if (!arguments.empty() && is_python_command(app_, arguments.front())) {
+    forwarded_.assign(arguments.begin() + 1, arguments.end());
+    arguments.resize(1);
+  }
   try {
     std::ranges::reverse(arguments); // CLI11 consumes them from the back
     app_.parse(std::move(arguments));

@@ -46,6 +46,9 @@ public:
          handler);
   }
 
+  /// Adds a command of the Python package, which parses its own options.
+  void add_python(const std::string& name, const std::string& description);
+
   /// Like `add`, for an invocation without a command name.
   template <class Options, class Handler>
   void set_default(void (*declare)(CLI::App&, Options&), Handler handler) {
@@ -71,6 +74,8 @@ private:
   CLI::App app_;
   std::string group_;
   std::map<const CLI::App*, std::function<exit_code()>> actions_;
+  /// The arguments after the name of a Python command.
+  std::vector<std::string> forwarded_;
 };
 
 // One function and source file per group of commands.

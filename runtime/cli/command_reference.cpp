@@ -39,8 +39,11 @@ described_option describe(const CLI::Option& x) {
 }
 
 described_command describe_command(const CLI::App& app) {
-  described_command result{
-    app.get_name(), app.get_description(), app.get_group(), {}};
+  described_command result{app.get_name(),
+                           app.get_description(),
+                           app.get_group(),
+                           app.get_prefix_command(),
+                           {}};
   for (const auto* x : app.get_options({}))
     if (!x->get_group().empty())
       result.options.push_back(describe(*x));

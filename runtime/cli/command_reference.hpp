@@ -31,6 +31,8 @@ struct described_command {
   std::string doc;
   /// The heading under which `--help` lists the command.
   std::string group;
+  /// Whether Python parses the options, so that only `--help` can list them.
+  bool in_python = false;
   std::vector<described_option> options;
 };
 

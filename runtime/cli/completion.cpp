@@ -18,6 +18,13 @@ std::string command_names(const std::vector<described_command>& commands,
   return fmt::format("{}", fmt::join(names, separator));
 }
 
+/// Returns shell code that expands to the options in a command's `--help`.
+std::string options_from_help(const described_command& command) {
+  return fmt::format(
+    "$(caps_runtime {} --help 2>/dev/null | grep -oE -e '--[a-z-]+' | sort -u)",
+    command.name);
+}
+
 /// Escapes text for a single-quoted zsh `_arguments` specification.
 std::string zsh_text(std::string_view text) {
   std::string result;
@@ -42,6 +49,10 @@ std::string zsh_value(const described_option& x, std::string_view message) {
 }
 
 std::string zsh_arguments(const described_command& command) {
+  if (command.in_python)
+    return fmt::format(
+      "if [[ $PREFIX == -* ]]; then compadd -- {}; else _files; fi",
+      options_from_help(command));
   std::string result = "_arguments";
   auto to = std::back_inserter(result);
   for (const auto& x : command.options) {
@@ -63,6 +74,12 @@ std::string bash_completion(const std::vector<described_command>& commands) {
   std::string values;
   std::string words;
   for (const auto& command : commands) {
+    if (command.in_python) {
+      fmt::format_to(std::back_inserter(words),
+                     "    '{}') [[ $cur != -* ]] || options={} ;;\n",
+                     command.name, options_from_help(command));
+      continue;
+    }
     std::vector<std::string> names;
     std::vector<std::string> arguments;
     for (const auto& x : command.options) {

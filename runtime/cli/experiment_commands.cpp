@@ -177,6 +177,9 @@ void add_experiment_commands(command_line& cli) {
   cli.begin_group("Experiments and protocol tests");
   cli.add("compare", "Run several scenarios and tabulate their results.",
           declare_compare, compare_scenarios);
+  cli.add_python(
+    "study", "Run or resume a parameter sweep and tabulate its results next to "
+             "published values.");
   cli.add("topology",
           "Compare topologies by edge count, spectral gap and mixing time.",
           declare_topology, compare_topologies);

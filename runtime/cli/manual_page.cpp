@@ -47,6 +47,10 @@ std::string usage_of(const described_command& command) {
 }
 
 std::string options_of(const described_command& command) {
+  if (command.in_python)
+    return fmt::format(
+      "For the options, see \\fBcaps_runtime {} \\-\\-help\\fP.\n",
+      command.name);
   std::string result;
   for (const auto& x : command.options)
     fmt::format_to(std::back_inserter(result), ".TP\n{}{}\n{}\n",

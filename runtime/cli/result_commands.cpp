@@ -2,7 +2,6 @@
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 #include "runtime/reporting/landscape/export_landscape.hpp"
-#include "runtime/reporting/report/export_report.hpp"
 #include "runtime/reporting/viewer/viewer.hpp"
 
 namespace caps {
@@ -35,44 +34,6 @@ void declare_view(CLI::App& app, viewer_options& options) {
     .add_option("--threads", options.threads,
                 "Compute threads for re-execution in the viewer [one per core]")
     ->check(CLI::Range(1, 1024));
-}
-
-void declare_report(CLI::App& app, report_export_options& options) {
-  app
-    .add_option("runs", options.input_runs,
-                "Run directories or recordings (run.caps)")
-    ->required()
-    ->type_name("PATH");
-  app
-    .add_option("--out", options.out,
-                "Output file [report.html in the run directory, or in the "
-                "current one for several runs]")
-    ->type_name("PATH");
-  app.add_flag("--force", options.force, "Overwrite existing files");
-  auto charts = app
-                  .add_option("--charts", options.charts,
-                              "Export all figures to this directory as SVG")
-                  ->type_name("PATH");
-  app.add_flag("--png", options.png, "Also export the figures as PNG")
-    ->needs(charts);
-  app
-    .add_option(
-      "--tables", options.tables,
-      "Export all tables to this directory as CSV, Markdown and LaTeX")
-    ->type_name("PATH");
-  app
-    .add_option("--tensorboard", options.tensorboard,
-                "Export TensorBoard event files to this directory")
-    ->type_name("PATH");
-  app
-    .add_option("--classify", options.classify,
-                "Models to compute test classification metrics for: all (each "
-                "node and the averaged model), mean (averaged model only) or "
-                "none [all; mean above 16 nodes]")
-    ->check(CLI::IsMember({"all", "mean", "none"}));
-  add_consent_options(app, options);
-  add_threads_option(app, options);
-  add_json_option(app, options);
 }
 
 void declare_evaluate(CLI::App& app, evaluate_options& options) {
@@ -151,10 +112,9 @@ void add_result_commands(command_line& cli) {
           "Explore runs in a browser: node activity, stalls, messages in "
           "flight and learning curves.",
           declare_view, serve_viewer);
-  cli.add("report",
-          "Write an HTML report on one or more runs: learning curves, "
-          "topology, classification metrics, tables.",
-          declare_report, export_report);
+  cli.add_python("report",
+                 "Write an HTML report on one or more runs: learning curves, "
+                 "topology, classification metrics, tables.");
   cli.add("evaluate",
           "Evaluate checkpoints (safetensors files) on a dataset split.",
           declare_evaluate, evaluate_checkpoints);

@@ -14,6 +14,7 @@ caps_sources(os GROUP os
   memory_meter.cpp
   monotonic_clock_id.cpp
   pipe_cache.cpp
+  python_command.cpp
   scratch_directory.cpp
   setup_phase.cpp
   shutdown_watchdog.cpp

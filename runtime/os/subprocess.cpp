@@ -58,15 +58,21 @@ std::vector<char*> environment_with(const std::vector<std::string>& overrides) {
   return result;
 }
 
+/// Returns a null-terminated array that points into `arguments`.
+std::vector<char*> argument_vector(const std::vector<std::string>& arguments) {
+  std::vector<char*> result;
+  for (const auto& x : arguments)
+    result.push_back(const_cast<char*>(x.c_str()));
+  result.push_back(nullptr);
+  return result;
+}
+
 /// @param inherited descriptors that become 0, 1, 2 and so on
 pid_t spawn_program(const std::vector<std::string>& arguments,
                     const std::vector<int>& inherited,
                     const std::vector<std::string>& environment,
                     std::string_view package = {}) {
-  std::vector<char*> argv;
-  for (const auto& x : arguments)
-    argv.push_back(const_cast<char*>(x.c_str()));
-  argv.push_back(nullptr);
+  auto argv = argument_vector(arguments);
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   // Go through unused numbers, because a source may also be a target.
@@ -170,17 +176,33 @@ void subprocess::wait(std::chrono::milliseconds timeout) {
     std::this_thread::sleep_for(std::chrono::milliseconds{20});
 }
 
-std::string run_subprocess(const std::vector<std::string>& arguments,
-                           std::string_view package, std::string_view input) {
+subprocess_result
+capture_subprocess(const std::vector<std::string>& arguments,
+                   const std::vector<std::string>& environment,
+                   std::string_view input, std::string_view package) {
   stream_buffer in{input}, out, err;
-  auto status = reap_program(
-    spawn_program(arguments, {in.fd(), out.fd(), err.fd()}, {}, package));
+  auto status = reap_program(spawn_program(
+    arguments, {in.fd(), out.fd(), err.fd()}, environment, package));
   if (WIFSIGNALED(status))
     throw error(fmt::format("{} {}", arguments[0], wait_status_text(status)));
-  if (status != 0)
-    throw error(fmt::format("{} {}: {}", arguments[0], wait_status_text(status),
-                            boost::trim_copy(err.content())));
-  return out.content();
+  return {WEXITSTATUS(status), out.content(), err.content()};
+}
+
+void replace_process(const std::vector<std::string>& arguments,
+                     const std::vector<std::string>& environment) {
+  ::execvpe(arguments[0].c_str(), argument_vector(arguments).data(),
+            environment_with(environment).data());
+  throw error(
+    fmt::format("cannot start {}: {}", arguments[0], std::strerror(errno)));
+}
+
+std::string run_subprocess(const std::vector<std::string>& arguments,
+                           std::string_view package, std::string_view input) {
+  auto result = capture_subprocess(arguments, {}, input, package);
+  if (result.code != 0)
+    throw error(fmt::format("{} failed with exit code {}: {}", arguments[0],
+                            result.code, boost::trim_copy(result.err)));
+  return result.out;
 }
 
 } // namespace caps

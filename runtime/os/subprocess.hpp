@@ -57,8 +57,30 @@ private:
   unique_fd lifeline_;
 };
 
-/// Runs a program like `subprocess`, with `input` on its standard input, waits
-/// for it and returns its standard output.
+/// The exit code and the standard streams of a program that has ended.
+struct subprocess_result {
+  int code = 0;
+  std::string out;
+  std::string err;
+};
+
+/// Runs a program like `subprocess`, with `input` on its standard input, and
+/// waits for it.
+/// @param environment see `subprocess_options`
+/// @param package the Debian package to suggest if the program is missing
+/// @throws error if it cannot be started or is killed
+subprocess_result
+capture_subprocess(const std::vector<std::string>& arguments,
+                   const std::vector<std::string>& environment,
+                   std::string_view input = {}, std::string_view package = {});
+
+/// Replaces this process by a program, which is searched for in `PATH`.
+/// @param environment see `subprocess_options`
+/// @throws error if it cannot be started
+[[noreturn]] void replace_process(const std::vector<std::string>& arguments,
+                                  const std::vector<std::string>& environment);
+
+/// Returns the standard output of `capture_subprocess`.
 /// @param package the Debian package to suggest if the program is missing
 /// @throws input_error if the program is not installed
 /// @throws error if it fails; the message includes its standard error

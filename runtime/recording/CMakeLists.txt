@@ -67,7 +67,6 @@ caps_sources(recording GROUP debugger
   debugger/cursor.cpp
   debugger/event_query.cpp
   debugger/exports.cpp
-  debugger/gnuplot.cpp
   debugger/line_editor.cpp
   debugger/node_index.cpp
   debugger/prompt.cpp

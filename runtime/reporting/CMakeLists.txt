@@ -39,11 +39,9 @@ caps_sources(reporting GROUP timing
   timing/time_breakdown.cpp)
 
 caps_sources(reporting GROUP report
-  landscape/contours.cpp
   landscape/export_landscape.cpp
   landscape/grid_file.cpp
   landscape/landscape.cpp
-  landscape/landscape_figures.cpp
   landscape/landscape_inputs.cpp
   landscape/trajectory.cpp
   report/chart.cpp

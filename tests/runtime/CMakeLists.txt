@@ -98,7 +98,6 @@ caps_test(PROGRAM tests_runtime FILE experiments/study/search_test.cpp TIMEOUT 2
 caps_test(PROGRAM tests_runtime FILE run/setup_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE run/status_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE experiments/calibration/calibrate_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE reporting/landscape/contours_test.cpp)
 caps_test(PROGRAM tests_runtime FILE reporting/landscape/landscape_command_test.cpp
   TIMEOUT 300)
 caps_test(PROGRAM tests_runtime FILE reporting/tensorboard/tensorboard_export_test.cpp

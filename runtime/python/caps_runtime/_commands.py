@@ -1,6 +1,7 @@
 """Runs the commands that the `caps_runtime` program hands over to Python.
 
-Usage: python -m caps_runtime._commands COMMAND [ARGUMENTS]
+The program calls `main`; see runtime/os/python_command.hpp. To debug a command, run
+`python -m caps_runtime._commands COMMAND [ARGUMENTS]`.
 
 A command is a module with `main(arguments) -> int | None`. It reports a failure by raising
 `RunError`, which becomes an `error:` line and an exit code, as in the program.
@@ -9,6 +10,7 @@ A command is a module with `main(arguments) -> int | None`. It reports a failure
 from __future__ import annotations
 
 import argparse
+import logging
 import os
 import sys
 from collections.abc import Sequence
@@ -19,9 +21,13 @@ from typing import Any, NoReturn
 
 from ._errors import InputError, RunError
 
-_COMMANDS = {"report": ".report.cli", "study": ".studies.cli"}
-#: Debian's packages are named python3-<library>.
-_LIBRARIES = ("pandas", "matplotlib", "jinja2", "optuna")
+#: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
+_COMMANDS = {
+    "report": (".report.cli", ["pandas", "matplotlib", "jinja2"]),
+    "study": (".studies.cli", ["pandas", "matplotlib", "jinja2", "optuna"]),
+    "draw-landscape": (".figures.landscape", ["pandas", "matplotlib"]),
+    "draw-series": (".figures.series", ["matplotlib"]),
+}
 _INTERRUPTED = 130
 
 
@@ -52,19 +58,27 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _run(command: str, arguments: list[str]) -> int | None:
-    if missing := [library for library in _LIBRARIES if not find_spec(library)]:
+    if command == "check-libraries":  # the program chooses an interpreter with it
+        return _check_libraries(*arguments)
+    _import_matplotlib()
+    module, _ = _COMMANDS[command]
+    return import_module(module, "caps_runtime").main(arguments)
+
+
+def _check_libraries(command: str) -> None:
+    _, libraries = _COMMANDS[command]
+    if missing := [library for library in libraries if not find_spec(library)]:
         raise RunError(
-            f"{command} needs Python libraries that {sys.executable} lacks; run "
-            f"`sudo apt install {' '.join(f'python3-{library}' for library in missing)}` or "
-            f"`{sys.executable} -m pip install {' '.join(missing)}`, "
+            f"{sys.executable} lacks {', '.join(missing)}; run "
+            f"`{sys.executable} -m pip install {' '.join(missing)}`, or on Debian "
+            f"`sudo apt install {' '.join(f'python3-{library}' for library in missing)}`, "
             "or set CAPS_PYTHON to another interpreter"
         )
-    _import_matplotlib()
-    return import_module(_COMMANDS[command], "caps_runtime").main(arguments)
 
 
 def _import_matplotlib() -> None:
     """Import matplotlib, which would evaluate a `matplotlibrc` in the untrusted directory."""
+    logging.getLogger("matplotlib").setLevel(logging.ERROR)  # it warns about its font cache
     current = os.open(".", os.O_PATH)
     try:
         os.chdir(Path(__file__).parent)

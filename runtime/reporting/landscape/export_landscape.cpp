@@ -1,17 +1,16 @@
 #include "runtime/reporting/landscape/export_landscape.hpp"
 
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/landscape/landscape.hpp"
-#include "runtime/reporting/landscape/landscape_figures.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
-#include "runtime/reporting/report/png.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -126,26 +125,37 @@ private:
   int64_t first_ = -1;
 };
 
-/// Writes the trajectories and figures, and returns the names of all output
-/// files.
+/// Writes the trajectories, has the Python package draw the figures, and
+/// returns the names of all output files.
 std::vector<std::string> write_results(const landscape_plan& plan,
-                                       const loss_grid& grid,
                                        const fs::path& folder, bool png) {
   std::vector<std::string> names{"grid.csv", "landscape.json"};
-  auto write = [&](const std::string& name, std::string_view content) {
-    write_file(folder / name, content);
-    names.push_back(name);
-  };
-  if (!plan.trajectories.empty())
-    write("trajectory.csv", trajectory_table(plan).csv());
-  for (const auto& [name, svg] :
-       {std::pair{"contour", contour_svg(plan, grid, figure_target::file)},
-        std::pair{"surface", surface_svg(plan, grid, figure_target::file)}}) {
-    write(std::string{name} + ".svg", svg);
-    if (png)
-      write(std::string{name} + ".png", png_of(svg));
+  if (!plan.trajectories.empty()) {
+    names.emplace_back("trajectory.csv");
+    write_file(folder / names.back(), trajectory_csv(plan));
+  }
+  std::vector<std::string> figures{"contour.svg", "surface.svg"};
+  if (png)
+    figures = {"contour.svg", "contour.png", "surface.svg", "surface.png"};
+  auto arguments = figures;
+  arguments.insert(arguments.begin(), folder.string());
+  try {
+    run_python_command("draw-landscape", arguments);
+    names.insert(names.end(), figures.begin(), figures.end());
+  } catch (const missing_python_error& e) {
+    print_diagnostic("warning: saved the grid without figures: {}; then repeat "
+                     "the command, which reuses the grid\n",
+                     e.what());
   }
   return names;
+}
+
+std::string axis_text(const landscape_plan& plan, size_t axis) {
+  auto number = axis == 0 ? "first" : "second";
+  return plan.explained
+           ? fmt::format("{} principal direction, {:.1f} % of the variance",
+                         number, 100 * plan.explained->at(axis))
+           : fmt::format("{} random direction", number);
 }
 
 struct landscape_summary {
@@ -270,7 +280,7 @@ exit_code export_landscape(const landscape_options& options,
         (folder / "grid.csv").string()),
       exit_code::interrupted);
   auto seconds = time.seconds();
-  auto files = write_results(plan, *outcome.grid, folder, options.png);
+  auto files = write_results(plan, folder, options.png);
   print_landscape_summary(options, {plan, outcome, seconds}, folder, files);
   return exit_code::success;
 }

@@ -37,7 +37,8 @@ struct landscape_options : common_options {
 };
 
 /// Computes and plots the loss on a plane through the first run's parameters,
-/// with the trajectories of all runs.
+/// with the trajectories of all runs. Without Python, it warns and writes no
+/// figures.
 /// @throws error with `exit_code::interrupted` on interrupt; completed rows are
 ///   kept
 exit_code export_landscape(const landscape_options& options,

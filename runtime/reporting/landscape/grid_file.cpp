@@ -37,6 +37,11 @@ std::string difference_from(const fs::path& folder,
 
 } // namespace
 
+std::vector<std::string> landscape_file_names() {
+  return {"contour.png", "contour.svg", "grid.csv",      "landscape.json",
+          "surface.png", "surface.svg", "trajectory.csv"};
+}
+
 grid_file::grid_file(fs::path folder, const std::string& description,
                      const grid_axis& alpha, const grid_axis& beta, bool force)
   : folder_(std::move(folder)), alpha_(alpha), beta_(beta) {
@@ -52,9 +57,10 @@ grid_file::grid_file(fs::path folder, const std::string& description,
     throw input_error(fmt::format(
       "--out {}: {}; choose another directory, or start over with --force",
       folder_.string(), difference));
-  // Remove stale rows before writing the new description.
+  // Remove stale rows and figures before writing the new description.
   if (rows_.empty())
-    fs::remove(folder_ / grid_name);
+    for (const auto& name : landscape_file_names())
+      fs::remove(folder_ / name);
   write_file(folder_ / description_name, description);
   file_.emplace(folder_ / grid_name, text());
 }

@@ -12,6 +12,9 @@
 
 namespace caps {
 
+/// Returns the names of all output files of a landscape.
+std::vector<std::string> landscape_file_names();
+
 /// Saves a loss grid row by row, so that an interrupted computation can resume.
 /// `grid.csv` holds the rows in completion order, and `landscape.json`
 /// identifies the inputs.

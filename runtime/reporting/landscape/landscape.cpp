@@ -1,7 +1,9 @@
 #include "runtime/reporting/landscape/landscape.hpp"
 
 #include "messages/base/checksums.hpp"
+#include "messages/base/csv_text.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/options.hpp"
 #include "models/kernels/device/device_checksum.hpp"
 #include "models/training/landscape/plane_losses.hpp"
 #include "runtime/os/jobs.hpp"
@@ -224,29 +226,16 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
   return result;
 }
 
-std::vector<std::string> landscape_file_names() {
-  return {"contour.png", "contour.svg", "grid.csv",      "landscape.json",
-          "surface.png", "surface.svg", "trajectory.csv"};
-}
-
-report_table trajectory_table(const landscape_plan& plan) {
-  auto key
-    = position_key(plan.trajectories.empty() ? progress_unit::epoch
-                                             : plan.trajectories.front().unit);
-  report_table result{"trajectory",
-                      "Projected trajectories",
-                      {{"way", "trajectory"},
-                       {key, key},
-                       {"step", "step"},
-                       {"alpha", "alpha"},
-                       {"beta", "beta"},
-                       {"distance to the plane", "distance"}}};
+std::string trajectory_csv(const landscape_plan& plan) {
+  auto result = fmt::format("trajectory,{},step,alpha,beta,distance\n",
+                            position_key(plan.trajectories.front().unit));
   for (const auto& track : plan.trajectories)
     for (size_t i = 0; i < track.points.size(); ++i) {
-      const auto& x = track.points[i];
-      result.add({cell_of(track.name), cell_of(track.positions[i]),
-                  cell_of(track.steps[i]), cell_of(x.a, 6), cell_of(x.b, 6),
-                  cell_of(x.distance, 6)});
+      const auto& point = track.points[i];
+      result
+        += fmt::format("{},{},{},{},{},{}\n", csv_text(track.name),
+                       track.positions[i], track.steps[i], to_text(point.a),
+                       to_text(point.b), to_text(point.distance));
     }
   return result;
 }

@@ -3,7 +3,6 @@
 #include "models/training/landscape/directions.hpp"
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
 #include "runtime/reporting/landscape/loss_grid.hpp"
-#include "runtime/reporting/report/report_table.hpp"
 
 #include <array>
 #include <atomic>
@@ -102,10 +101,8 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
                                     const landscape_plan& plan,
                                     const landscape_run& how);
 
-/// Returns the names of all output files.
-std::vector<std::string> landscape_file_names();
-
-/// Tabulates every point of every trajectory.
-report_table trajectory_table(const landscape_plan& plan);
+/// Returns trajectory.csv, with one row per point of every trajectory.
+/// @pre there is a trajectory
+std::string trajectory_csv(const landscape_plan& plan);
 
 } // namespace caps

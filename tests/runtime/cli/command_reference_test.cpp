@@ -40,10 +40,11 @@ std::set<std::string> options_in(const std::string& text) {
   return result;
 }
 
+/// See test_python_commands.py for `report` and `study`.
 const std::vector<std::string> commands{
-  "check",     "compare",  "study",  "list",      "test-protocol", "chaos",
-  "calibrate", "document", "verify", "fork",      "diff",          "resume",
-  "replay",    "report",   "race",   "landscape", "topology",      "evaluate"};
+  "check",    "compare",   "list",     "test-protocol", "chaos",  "calibrate",
+  "document", "verify",    "fork",     "diff",          "resume", "replay",
+  "race",     "landscape", "topology", "evaluate"};
 
 } // namespace
 

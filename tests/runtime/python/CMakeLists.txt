@@ -40,6 +40,8 @@ set(names
   federated_data
   availability
   download
+  landscape_figures
+  python_commands
   edge_list
   losses
   robust

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import matplotlib.style
-from matplotlib.colors import LinearSegmentedColormap
+from matplotlib.colors import LinearSegmentedColormap, to_hex
 from matplotlib.figure import Figure
 
 from .. import _files
@@ -31,10 +31,12 @@ PALETTE = ("#0072b2", "#d55e00", "#009e73", "#b8578c", "#c98500", "#3fa2d9", "#6
 DASHES = ("-", (0, (4, 2)), (0, (1, 1.5)), (0, (5, 2, 1, 2)), (0, (2, 1)), (0, (7, 2)), (0, (1, 3)))
 INK, QUIET, FRAME, GRID, PAPER = "#24292f", "#57606a", "#8c959f", "#d8dee4", "#ffffff"
 #: The sequential color scale. Text in `INK` is legible on all of it.
-SHADES = LinearSegmentedColormap.from_list("caps", ["#f7fbfd", "#4799c8"])
+SHADES = LinearSegmentedColormap.from_list("caps", ["#f7fbfd", "#4799c8"], N=16)
 
 _DARK_PALETTE = ("#58b0ee", "#ff8a4a", "#35c79a", "#ea96c4", "#f0b73f", "#9ad7fb", "#b79bf0")
+_DARK_SHADES = LinearSegmentedColormap.from_list("caps dark", ["#111922", "#4383b2"], N=SHADES.N)
 _DARK_COLORS = {
+    **{to_hex(SHADES(step)): to_hex(_DARK_SHADES(step)) for step in range(SHADES.N)},
     **dict(zip(PALETTE, _DARK_PALETTE)),
     INK: "#e6edf3",
     QUIET: "#9ba4ae",
@@ -103,10 +105,15 @@ def to_svg(figure: Figure, description: str = "", *, dark_mode: bool = True) -> 
     return f'<svg {attributes} class="{classes}" role="img" aria-label="{label}">{css}{body}'
 
 
+def to_png(figure: Figure) -> bytes:
+    """Return the content of a PNG file."""
+    return _render(figure, "png", {"Software": None})
+
+
 def save(figure: Figure, file: Path, description: str = "", *, dark_mode: bool = True) -> None:
     """Write a .svg (see `to_svg`) or .png file with `_files.write`."""
     if file.suffix == ".png":
-        _files.write(file, _render(figure, "png", {"Software": None}))
+        _files.write(file, to_png(figure))
     else:
         _files.write(file, to_svg(figure, description, dark_mode=dark_mode))
 

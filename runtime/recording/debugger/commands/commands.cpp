@@ -232,7 +232,7 @@ constexpr std::array commands{
     "Plot a metric for all or selected nodes.",
     "Also accepts the event columns loss, norm, staleness and bytes. PNG and "
     "SVG\n"
-    "output requires gnuplot.",
+    "output requires Python with matplotlib.",
     plot_command, complete_plot},
   replay_command{"mark", "mark <name>", "Bookmark the current position.",
                  "Return to it with 'goto <name>'.", mark_command, nullptr},

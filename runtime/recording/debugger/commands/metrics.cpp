@@ -1,9 +1,9 @@
+#include "runtime/os/python_command.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/exports.hpp"
-#include "runtime/recording/debugger/gnuplot.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/debugger/text_plot.hpp"
 
@@ -33,12 +33,12 @@ answer plot_command(session& s, words& in) {
   auto axis = plot_axis::time;
   std::vector<int64_t> nodes;
   std::filesystem::path file;
-  auto format = plot_file_format::png;
+  std::string format;
   while (!in.done()) {
     auto word = in.word("node");
     if (word == "--png" || word == "--svg") {
       file = in.word("file");
-      format = word == "--png" ? plot_file_format::png : plot_file_format::svg;
+      format = word.substr(2);
     } else if (word == "--x") {
       auto text = in.word("axis");
       auto found = plot_axis_of(text);
@@ -57,14 +57,6 @@ answer plot_command(session& s, words& in) {
   answer result;
   result.json["metric"] = name;
   result.json["axis"] = label_of(axis);
-  if (!file.empty()) {
-    write_file(file,
-               run_gnuplot(gnuplot_script(all, name, label_of(axis), format)));
-    result.text = fmt::format("plotted {} into {}\n", name, file.string());
-    result.json["file"] = file.string();
-    return result;
-  }
-  result.text = text_plot(all, name, label_of(axis));
   auto json = nlohmann::ordered_json::array();
   for (const auto& one : all) {
     auto points = nlohmann::ordered_json::array();
@@ -72,7 +64,19 @@ answer plot_command(session& s, words& in) {
       points.push_back({point.x, point.y});
     json.push_back({{"node", one.node}, {"points", std::move(points)}});
   }
-  result.json["series"] = std::move(json);
+  if (file.empty()) {
+    result.text = text_plot(all, name, label_of(axis));
+    result.json["series"] = std::move(json);
+    return result;
+  }
+  auto plot = result.json;
+  plot["series"] = std::move(json);
+  write_file(file, run_python_command(
+                     "draw-series", {format},
+                     plot.dump(-1, ' ', false,
+                               nlohmann::json::error_handler_t::replace)));
+  result.text = fmt::format("plotted {} into {}\n", name, file.string());
+  result.json["file"] = file.string();
   return result;
 }
 

@@ -2,7 +2,6 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/exports.hpp"
-#include "runtime/recording/debugger/gnuplot.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 #include <nlohmann/json.hpp>
@@ -96,29 +95,4 @@ TEST_CASE_METHOD(fixture, "a trace has slices, flows and counters",
 TEST_CASE_METHOD(fixture, "a failed export names the file", "[exports]") {
   CHECK_THROWS_WITH(export_metrics(*file, made / "none/m.csv"),
                     contains("none/m.csv"));
-}
-
-TEST_CASE("gnuplot scripts escape untrusted text", "[exports]") {
-  std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}, {-1, {{2, 3}}}};
-  auto script = gnuplot_script(all, "it's `date`\nset output 'x'", "step",
-                               plot_file_format::png);
-  CHECK_THAT(script, contains("set title 'it''s `date`?set output ''x'''\n"));
-  CHECK_THAT(script, contains("$data0 << EOD\n0 1\n1 0.5\nEOD\n"));
-  CHECK_THAT(script, contains("title 'node 0', $data1"));
-  CHECK_THAT(script, contains("title 'all nodes'\n"));
-}
-
-TEST_CASE("gnuplot renders plots if it is installed", "[exports]") {
-  std::vector<series> all{{0, {{0, 1}, {1, 0.5}}}};
-  for (auto [format, begin] : {std::pair{plot_file_format::png, "\x89PNG"},
-                               std::pair{plot_file_format::svg, "<?xml"}}) {
-    std::string bytes;
-    try {
-      bytes = run_gnuplot(gnuplot_script(all, "loss", "step", format));
-    } catch (const input_error& e) {
-      CHECK_THAT(e.what(), contains("gnuplot-nox"));
-      return;
-    }
-    CHECK(bytes.starts_with(begin));
-  }
 }

@@ -1,7 +1,9 @@
-// End-to-end tests of `landscape` on runs with real image data.
+// End-to-end tests of `landscape` on runs with real image data. They run
+// without Python; test_landscape_figures.py covers the figures.
 
 #include "tests/support/catch.hpp"
 
+#include "runtime/reporting/landscape/loss_grid.hpp"
 #include "tests/runtime/support/report.hpp"
 
 #include <csignal>
@@ -27,11 +29,20 @@ words with(words all, const words& more) {
   return all;
 }
 
+const caps::test::process_options without_python = [] {
+  caps::test::process_options result;
+  result.environment = {"CAPS_PYTHON=/missing"};
+  return result;
+}();
+
 /// Returns the output of `landscape ARGUMENTS --json` on a small grid.
 json landscape(const cli_sandbox& sandbox, const words& arguments) {
   auto got = sandbox.caps(
-    with(with({"landscape"}, arguments), with(small, {"--json"})));
-  CHECK(got.err == "");
+    with(with({"landscape"}, arguments), with(small, {"--json"})),
+    without_python);
+  CHECK_THAT(got.err, starts_with("warning: saved the grid without figures: ")
+                        && contains("python3-matplotlib"));
+  CHECK(std::ranges::count(got.err, '\n') == 1);
   REQUIRE(got.code == 0);
   return json::parse(got.out);
 }
@@ -47,15 +58,23 @@ std::string refusal(const cli_sandbox& sandbox, const words& arguments,
 
 } // namespace
 
-TEST_CASE("landscape writes a grid, a trajectory and figures",
+TEST_CASE("grid axes include both endpoints and zero exactly",
           "[landscape_command]") {
+  caps::grid_axis x{-1, 1, 51};
+  CHECK(x.at(0) == -1);
+  CHECK(x.at(25) == 0);
+  CHECK(x.at(50) == 1);
+  caps::grid_axis uneven{-3 * 0.1, 7 * 0.1, 11};
+  CHECK(uneven.at(3) == 0);
+  CHECK(uneven.at(10) == 7 * 0.1);
+}
+
+TEST_CASE("landscape writes a grid and a trajectory", "[landscape_command]") {
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox.train().code == 0);
   auto x = landscape(sandbox, {"out"});
   CHECK(x["landscape"] == "out/landscape");
-  CHECK(x["files"]
-        == json{"grid.csv", "landscape.json", "trajectory.csv", "contour.svg",
-                "surface.svg"});
+  CHECK(x["files"] == json{"grid.csv", "landscape.json", "trajectory.csv"});
   for (const auto& file : x["files"])
     CHECK(std::filesystem::exists(sandbox / "out" / "landscape"
                                   / file.get<std::string>()));
@@ -95,7 +114,8 @@ TEST_CASE("the center of a landscape is the mean model of the run",
   auto source = GENERATE(as<std::string>{}, "out", "out/run.caps");
   auto x = json::parse(sandbox
                          .caps({"landscape", source, "--grid", "3", "--samples",
-                                "0", "--split", "test", "--json"})
+                                "0", "--split", "test", "--json"},
+                               without_python)
                          .out);
   CHECK(x["samples"] == 300);
   CHECK(x["accuracy_at_centre"]
@@ -129,7 +149,10 @@ TEST_CASE("landscape reuses computed rows", "[landscape_command]") {
              "--force\n");
     CHECK(read_text(file) == whole);
   }
+  auto stale = file.parent_path() / "contour.svg";
+  write_text(stale, "of the earlier grid");
   auto anew = landscape(sandbox, {"out", "--seed", "2", "--force"});
+  CHECK_FALSE(std::filesystem::exists(stale));
   CHECK(anew["rows_before"] == 0);
   CHECK(read_text(file) != whole);
   // An unrelated directory is left unchanged.
@@ -252,7 +275,8 @@ TEST_CASE("only random directions work without snapshots",
   CHECK_THAT(text, contains("principal directions need at least 3"));
   CHECK_THAT(text, contains("recording.snapshots_per_epoch"));
   auto random
-    = sandbox.caps(with({"landscape", "out", "--directions", "random"}, small));
+    = sandbox.caps(with({"landscape", "out", "--directions", "random"}, small),
+                   without_python);
   CHECK(random.code == 0);
   CHECK_THAT(random.err,
              contains("warning: out: no parameter snapshots for a trajectory"));

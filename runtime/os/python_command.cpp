@@ -1,0 +1,128 @@
+#include "runtime/os/python_command.hpp"
+
+#include "runtime/os/installed_files.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
+
+#include <boost/algorithm/string/trim.hpp>
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+
+namespace caps {
+
+namespace {
+
+/// Its arguments are `python_package_parent()` and the command line. Before
+/// Python 3.11, which has PYTHONSAFEPATH, the current directory is on the path
+/// as the empty string.
+constexpr auto command_bootstrap = R"(
+import sys
+sys.path[:] = filter(None, [sys.argv[1], *sys.path])
+from caps_runtime._commands import main
+sys.exit(main(sys.argv[2:]))
+)";
+
+/// Returns the directory that holds the package in a build tree or an
+/// installation. Empty in the wheel, whose interpreter has the package.
+std::string python_package_parent() {
+  std::error_code unknown;
+  for (const auto& folder : {executable_path().parent_path() / "python",
+                             installed_path("runtime/python")})
+    if (std::filesystem::exists(folder / "caps_runtime", unknown))
+      return folder.string();
+  return "";
+}
+
+std::vector<std::string>
+python_command_line(const std::string& interpreter, const std::string& command,
+                    const std::vector<std::string>& arguments) {
+  std::vector<std::string> result{
+    interpreter, "-B", "-c", command_bootstrap, python_package_parent(),
+    command};
+  result.insert(result.end(), arguments.begin(), arguments.end());
+  return result;
+}
+
+std::vector<std::string> python_command_environment() {
+  // The user's code keeps its interpreter, whichever one runs the command.
+  return {"CAPS_RUNTIME=" + executable_path().string(),
+          "CAPS_PYTHON=" + python_interpreter(), "PYTHONSAFEPATH=1"};
+}
+
+/// Returns the text of the command's `error:` line, if it printed one.
+std::optional<std::string> error_line_of(const subprocess_result& result) {
+  constexpr std::string_view prefix = "\nerror: ";
+  auto text = "\n" + result.err;
+  auto start = text.rfind(prefix);
+  if (start == std::string::npos)
+    return std::nullopt;
+  return boost::trim_copy(text.substr(start + prefix.size()));
+}
+
+/// Returns why `interpreter` cannot run `command`, or `nullopt` if it can.
+std::optional<std::string> interpreter_problem(const std::string& interpreter,
+                                               const std::string& command) {
+  subprocess_result probe;
+  try {
+    probe = capture_subprocess(
+      python_command_line(interpreter, "check-libraries", {command}),
+      python_command_environment());
+  } catch (const error& e) {
+    return fmt::format(
+      "reports, figures and studies need Python ({}); run `sudo apt install "
+      "python3-pandas python3-matplotlib python3-jinja2 python3-optuna`, or "
+      "set CAPS_PYTHON to an interpreter with these libraries",
+      e.what());
+  }
+  if (probe.code == 0)
+    return std::nullopt;
+  return error_line_of(probe).value_or(fmt::format(
+    "{} cannot import the package caps_runtime; set CAPS_PYTHON to Python 3.9 "
+    "or later, and install the wheel there, or run `pip install .` in a clone",
+    interpreter));
+}
+
+std::string find_command_interpreter(const std::string& command) {
+  auto preferred = python_interpreter();
+  auto problem = interpreter_problem(preferred, command);
+  if (!problem)
+    return preferred;
+  // Debian's libraries are invisible in most virtual environments.
+  constexpr auto debian = "/usr/bin/python3";
+  if (preferred == "python3" && !interpreter_problem(debian, command))
+    return debian;
+  throw missing_python_error(*problem);
+}
+
+} // namespace
+
+std::string python_interpreter() {
+  const auto* chosen = std::getenv("CAPS_PYTHON");
+  return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
+}
+
+void exec_python_command(const std::string& command,
+                         const std::vector<std::string>& arguments) {
+  replace_process(
+    python_command_line(find_command_interpreter(command), command, arguments),
+    python_command_environment());
+}
+
+std::string run_python_command(const std::string& command,
+                               const std::vector<std::string>& arguments,
+                               std::string_view input) {
+  auto result = capture_subprocess(
+    python_command_line(find_command_interpreter(command), command, arguments),
+    python_command_environment(), input);
+  if (result.code != 0)
+    throw error(error_line_of(result).value_or(fmt::format(
+                  "{} failed: {}", command, boost::trim_copy(result.err))),
+                static_cast<exit_code>(result.code));
+  print_diagnostic("{}", result.err);
+  return result.out;
+}
+
+} // namespace caps

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+// Reports, figures and studies are commands of the Python package, listed in
+// caps_runtime/_commands.py. They run on `CAPS_PYTHON`, or else on the first of
+// `python3` and `/usr/bin/python3` that has the command's libraries. They find
+// this program in `CAPS_RUNTIME`, and import nothing from the current
+// directory.
+
+/// No interpreter can run a command. The message says what to install.
+class missing_python_error : public input_error {
+public:
+  using input_error::input_error;
+};
+
+/// Returns the interpreter for the user's code: `CAPS_PYTHON`, or "python3".
+std::string python_interpreter();
+
+/// Replaces this process by a command of the Python package.
+/// @throws missing_python_error
+[[noreturn]] void
+exec_python_command(const std::string& command,
+                    const std::vector<std::string>& arguments);
+
+/// Runs a command of the Python package with `input` on its standard input, and
+/// returns its standard output. Its warnings go to standard error.
+/// @throws missing_python_error
+/// @throws error with the command's message and exit code if it fails
+std::string run_python_command(const std::string& command,
+                               const std::vector<std::string>& arguments,
+                               std::string_view input = {});
+
+} // namespace caps
