@@ -1,5 +1,5 @@
 # The actors of a run and the built-in protocols.
-caps_library(actors OPTIMIZE -O1
+caps_library(actors OPTIMIZE -O1 PRECOMPILE
   LINK caps::messages caps::models)
 
 caps_sources(actors GROUP protocols

@@ -42,7 +42,9 @@ endif()
 
 find_program(CAPS_CCACHE ccache)
 if(CAPS_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${CAPS_CCACHE}")
+  # Without these settings, ccache skips files that use a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER
+    env CCACHE_SLOPPINESS=pch_defines,time_macros "${CAPS_CCACHE}")
 endif()
 
 # caps_optimize(target flag): the target's optimization level in release builds.
@@ -52,14 +54,41 @@ function(caps_optimize target flag)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${flag}>)
 endfunction()
 
-# caps_library(name OPTIMIZE flag LINK ...): the static library caps::name.
+# caps_precompile(target flag): precompiles the slowest common headers. GCC needs
+# matching options, so the targets of one optimization level share the result.
+function(caps_precompile target flag)
+  # Clang must see another header first; see caps_torch.cmake.
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    return()
+  endif()
+  set(shared caps_precompiled${flag})
+  if(NOT TARGET ${shared})
+    set(source ${PROJECT_BINARY_DIR}/precompiled.cpp)
+    file(CONFIGURE OUTPUT ${source} CONTENT "")
+    add_library(${shared} OBJECT EXCLUDE_FROM_ALL ${source})
+    target_link_libraries(${shared} PRIVATE caps_options caps::torch fmt::fmt
+      nlohmann_json::nlohmann_json)
+    caps_optimize(${shared} ${flag})
+    target_precompile_headers(${shared} PRIVATE <ATen/core/Tensor.h>
+      <filesystem> <fmt/format.h> <fmt/ranges.h> <nlohmann/json.hpp>)
+  endif()
+  # Executables would otherwise be compiled with -fPIE.
+  target_compile_options(${target} PRIVATE -fPIC)
+  target_precompile_headers(${target} REUSE_FROM ${shared})
+endfunction()
+
+# caps_library(name OPTIMIZE flag [PRECOMPILE] LINK ...): the static library
+# caps::name.
 function(caps_library name)
-  cmake_parse_arguments(ARG "" "OPTIMIZE" "LINK" ${ARGN})
+  cmake_parse_arguments(ARG "PRECOMPILE" "OPTIMIZE" "LINK" ${ARGN})
   add_library(caps_${name} STATIC)
   add_library(caps::${name} ALIAS caps_${name})
   target_link_libraries(caps_${name} PUBLIC caps_options ${ARG_LINK})
   set_target_properties(caps_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
   caps_optimize(caps_${name} ${ARG_OPTIMIZE})
+  if(ARG_PRECOMPILE)
+    caps_precompile(caps_${name} ${ARG_OPTIMIZE})
+  endif()
 endfunction()
 
 # caps_sources(library GROUP name source...): adds sources that a unity build

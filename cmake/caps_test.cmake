@@ -22,10 +22,13 @@ endfunction()
 # programs are unity builds, so a file with conflicting helper names needs its
 # own namespace.
 function(caps_test_program name)
-  cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
+  cmake_parse_arguments(ARG "PRECOMPILE" "" "LINK" ${ARGN})
   add_executable(${name})
   target_link_libraries(${name} PRIVATE caps_options Catch2::Catch2WithMain ${ARG_LINK})
   caps_optimize(${name} -O0)
+  if(ARG_PRECOMPILE)
+    caps_precompile(${name} -O0)
+  endif()
   set_target_properties(${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests")
 endfunction()

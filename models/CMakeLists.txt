@@ -1,5 +1,5 @@
 # Numerics: models, datasets, optimizers and update rules. No CAF.
-caps_library(models OPTIMIZE -O3
+caps_library(models OPTIMIZE -O3 PRECOMPILE
   LINK caps::base caps::torch nlohmann_json::nlohmann_json
     ZLIB::ZLIB ${CMAKE_DL_LIBS})
 

@@ -1,5 +1,5 @@
 # The C++ side of Python workers, which run users' tasks and protocols.
-caps_library(bridge OPTIMIZE -O1
+caps_library(bridge OPTIMIZE -O1 PRECOMPILE
   LINK caps::scenario)
 
 caps_sources(bridge GROUP protocols

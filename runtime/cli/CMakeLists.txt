@@ -1,5 +1,5 @@
 # Command-line parsing and dispatch.
-caps_library(cli OPTIMIZE -Og
+caps_library(cli OPTIMIZE -Og PRECOMPILE
   LINK caps::experiments CLI11::CLI11)
 
 caps_sources(cli GROUP cli

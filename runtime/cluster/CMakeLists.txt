@@ -1,5 +1,5 @@
 # Runs across processes and hosts.
-caps_library(cluster OPTIMIZE -Og
+caps_library(cluster OPTIMIZE -Og PRECOMPILE
   LINK caps::recording CAF::io OpenSSL::SSL)
 
 caps_sources(cluster GROUP connections

@@ -1,5 +1,5 @@
 # Turns a scenario into a plan and runs it on either clock.
-caps_library(engine OPTIMIZE -O1
+caps_library(engine OPTIMIZE -O1 PRECOMPILE
   LINK caps::bridge)
 
 caps_sources(engine GROUP engine

@@ -1,6 +1,6 @@
 # Tools that build on runs: comparisons, calibration, analyses, chaos tests, the
 # protocol conformance suite and dataset downloads.
-caps_library(experiments OPTIMIZE -Og
+caps_library(experiments OPTIMIZE -Og PRECOMPILE
   LINK caps::run)
 
 caps_sources(experiments GROUP calibration

@@ -1,5 +1,5 @@
 # The recording format, its writer, replay and the replay debugger.
-caps_library(recording OPTIMIZE -O1
+caps_library(recording OPTIMIZE -O1 PRECOMPILE
   LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite::SQLite3)
 
 caps_sources(recording GROUP store

@@ -1,5 +1,5 @@
 # Output files, metrics, reports and the viewer.
-caps_library(reporting OPTIMIZE -Og
+caps_library(reporting OPTIMIZE -Og PRECOMPILE
   LINK caps::cluster caps::event_messages caps::prometheus-cpp-core)
 
 caps_sources(reporting GROUP outputs

@@ -1,5 +1,5 @@
 # The library's entry points: run, check, resume and fork.
-caps_library(run OPTIMIZE -Og
+caps_library(run OPTIMIZE -Og PRECOMPILE
   LINK caps::reporting)
 
 caps_sources(run GROUP run

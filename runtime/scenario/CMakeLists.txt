@@ -1,5 +1,5 @@
 # Scenario parsing, component registries, plugins and topologies.
-caps_library(scenario OPTIMIZE -Og
+caps_library(scenario OPTIMIZE -Og PRECOMPILE
   LINK caps::actors caps::os tomlplusplus::tomlplusplus)
 
 caps_sources(scenario GROUP scenario

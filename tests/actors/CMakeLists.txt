@@ -1,4 +1,4 @@
-caps_test_program(tests_actors LINK caps::actors)
+caps_test_program(tests_actors PRECOMPILE LINK caps::actors)
 
 caps_test(PROGRAM tests_actors FILE clock/virtual_scheduler_test.cpp)
 caps_test(PROGRAM tests_actors FILE compute/compute_pool_test.cpp)

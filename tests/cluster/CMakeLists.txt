@@ -1,6 +1,6 @@
 # Cluster tests: identities, TLS listeners, and end-to-end runs on hosts
 # that are processes or network namespaces of this machine.
-caps_test_program(tests_cluster LINK caps::runtime)
+caps_test_program(tests_cluster PRECOMPILE LINK caps::runtime)
 target_sources(tests_cluster PRIVATE
   ../runtime/support/program.cpp
   ../support/process.cpp

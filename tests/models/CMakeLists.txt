@@ -10,7 +10,7 @@ target_compile_definitions(caps_test_reference PRIVATE
   BOOST_BIND_GLOBAL_PLACEHOLDERS
   CAPS_REFERENCE_FOLDER="${PROJECT_SOURCE_DIR}/tests/reference")
 
-caps_test_program(tests_models LINK caps::models)
+caps_test_program(tests_models PRECOMPILE LINK caps::models)
 
 caps_test(PROGRAM tests_models FILE tensor/flat_buffer_test.cpp)
 caps_test(PROGRAM tests_models FILE kernels/fused_pass_test.cpp)

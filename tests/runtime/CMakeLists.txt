@@ -1,4 +1,4 @@
-caps_test_program(tests_runtime LINK caps::runtime caps_test_reference)
+caps_test_program(tests_runtime PRECOMPILE LINK caps::runtime caps_test_reference)
 target_compile_definitions(tests_runtime PRIVATE
   CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>"
   CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios")

@@ -1,4 +1,4 @@
-caps_test_program(tests_replay LINK caps::recording)
+caps_test_program(tests_replay PRECOMPILE LINK caps::recording)
 # No unity build: these files compile quickly and each defines a fixture.
 set_target_properties(tests_replay PROPERTIES UNITY_BUILD OFF)
 target_sources(tests_replay PRIVATE
