@@ -5,12 +5,6 @@ caps_library(models OPTIMIZE -O3 PRECOMPILE
 
 caps_sources(models GROUP tensor
   kernels/device/device.cpp
-  kernels/device/device_checksum.cpp
-  kernels/device/formula.cpp
-  kernels/device/formula_pass.cpp
-  kernels/device/kernel_source.cpp
-  kernels/device/kernels.cpp
-  kernels/device/shared_memory.cpp
   kernels/device/thread_stream.cpp
   kernels/difference.cpp
   kernels/fused_pass.cpp
@@ -148,7 +142,6 @@ caps_sources(models GROUP compression
   compression/caps_skipping.cpp
   compression/change_detection.cpp
   compression/compressed_vector.cpp
-  compression/device_codec.cpp
   compression/error_feedback.cpp
   compression/feedback_compressor.cpp
   compression/low_bit.cpp
@@ -164,7 +157,6 @@ caps_sources(models GROUP compression
   compression/skip_threshold.cpp
   compression/sparse_indexing.cpp
   compression/sparsifiers.cpp
-  compression/stochastic_rounding.cpp
   compression/stream_compressor.cpp
   compression/value_format.cpp
   compression/varint.cpp)
@@ -172,16 +164,6 @@ caps_sources(models GROUP compression
 target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
   caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG
   Boost::headers)
-
-if(TARGET torch_cuda)
-  find_package(CUDAToolkit REQUIRED)
-  caps_sources(models GROUP cuda
-    kernels/device/cuda_kernels.cpp
-    kernels/device/cuda_sharing.cpp)
-  target_link_libraries(caps_models PUBLIC CUDA::cudart CUDA::nvrtc)
-else()
-  caps_sources(models GROUP tensor kernels/device/no_cuda.cpp)
-endif()
 
 # These define or include macros that would leak into a unity group.
 set_source_files_properties(

@@ -2,7 +2,6 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/checksums.hpp"
-#include "models/kernels/device/device_checksum.hpp"
 
 #include <caf/none.hpp>
 

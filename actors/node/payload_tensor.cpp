@@ -1,5 +1,7 @@
 #include "actors/node/payload_tensor.hpp"
 
+#include "messages/base/checksums.hpp"
+
 #include <ATen/ops/empty.h>
 #include <ATen/ops/from_blob.h>
 
@@ -135,6 +137,12 @@ at::Tensor to_tensor(const tensor_payload& x) {
   auto data = const_cast<std::byte*>(storage->host_data());
   auto keep_alive = [storage](void*) {};
   return at::from_blob(data, extents, keep_alive, type);
+}
+
+uint64_t checksum_of(const at::Tensor& x) {
+  auto here = x.cpu();
+  return checksum(
+    {static_cast<const std::byte*>(here.data_ptr()), here.nbytes()});
 }
 
 } // namespace caps

@@ -48,4 +48,8 @@ at::Tensor bytes_in(const at::Tensor& x);
 /// @throws std::invalid_argument if the dtype is unsupported
 element_type to_element_type(at::ScalarType x);
 
+/// Returns the `checksum` of a contiguous tensor's bytes. A tensor on a device
+/// is copied to the host.
+uint64_t checksum_of(const at::Tensor& x);
+
 } // namespace caps

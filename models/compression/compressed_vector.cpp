@@ -1,6 +1,5 @@
 #include "models/compression/compressed_vector.hpp"
 
-#include "models/compression/device_codec.hpp"
 #include "models/compression/low_bit.hpp"
 #include "models/compression/low_rank.hpp"
 #include "models/compression/packed_indices.hpp"
@@ -293,8 +292,6 @@ void decode(const compressed_vector& x, bool add, double weight,
   if (auto p = view.elements<double>())
     return decode(x, add, weight, p);
   // Device memory is not directly addressable.
-  if (decode_on_device(x, add, weight, target))
-    return;
   auto here = at::empty({x.numel}, target.options().device(at::kCPU));
   decode(x, false, weight, here);
   if (add)

@@ -1,6 +1,5 @@
 #include "models/compression/quantize8.hpp"
 
-#include "models/compression/device_codec.hpp"
 #include "models/compression/magnitude.hpp"
 #include "models/compression/stochastic_rounding.hpp"
 #include "models/kernels/fused_pass.hpp"
@@ -85,12 +84,6 @@ public:
     std::optional<stochastic_rounding::seeds> seeds;
     if (stochastic_)
       seeds = stochastic_rounding::draw_seeds(stream);
-    if (!x.is_cpu()) {
-      auto top = x.scalar_type() == at::kFloat ? double{top_level<float>}
-                                               : top_level<double>;
-      if (auto there = quantize8_on_device(x, block_, top, seeds))
-        return *std::move(there);
-    }
     auto here = x.cpu();
     auto n = here.numel();
     auto blocks = n / block_ + (n % block_ == 0 ? 0 : 1);

@@ -56,22 +56,6 @@ std::vector<magnitude_key_of<T>> sample_of(std::span<const T> x) {
   return result;
 }
 
-/// A vector of `T` in device memory.
-template <class T>
-struct device_elements {
-  const at::Tensor& all;
-
-  size_t size() const { return static_cast<size_t>(all.numel()); }
-};
-
-template <class T>
-std::vector<magnitude_key_of<T>> sample_of(const device_elements<T>& x) {
-  auto stride = static_cast<int64_t>(sample_stride(x.size()));
-  auto here = x.all.slice(0, 0, x.all.numel(), stride).contiguous().cpu();
-  return keys_of(std::span<const T>{here.template data_ptr<T>(),
-                                    static_cast<size_t>(here.numel())});
-}
-
 /// Ascending indices of selected elements, and their values.
 template <class T>
 class picked_elements {
@@ -91,25 +75,6 @@ public:
       = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, max_count_,
                             indices_.get(), values_.template data_ptr<T>());
     return count_ <= max_count_;
-  }
-
-  /// Overload for device tensors.
-  /// @pre no key exceeds `keys.high`
-  bool take(const device_elements<T>& x, key_range<key> keys) {
-    auto places = x.all.abs()
-                    .lt(static_cast<double>(magnitude_of(keys.low)))
-                    .logical_not()
-                    .nonzero()
-                    .view({-1});
-    count_ = static_cast<size_t>(places.numel());
-    if (count_ > max_count_)
-      return false;
-    auto values = x.all.index_select(0, places).cpu();
-    places = places.to(at::kInt).cpu();
-    std::copy_n(places.template data_ptr<int32_t>(), count_, indices_.get());
-    std::copy_n(values.template data_ptr<T>(), count_,
-                values_.template data_ptr<T>());
-    return true;
   }
 
   size_t size() const { return count_; }
@@ -185,8 +150,8 @@ struct candidates {
   ranked_key<magnitude_key_of<T>> last;
 };
 
-template <class T, class Vector>
-candidates<T> candidates_of(const Vector& x, size_t count);
+template <class T>
+candidates<T> candidates_of(std::span<const T> x, size_t count);
 
 /// Returns the `count`-th largest key of `x`. Most larger keys are expected to
 /// be at least `ceiling`.
@@ -203,8 +168,8 @@ last_key(std::span<const T> x, magnitude_key_of<T> ceiling, size_t count) {
   return key_of_rank(keys_of(x), count - 1);
 }
 
-template <class T, class Vector>
-candidates<T> candidates_of(const Vector& x, size_t count) {
+template <class T>
+candidates<T> candidates_of(std::span<const T> x, size_t count) {
   using key = magnitude_key_of<T>;
   constexpr auto top = magnitude_key_max<key>;
   auto sample = sample_of(x);
@@ -246,9 +211,8 @@ size_t tie_cutoff(std::span<const T> values, magnitude_key_of<T> key,
   return place;
 }
 
-/// @param x a span of T or `device_elements`
-template <class T, class Vector>
-selection largest_of(const Vector& x, int64_t count) {
+template <class T>
+selection largest_of(std::span<const T> x, int64_t count) {
   // Small enough that the indices are still in L1 cache when they are packed.
   constexpr size_t batch_size = 4096;
   auto found = candidates_of<T>(x, static_cast<size_t>(count));
@@ -290,10 +254,9 @@ selection largest_elements(const at::Tensor& x, int64_t count) {
   if (count == 0)
     return {pack_indices({}), at::empty({0}, x.scalar_type())};
   auto size = static_cast<size_t>(vector.numel());
+  const at::Tensor here = x.cpu();
   auto choose = [&]<class T>(T) {
-    if (auto here = vector.elements<T>())
-      return largest_of<T>(std::span<const T>{here, size}, count);
-    return largest_of<T>(device_elements<T>{x}, count);
+    return largest_of<T>({here.data_ptr<T>(), size}, count);
   };
   if (x.scalar_type() == at::kFloat)
     return choose(float{});

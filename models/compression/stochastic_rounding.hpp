@@ -3,8 +3,6 @@
 #include "messages/base/random_stream.hpp"
 #include "models/kernels/vector_loop.hpp"
 
-#include <ATen/core/Tensor.h>
-
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -59,6 +57,7 @@ public:
         x = next_of(x);
   }
 
+private:
   static constexpr int64_t generators = std::ssize(seeds{});
   /// Elements for which each generator draws once.
   static constexpr int64_t batch_size = 2 * generators;
@@ -70,7 +69,6 @@ public:
     return x;
   }
 
-private:
   template <class T>
   void round_batch(const T* x, T steps, uint8_t* level) {
     CAPS_INDEPENDENT_ITERATIONS
@@ -92,14 +90,5 @@ private:
 
   seeds numbers_;
 };
-
-/// Device version of `stochastic_rounding`. Each thread jumps its generator
-/// ahead to the start of its block.
-/// @param steps scaling factor of each block
-/// @param levels output: a Byte tensor shaped like `x`
-void round_on_device(const at::Tensor& x, int64_t block,
-                     const at::Tensor& steps,
-                     const stochastic_rounding::seeds& first,
-                     const at::Tensor& levels);
 
 } // namespace caps

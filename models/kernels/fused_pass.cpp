@@ -41,6 +41,18 @@ void refuse(element_range range, const flat_view& first, const flat_view* begin,
               + text(*other));
 }
 
+void store(element_range range, std::span<const flat_view> outs,
+           std::vector<at::Tensor> results) {
+  // A rule may return an input unchanged, which another output overwrites.
+  for (auto& x : results)
+    if (std::ranges::any_of(outs, [&](const flat_view& out) {
+          return x.is_alias_of(out.tensor());
+        }))
+      x = x.clone();
+  for (size_t i = 0; i < outs.size(); ++i)
+    part_of(outs[i], range).copy_(results[i]);
+}
+
 } // namespace fused
 
 } // namespace caps

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "models/kernels/device/formula_pass.hpp"
 #include "models/kernels/rule_values.hpp"
 #include "models/kernels/streaming_pass.hpp"
 #include "models/kernels/vector_loop.hpp"
@@ -14,13 +13,13 @@
 #include <span>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 /// Fused element-wise kernels for update rules, which are memory-bound. A chain
 /// of tensor operations traverses each vector once per operation; a fused pass
 /// does so once in total. A rule is a generic function of single elements. It
-/// runs as one vectorized loop for float and double on the CPU, as one kernel
-/// on a GPU, and as ordinary tensor operations otherwise (half precision, other
-/// devices).
+/// runs as one vectorized loop for float and double on the CPU, and as ordinary
+/// tensor operations otherwise (half precision, other devices).
 namespace caps {
 
 /// A validated, non-owning view of a flat tensor for fused passes. The tensor
@@ -165,40 +164,9 @@ inline at::Tensor part_of(const flat_view& x, element_range range) {
   return x.tensor().narrow(0, range.offset, range.numel);
 }
 
-/// The tensors behind views.
-template <size_t N>
-std::array<const at::Tensor*, N>
-tensors_of(const std::array<flat_view, N>& views) {
-  std::array<const at::Tensor*, N> result{};
-  std::transform(views.begin(), views.end(), result.begin(),
-                 [](const flat_view& x) { return &x.tensor(); });
-  return result;
-}
-
-/// Traces a rule with `Ins` symbolic inputs into `result` and returns its
-/// outputs.
-template <size_t Ins, class Rule>
-auto trace_rule(const Rule& rule, formula& result) {
-  std::array<symbol, Ins> in;
-  std::generate(in.begin(), in.end(), [&] { return result.input(); });
-  return std::apply(rule, in);
-}
-
-/// Runs the rule as a device kernel.
-template <size_t Outs, size_t Ins, class Rule, size_t... Out>
-void run_kernel(element_range range, const std::array<flat_view, Outs>& outs,
-                const std::array<flat_view, Ins>& ins, const Rule& rule,
-                std::index_sequence<Out...>) {
-  formula text;
-  auto results = trace_rule<Ins>(rule, text);
-  if constexpr (Outs == 1)
-    text.output(results);
-  else
-    (text.output(std::get<Out>(results)), ...);
-  run_formula(text, range, tensors_of(outs), tensors_of(ins));
-  for (const auto& x : outs)
-    mark_written(x);
-}
+/// Copies each of a rule's results to `range` of its output.
+void store(element_range range, std::span<const flat_view> outs,
+           std::vector<at::Tensor> results);
 
 /// Runs the rule as tensor operations.
 template <size_t Outs, size_t Ins, class Rule, size_t... Out, size_t... In>
@@ -211,7 +179,7 @@ void run_tensors(element_range range, const std::array<flat_view, Outs>& outs,
       .copy_(rule(whole_tensor{part_of(ins[In], range)}...).value);
   } else {
     auto results = rule(whole_tensor{part_of(ins[In], range)}...);
-    (part_of(outs[Out], range).copy_(std::get<Out>(results).value), ...);
+    store(range, outs, {std::get<Out>(results).value...});
   }
 }
 
@@ -234,32 +202,6 @@ auto counting_rule(const std::array<flat_view, Outs>& outs,
   };
 }
 
-/// Runs a counting rule over all ranges as device kernels.
-template <size_t Outs, size_t Ins, class Rule, size_t... Out, class Take>
-void count_in_kernels(std::span<const element_range> ranges,
-                      const std::array<flat_view, Outs>& outs,
-                      const std::array<flat_view, Ins>& ins, const Rule& rule,
-                      std::index_sequence<Out...>, Take take) {
-  formula text;
-  auto results = trace_rule<Ins>(rule, text);
-  if constexpr (Outs == 0) {
-    text.count(results);
-  } else {
-    (text.output(std::get<Out>(results)), ...);
-    text.count(std::get<Outs>(results));
-  }
-  element_counts counts{ranges.size(), ins[0].tensor().device()};
-  for (size_t k = 0; k < ranges.size(); ++k) {
-    auto count = counts.of(k);
-    run_formula(text, ranges[k], tensors_of(outs), tensors_of(ins), &count);
-  }
-  for (const auto& x : outs)
-    mark_written(x);
-  auto all = counts.read();
-  for (size_t k = 0; k < ranges.size(); ++k)
-    take(k, all[k]);
-}
-
 /// Runs the rule and counts with tensor operations.
 template <size_t Outs, size_t Ins, class Rule, size_t... Out, size_t... In>
 int64_t count_tensors(element_range range,
@@ -272,7 +214,7 @@ int64_t count_tensors(element_range range,
     counted = rule(whole_tensor{part_of(ins[In], range)}...);
   } else {
     auto results = rule(whole_tensor{part_of(ins[In], range)}...);
-    (part_of(outs[Out], range).copy_(std::get<Out>(results).value), ...);
+    store(range, outs, {std::get<Out>(results).value...});
     counted = std::get<Outs>(results);
   }
   return counted.value.sum().template item<int64_t>();
@@ -293,8 +235,6 @@ void fused_pass(element_range range, const std::array<flat_view, Outs>& outs,
     fused::run_elements<float>(range, outs, ins, rule);
   else if (outs[0].template elements<double>() != nullptr)
     fused::run_elements<double>(range, outs, ins, rule);
-  else if (runs_formulas(outs[0].tensor()))
-    fused::run_kernel(range, outs, ins, rule, std::make_index_sequence<Outs>{});
   else
     fused::run_tensors(range, outs, ins, rule, std::make_index_sequence<Outs>{},
                        std::make_index_sequence<Ins>{});
@@ -334,8 +274,6 @@ void counting_pass(std::span<const element_range> ranges,
     run_elements(float{});
   else if (ins[0].template elements<double>() != nullptr)
     run_elements(double{});
-  else if (runs_formulas(ins[0].tensor()))
-    fused::count_in_kernels(ranges, outs, ins, rule, out, take);
   else
     for (size_t k = 0; k < ranges.size(); ++k)
       take(k, fused::count_tensors(ranges[k], outs, ins, rule, out, in));

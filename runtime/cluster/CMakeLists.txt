@@ -33,7 +33,6 @@ caps_sources(cluster GROUP election
 
 caps_sources(cluster GROUP transport
   transport/data_plane.cpp
-  transport/device_payloads.cpp
   transport/fd_passing.cpp
   transport/latency_histogram.cpp
   transport/link_meter.cpp

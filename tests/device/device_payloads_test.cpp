@@ -1,14 +1,13 @@
-// Tests payload transfer between processes that share a device. Both ends of
-// the link run in this process.
+// Tests payloads whose tensors are on a device.
 
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/actors.hpp"
+#include "messages/base/checksums.hpp"
 #include "tests/messages/support.hpp"
 #include "tests/runtime/cluster/transport/link_end.hpp"
-#include "tests/support/far_device.hpp"
-#include "tests/support/far_sharing.hpp"
+#include "tests/support/emulated_device.hpp"
 
 #include <ATen/ops/arange.h>
 #include <ATen/ops/equal.h>
@@ -29,10 +28,10 @@ parameters parameters_of(const at::Tensor& x) {
 
 class link_pair : public system_fixture {
 public:
-  link_end end(size_t which, std::vector<c10::Device> devices) {
+  link_end end(size_t which) {
     constexpr size_t bytes = large * sizeof(double);
     return {system, std::make_unique<plain_stream>(sockets_.at(which)),
-            wire_limits{bytes, {bytes, 4}, 8 * bytes, std::move(devices)}};
+            wire_limits{bytes, {bytes, 4}, 8 * bytes}};
   }
 
 private:
@@ -41,41 +40,24 @@ private:
 
 } // namespace
 
-TEST_CASE_METHOD(link_pair, "payloads stay on their device",
-                 "[device_payloads]") {
-  auto a = end(0, {far_device});
-  auto b = end(1, {far_device});
-  // The first message may be sent before the peer's devices are known.
-  a.send(caf::make_message(parameters_of(at::arange(10))));
-  b.send(caf::make_message(parameters_of(at::arange(10))), 1, 0);
-  REQUIRE(b.wait([&] { return b.arrived.size() == 1; }));
-  REQUIRE(a.wait([&] { return a.arrived.size() == 1; }));
-  b.drop();
-  auto type = GENERATE(at::kFloat, at::kDouble);
-  for (int i = 0; i < 20; ++i) {
-    auto x = at::arange(large, type).add_(i).to(far_device);
-    auto before = far_memory_found();
-    a.send(caf::make_message(parameters_of(x)));
-    REQUIRE(b.wait([&] { return b.arrived.size() == 1; }));
-    CHECK(far_memory_found() == before + 1);
-    auto y = to_tensor(b.arrived[0].get_as<parameters>(0).weights);
-    CHECK(y.device() == far_device);
-    CHECK(at::equal(y.cpu(), x.cpu()));
-    // Changing the source must not affect the received copy.
-    x.zero_();
-    CHECK(y.cpu()[1].item<double>() == i + 1);
-    b.drop();
-  }
-  CHECK(a.broken + b.broken == "");
+TEST_CASE("device and CPU checksums match", "[device_payloads]") {
+  auto x = at::arange(10'000, at::kFloat);
+  auto there = x.to(emulated_device);
+  for (int64_t first : {0, 1})
+    CHECK(checksum_of(there.narrow(0, first, 9000))
+          == checksum(
+            {reinterpret_cast<const std::byte*>(x.data_ptr<float>() + first),
+             9000 * sizeof(float)}));
 }
 
-TEST_CASE_METHOD(link_pair, "a process without the device gets payloads too",
+TEST_CASE_METHOD(link_pair, "another process receives a device's payloads",
                  "[device_payloads]") {
-  auto a = end(0, {far_device});
-  auto b = end(1, {});
+  auto a = end(0);
+  auto b = end(1);
+  // Through the socket, and through shared memory.
   for (int64_t n : {10L, large}) {
     auto x = at::arange(n, at::kFloat);
-    a.send(caf::make_message(parameters_of(x.to(far_device))));
+    a.send(caf::make_message(parameters_of(x.to(emulated_device))));
     REQUIRE(b.wait([&] { return b.arrived.size() == 1; }));
     auto y = to_tensor(b.arrived[0].get_as<parameters>(0).weights);
     CHECK(at::equal(y, x));

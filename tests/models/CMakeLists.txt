@@ -69,16 +69,15 @@ caps_test(PROGRAM tests_models FILE optim/muon_test.cpp LABELS reference)
 caps_test(PROGRAM tests_models FILE nets/gpt_test.cpp LABELS reference)
 
 # Tests on an emulated device whose memory the host cannot access.
-target_sources(tests_models PRIVATE $<TARGET_OBJECTS:caps_far_device>)
-caps_test(PROGRAM tests_models FILE kernels/device/device_checksum_test.cpp LABELS device)
-caps_test(PROGRAM tests_models FILE kernels/device/device_codec_test.cpp LABELS device)
+target_sources(tests_models PRIVATE $<TARGET_OBJECTS:caps_emulated_device>)
+caps_test(PROGRAM tests_models FILE kernels/device/device_compression_test.cpp LABELS device)
 caps_test(PROGRAM tests_models FILE kernels/device/device_samples_test.cpp LABELS device)
 caps_test(PROGRAM tests_models FILE kernels/device/thread_stream_test.cpp LABELS device)
 caps_test(PROGRAM tests_models FILE kernels/device/kernels_test.cpp LABELS device)
-add_test(NAME models.reference_far COMMAND tests_models
+add_test(NAME models.reference_emulated COMMAND tests_models
   "the rules follow the golden trajectories")
-caps_test_timeout(models.reference_far 120)
-caps_set_test_environment(models.reference_far)
-set_property(TEST models.reference_far APPEND PROPERTY
+caps_test_timeout(models.reference_emulated 120)
+caps_set_test_environment(models.reference_emulated)
+set_property(TEST models.reference_emulated APPEND PROPERTY
   ENVIRONMENT CAPS_TEST_DEVICE=privateuseone)
-set_tests_properties(models.reference_far PROPERTIES LABELS "models;device;reference")
+set_tests_properties(models.reference_emulated PROPERTIES LABELS "models;device;reference")

@@ -22,12 +22,12 @@ target_link_libraries(relay_sgd PRIVATE caps_options)
 target_compile_options(relay_sgd PRIVATE -O0)
 
 # An emulated GPU for machines without one.
-caps_add_plugin(far_device far_device.cpp $<TARGET_OBJECTS:caps_far_device>)
-target_link_libraries(far_device PRIVATE caps_options)
+caps_add_plugin(emulated_device emulated_device.cpp $<TARGET_OBJECTS:caps_emulated_device>)
+target_link_libraries(emulated_device PRIVATE caps_options)
 
 # End-to-end tests.
 caps_test_program(tests_plugins)
-add_dependencies(tests_plugins caps_runtime_program far_device ${faulty})
+add_dependencies(tests_plugins caps_runtime_program emulated_device ${faulty})
 target_sources(tests_plugins PRIVATE
   ../support/process.cpp
   ../runtime/support/program.cpp)
@@ -37,7 +37,7 @@ target_compile_definitions(tests_plugins PRIVATE
 caps_test(PROGRAM tests_plugins FILE loading_test.cpp LABELS plugins TIMEOUT 180)
 caps_test(PROGRAM tests_plugins FILE conformance_test.cpp LABELS plugins
   TIMEOUT 180)
-caps_test(PROGRAM tests_plugins FILE far_device_test.cpp LABELS plugins device
+caps_test(PROGRAM tests_plugins FILE emulated_device_test.cpp LABELS plugins device
   TIMEOUT 300)
 
 # One protocol of each family and one of a plugin; the others are long tests.

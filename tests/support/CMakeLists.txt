@@ -1,11 +1,9 @@
 # An emulated GPU for machines without one, as an object library.
-add_library(caps_far_device OBJECT
-  far_device.cpp
-  far_kernels.cpp
-  far_memory.cpp
-  far_sharing.cpp
+add_library(caps_emulated_device OBJECT
+  emulated_device.cpp
+  emulated_memory.cpp
   stream_order.cpp)
-target_link_libraries(caps_far_device PRIVATE caps_options caps::plugin)
-target_compile_options(caps_far_device PRIVATE $<$<CONFIG:Release>:-O0>)
-set_target_properties(caps_far_device PROPERTIES
+target_link_libraries(caps_emulated_device PRIVATE caps_options caps::plugin)
+target_compile_options(caps_emulated_device PRIVATE $<$<CONFIG:Release>:-O0>)
+set_target_properties(caps_emulated_device PROPERTIES
   POSITION_INDEPENDENT_CODE ON CXX_EXTENSIONS OFF)

@@ -71,8 +71,4 @@ std::function<void()> on_thread_stream(c10::Device device,
   };
 }
 
-void wait_for(c10::Device device) {
-  c10::impl::VirtualGuardImpl{device.type()}.getStream(device).synchronize();
-}
-
 } // namespace caps

@@ -13,7 +13,4 @@ namespace caps {
 std::function<void()> on_thread_stream(c10::Device device,
                                        std::function<void()> work);
 
-/// Synchronizes the calling thread's current stream on `device`.
-void wait_for(c10::Device device);
-
 } // namespace caps

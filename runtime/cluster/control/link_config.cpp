@@ -102,11 +102,6 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
                                    size_t process) {
-  std::vector<c10::Device> devices;
-  for (const auto& node : plan.nodes)
-    if (!node.device->is_cpu()
-        && std::ranges::find(devices, *node.device) == devices.end())
-      devices.push_back(*node.device);
   const auto& e = plan.training;
   auto drop_superseded = e.servers.empty()
                          && e.communication.mode == communication_mode::overlap
@@ -114,7 +109,6 @@ std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, where, process)) {
     result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
-    result.back().devices = devices;
     result.back().nodes = e.nodes;
   }
   return result;

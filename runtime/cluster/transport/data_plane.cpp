@@ -168,10 +168,9 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
   return result;
 }
 
-/// Returns the pool that the local links share. With devices, each link has its
-/// own, because it pairs each slot with a device buffer.
+/// Returns the pool that the local links share.
 std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
-  if (link.slots.count == 0 || !link.devices.empty())
+  if (link.slots.count == 0)
     return nullptr;
   if (slots_ == nullptr)
     slots_ = std::make_shared<slot_pool>(pool_shape(settings_.limits));

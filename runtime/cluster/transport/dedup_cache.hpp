@@ -16,7 +16,7 @@ namespace caps {
 // and later messages refer to them.
 
 /// How a payload uses the receiver's cache. Part of the wire format.
-enum class payload_reuse : uint16_t {
+enum class payload_reuse : uint32_t {
   none,
   /// The bytes follow and replace the cache entry for their key.
   keep,

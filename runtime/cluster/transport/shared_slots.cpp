@@ -31,17 +31,10 @@ size_t whole_pages(size_t bytes) {
                           std::strerror(errno)));
 }
 
-constexpr size_t offers_bytes = device_offers_max * sizeof(device_offer);
-
-std::span<device_offer> offers_in(const mapped_memory& table) {
-  return {reinterpret_cast<device_offer*>(table.data()), device_offers_max};
-}
-
 slot_references references_in(const mapped_memory& table, uint32_t slots) {
   // Only lock-free atomics work across processes.
   static_assert(std::atomic<uint32_t>::is_always_lock_free);
-  return {reinterpret_cast<std::atomic<uint32_t>*>(table.data() + offers_bytes),
-          slots};
+  return {reinterpret_cast<std::atomic<uint32_t>*>(table.data()), slots};
 }
 
 unique_fd make_sealed_memory(size_t bytes) {
@@ -121,7 +114,7 @@ size_t slot_shape::stride() const noexcept {
 }
 
 size_t slot_shape::table_bytes() const noexcept {
-  return whole_pages(offers_bytes + count * sizeof(uint32_t));
+  return whole_pages(count * sizeof(uint32_t));
 }
 
 // -- the pool -----------------------------------------------------------------
@@ -210,15 +203,11 @@ bool slot_pool::is_free(uint32_t slot) const {
 
 // -- the two ends of a link ---------------------------------------------------
 
-slot_writer::slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota,
-                         const std::vector<c10::Device>& devices)
+slot_writer::slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota)
   : pool_(std::move(pool)), quota_(quota),
     file_(make_sealed_memory(pool_->shape().table_bytes())),
     table_(file_.get(), pool_->shape().table_bytes(), true),
     references_(references_in(table_, pool_->shape().count)) {
-  if (!devices.empty())
-    on_devices_.emplace(devices, offers_in(table_), pool_->shape().count,
-                        pool_->shape().bytes);
   pool_->add_receiver(references_);
 }
 
@@ -226,18 +215,16 @@ slot_writer::~slot_writer() {
   pool_->remove_receiver(references_);
 }
 
-std::optional<written_slot> slot_writer::write(const payload_segment& x) {
+std::optional<uint32_t> slot_writer::write(const payload_segment& x) {
   auto granted = pool_->acquire(x, references_, quota_);
   if (!granted)
     return std::nullopt;
   auto [slot, is_filled] = *granted;
-  if (is_filled)
-    return written_slot{slot, false};
-  if (on_devices_ && on_devices_->write(slot, x, pool_->data(slot)))
-    return written_slot{slot, true};
-  x.storage->copy_to(pool_->data(slot));
-  pool_->mark_filled(slot, x);
-  return written_slot{slot, false};
+  if (!is_filled) {
+    x.storage->copy_to(pool_->data(slot));
+    pool_->mark_filled(slot, x);
+  }
+  return slot;
 }
 
 void slot_writer::give_back(uint32_t slot) {
@@ -245,28 +232,17 @@ void slot_writer::give_back(uint32_t slot) {
 }
 
 slot_reader::slot_reader(std::span<const unique_fd> files,
-                         const slot_shape& least,
-                         const std::vector<c10::Device>& devices)
+                         const slot_shape& least)
   : shape_(checked_shape(files, least)),
     table_(files[0].get(), shape_.table_bytes(), true),
-    slots_(files[1].get(), shape_.pool_bytes(), false) {
-  if (!devices.empty())
-    on_devices_.emplace(devices, offers_in(table_));
-}
+    slots_(files[1].get(), shape_.pool_bytes(), false) {}
 
-std::shared_ptr<const payload_storage>
-slot_reader::read(uint32_t slot, size_t bytes, bool on_device) {
+std::shared_ptr<const payload_storage> slot_reader::read(uint32_t slot,
+                                                         size_t bytes) {
   if (slot >= shape_.count || bytes > shape_.bytes)
     return nullptr;
   const auto* data = slots_.data() + slot * shape_.stride();
-  if (!on_device)
-    return std::make_shared<slot_storage>(shared_from_this(), slot, data,
-                                          bytes);
-  if (!on_devices_)
-    return nullptr;
-  auto result = on_devices_->read(slot, data, bytes);
-  free(slot);
-  return result;
+  return std::make_shared<slot_storage>(shared_from_this(), slot, data, bytes);
 }
 
 void slot_reader::free(uint32_t slot) noexcept {

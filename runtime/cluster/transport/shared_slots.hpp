@@ -1,7 +1,7 @@
 #pragma once
 
+#include "messages/out_of_band_payloads.hpp"
 #include "messages/tensor_payload.hpp"
-#include "runtime/cluster/transport/device_payloads.hpp"
 #include "runtime/os/unique_fd.hpp"
 
 #include <atomic>
@@ -20,8 +20,8 @@ namespace caps {
 // receivers. They use it in place, and the slot is free again when the last
 // reference is dropped. Untouched pages use no memory.
 //
-// Each direction of a link also has a table in shared memory: the device offers
-// (device_payloads.hpp), followed by the receiver's reference count per slot.
+// Each direction of a link also has a table in shared memory: the receiver's
+// reference count per slot.
 
 /// A shared memory mapping that is unmapped on destruction.
 class mapped_memory {
@@ -110,22 +110,13 @@ private:
   bool closed_ = false;
 };
 
-/// Where a payload was written.
-struct written_slot {
-  uint32_t slot;
-  /// Whether the data stayed on its device and the slot holds an IPC handle.
-  bool on_device;
-};
-
 /// The sending side of a link. Its destruction releases the slots of the
 /// receiver.
 class slot_writer {
 public:
   /// @param quota number of slots that the receiver may hold at a time
-  /// @param devices the devices that payloads may reside on
   /// @throws error if the table cannot be created or mapped
-  slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota,
-              const std::vector<c10::Device>& devices = {});
+  slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota);
   ~slot_writer();
 
   slot_writer(const slot_writer&) = delete;
@@ -134,9 +125,9 @@ public:
   /// The descriptors of the table and the pool, to pass to the reader.
   std::vector<int> files() const { return {file_.get(), pool_->file()}; }
 
-  /// Puts a payload in a slot; `nullopt` if it is too large or no slot is
-  /// available. Thread-safe.
-  std::optional<written_slot> write(const payload_segment& x);
+  /// Puts a payload in a slot and returns its index; `nullopt` if the payload
+  /// is too large or no slot is available. Thread-safe.
+  std::optional<uint32_t> write(const payload_segment& x);
 
   /// Releases a slot that was never announced to the reader.
   void give_back(uint32_t slot);
@@ -147,7 +138,6 @@ private:
   unique_fd file_;
   mapped_memory table_;
   slot_references references_;
-  std::optional<device_writer> on_devices_;
 };
 
 /// The receiving side of a link. Payloads in its slots keep it alive.
@@ -157,14 +147,11 @@ public:
   /// @param least the slot size, and the least number of slots in the pool
   /// @throws error if a file has the wrong size or is not sealed against
   ///   resizing
-  slot_reader(std::span<const unique_fd> files, const slot_shape& least,
-              const std::vector<c10::Device>& devices = {});
+  slot_reader(std::span<const unique_fd> files, const slot_shape& least);
 
   /// Returns the payload in a slot, or null if the index or size is invalid.
   /// Destroying the payload releases the slot.
-  /// @param on_device see `written_slot`
-  std::shared_ptr<const payload_storage> read(uint32_t slot, size_t bytes,
-                                              bool on_device);
+  std::shared_ptr<const payload_storage> read(uint32_t slot, size_t bytes);
 
   void free(uint32_t slot) noexcept;
 
@@ -172,7 +159,6 @@ private:
   slot_shape shape_;
   mapped_memory table_;
   mapped_memory slots_;
-  std::optional<device_reader> on_devices_;
 };
 
 } // namespace caps

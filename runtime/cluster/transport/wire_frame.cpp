@@ -2,7 +2,6 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/cluster/transport/device_payloads.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -10,6 +9,19 @@
 #include <utility>
 
 namespace caps {
+
+namespace {
+
+/// Returns the payload in host memory, copying it from its device if needed.
+payload_segment in_host_memory(payload_segment x) {
+  if (x.storage->host_data() != nullptr)
+    return x;
+  auto copy = std::make_shared<host_storage>(x.bytes);
+  x.storage->copy_to(copy->data());
+  return {std::move(copy), x.bytes};
+}
+
+} // namespace
 
 int64_t wire_time() noexcept {
   using namespace std::chrono;
@@ -57,9 +69,8 @@ void wire_frame::add_entry(const payload_segment& x) {
   wire_entry entry;
   entry.bytes = x.bytes;
   if (writer_ != nullptr && x.bytes >= slot_payload_min)
-    if (auto written = writer_->write(x)) {
-      entry.slot = written->slot;
-      entry.on_device = written->on_device ? 1 : 0;
+    if (auto slot = writer_->write(x)) {
+      entry.slot = *slot;
       slot_bytes_ += x.bytes;
     }
   entries_.push_back(entry);

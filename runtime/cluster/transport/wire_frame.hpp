@@ -30,7 +30,7 @@ static_assert(std::endian::native == std::endian::little);
 
 /// Increment when the frame format changes. Peers with another version are
 /// rejected.
-constexpr int wire_version = 9;
+constexpr int wire_version = 10;
 
 struct wire_header {
   static constexpr uint32_t magic_number = 0x63617073;
@@ -61,8 +61,6 @@ struct wire_entry {
   static constexpr uint32_t no_slot = UINT32_MAX;
   uint64_t bytes = 0;
   uint32_t slot = no_slot;
-  /// Whether the data is on a device and the slot holds its IPC handle.
-  uint16_t on_device = 0;
   /// Applies only to payloads without a slot.
   payload_reuse reuse = payload_reuse::none;
 };

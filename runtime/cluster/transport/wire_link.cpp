@@ -103,8 +103,7 @@ wire_link::wire_link(asio::io_context& io, std::unique_ptr<byte_stream> stream,
     return;
   if (slots == nullptr)
     slots = std::make_shared<slot_pool>(limits.slots);
-  writer_ = std::make_shared<slot_writer>(std::move(slots), limits.slots.count,
-                                          limits.devices);
+  writer_ = std::make_shared<slot_writer>(std::move(slots), limits.slots.count);
 }
 
 wire_link::~wire_link() {
@@ -294,8 +293,7 @@ void wire_link::read_handshake() {
     }
     try {
       std::vector<unique_fd> files(memory->files.begin(), memory->files.end());
-      self->reader_ = std::make_shared<slot_reader>(files, self->limits_.slots,
-                                                    self->limits_.devices);
+      self->reader_ = std::make_shared<slot_reader>(files, self->limits_.slots);
     } catch (const error& e) {
       self->fail(e.what());
       return;
@@ -417,13 +415,8 @@ bool wire_link::on_body() {
         return false;
       continue;
     }
-    std::shared_ptr<const payload_storage> storage;
-    try {
-      if (reader_ != nullptr)
-        storage = reader_->read(x.slot, x.bytes, x.on_device != 0);
-    } catch (const std::exception& e) { // a device error
-      return fail(e.what());
-    }
+    auto storage
+      = reader_ != nullptr ? reader_->read(x.slot, x.bytes) : nullptr;
     if (storage == nullptr)
       return fail(
         fmt::format("a payload in invalid shared-memory slot {}", x.slot));

@@ -32,8 +32,6 @@ struct wire_limits {
   slot_shape slots;
   /// Capacity of the send queue.
   size_t waiting_bytes = 0;
-  /// Devices on which nodes of the run compute.
-  std::vector<c10::Device> devices{};
   /// Whether nodes need only each neighbor's latest message. If so, a full
   /// queue drops older messages instead of blocking the sender.
   bool drop_superseded = false;

@@ -1,10 +1,10 @@
 #include "runtime/reporting/landscape/landscape.hpp"
 
+#include "actors/node/payload_tensor.hpp"
 #include "messages/base/checksums.hpp"
 #include "messages/base/csv_text.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
-#include "models/kernels/device/device_checksum.hpp"
 #include "models/training/landscape/plane_losses.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/reporting/landscape/grid_file.hpp"

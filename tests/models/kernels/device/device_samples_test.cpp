@@ -1,7 +1,7 @@
 // Batches that are gathered on a device.
 
 #include "tests/support/catch.hpp"
-#include "tests/support/far_device.hpp"
+#include "tests/support/emulated_device.hpp"
 
 #include "messages/base/errors.hpp"
 #include "models/data/device_samples.hpp"

@@ -1,8 +1,8 @@
-// Tests update rules on the simulated GPU (far_device.hpp). The test
-// models.reference_far runs the golden trajectories on it.
+// Tests update rules on the emulated GPU (emulated_device.hpp). The test
+// models.reference_emulated runs the golden trajectories on it.
 
 #include "tests/support/catch.hpp"
-#include "tests/support/far_device.hpp"
+#include "tests/support/emulated_device.hpp"
 #include "tests/support/set_options.hpp"
 
 #include "models/kernels/fused_pass.hpp"
@@ -14,7 +14,6 @@
 #include <ATen/ops/arange.h>
 #include <ATen/ops/empty_like.h>
 #include <ATen/ops/equal.h>
-#include <ATen/ops/zeros.h>
 #include <ATen/ops/zeros_like.h>
 
 using caps::test::device_to_test;
@@ -31,10 +30,9 @@ bool same_bits(const at::Tensor& on_device, const at::Tensor& on_cpu) {
 
 } // namespace
 
-TEST_CASE("a kernel matches the CPU", "[kernels]") {
+TEST_CASE("a rule on a device matches the CPU", "[kernels]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble);
-  // Sizes around the number of elements per thread block.
-  for (int64_t n : {0, 1, 255, 1023, 1024, 1025, 5000}) {
+  for (int64_t n : {0, 1, 5000}) {
     auto a = wave(n + 3, 0, dtype), b = wave(n + 3, 0.7, dtype);
     auto rule = [c = caps::coefficient{0.3}](auto x, auto y) {
       using std::max;
@@ -55,17 +53,14 @@ TEST_CASE("a kernel matches the CPU", "[kernels]") {
                        [](auto e) { return e + e; });
       return std::array{u.cpu(), v.cpu(), x.cpu()};
     };
-    auto before = caps::test::far_kernels_run();
     auto on_device = run(device_to_test());
-    if (device_to_test() == caps::test::far_device)
-      CHECK(caps::test::far_kernels_run() == before + (n > 0 ? 2 : 0));
     auto on_cpu = run(at::kCPU);
     for (size_t i = 0; i < on_cpu.size(); ++i)
       CHECK(at::equal(on_device[i], on_cpu[i]));
   }
 }
 
-TEST_CASE("a kernel counts in each of its ranges", "[kernels]") {
+TEST_CASE("a rule on a device counts in each range", "[kernels]") {
   auto dtype = GENERATE(at::kFloat, at::kDouble, at::kHalf);
   auto run = [&](c10::Device device) {
     auto x = wave(5000, 0, dtype).to(device);
@@ -87,18 +82,13 @@ TEST_CASE("a kernel counts in each of its ranges", "[kernels]") {
   CHECK(run(device_to_test()) == run(at::kCPU));
 }
 
-TEST_CASE("kernels are cached by their traced operations", "[kernels]") {
-  // New coefficients reuse a kernel, but a different branch of the same lambda
-  // needs a new one.
-  auto x = at::zeros({10}, at::device(device_to_test()).dtype(at::kFloat));
-  for (auto c : {1., 2., 3.})
-    for (auto doubled : {false, true})
-      caps::fused_pass(caps::into(x), caps::from(x), [=](auto a) {
-        auto sum = a + caps::coefficient{c};
-        return doubled ? sum + sum : sum;
-      });
-  // 1, 4, 6, 16, 19, 44.
-  CHECK(x.cpu()[9].item<double>() == 44);
+TEST_CASE("a rule on a device can swap its inputs", "[kernels]") {
+  auto a = wave(10, 0, at::kFloat), b = wave(10, 1, at::kFloat);
+  auto x = a.to(device_to_test()), y = b.to(device_to_test());
+  caps::fused_pass(caps::into(x, y), caps::from(x, y),
+                   [](auto u, auto v) { return std::tuple{v, u}; });
+  CHECK(same_bits(x, b));
+  CHECK(same_bits(y, a));
 }
 
 TEST_CASE("batched norms on a device match the CPU", "[kernels]") {

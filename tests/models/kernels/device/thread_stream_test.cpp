@@ -1,5 +1,5 @@
 #include "tests/support/catch.hpp"
-#include "tests/support/far_device.hpp"
+#include "tests/support/emulated_device.hpp"
 #include "tests/support/stream_order.hpp"
 
 #include "messages/base/errors.hpp"
@@ -9,12 +9,12 @@
 
 #include <thread>
 
-using caps::test::far_device;
+using caps::test::emulated_device;
 
 namespace {
 
 at::Tensor device_ones() {
-  return at::ones({100}, at::device(far_device).dtype(at::kFloat));
+  return at::ones({100}, at::device(emulated_device).dtype(at::kFloat));
 }
 
 void run_in_thread(const std::function<void()>& work) {
@@ -54,7 +54,7 @@ TEST_CASE("stream_order detects unsynchronized accesses", "[thread_stream]") {
 TEST_CASE("each thread uses its own device stream", "[thread_stream]") {
   auto x = device_ones();
   x.mul_(2);
-  auto work = caps::on_thread_stream(far_device, [&] { x.mul_(3); });
+  auto work = caps::on_thread_stream(emulated_device, [&] { x.mul_(3); });
   run_in_thread(work);
   // The thread's stream is synchronized on return.
   x.add_(1);
@@ -62,14 +62,14 @@ TEST_CASE("each thread uses its own device stream", "[thread_stream]") {
 
   // Operations queued after the job was created race with it.
   auto y = device_ones();
-  work = caps::on_thread_stream(far_device, [&] { y.mul_(3); });
+  work = caps::on_thread_stream(emulated_device, [&] { y.mul_(3); });
   y.mul_(2);
   CHECK_THROWS(run_in_thread(work));
 }
 
 TEST_CASE("a failing job still synchronizes its stream", "[thread_stream]") {
   auto x = device_ones();
-  auto work = caps::on_thread_stream(far_device, [&] {
+  auto work = caps::on_thread_stream(emulated_device, [&] {
     x.mul_(3);
     throw caps::error("enough");
   });

@@ -11,12 +11,12 @@
 
 namespace caps::test {
 
-/// Allocator of the simulated GPU (far_device.hpp). The memory is mapped twice:
-/// inaccessible at the addresses that tensors use, and read-write for the
-/// simulation.
-class far_memory {
+/// Allocator of the emulated GPU (emulated_device.hpp). The memory is mapped
+/// twice: inaccessible at the addresses that tensors use, and read-write for
+/// the simulation.
+class emulated_memory {
 public:
-  static far_memory& instance();
+  static emulated_memory& instance();
 
   /// @throws c10::Error if the device is out of memory, as for a GPU
   void* allocate(size_t bytes);
@@ -25,8 +25,6 @@ public:
   /// Returns the offset from a device address to its host alias.
   std::ptrdiff_t distance() const noexcept { return host_base_ - device_base_; }
 
-  /// Returns the descriptor of the backing file.
-  int file() const noexcept { return file_; }
   size_t offset_of(const void* x) const noexcept {
     return static_cast<size_t>(static_cast<const std::byte*>(x) - device_base_);
   }
@@ -47,12 +45,11 @@ public:
   static void switch_stream(int64_t to);
 
 private:
-  far_memory();
+  emulated_memory();
 
   /// Returns the id of the allocation that contains `x`.
   uint64_t allocation_at(const void* x);
 
-  int file_;
   std::byte* host_base_;
   std::byte* device_base_;
   size_t limit_;

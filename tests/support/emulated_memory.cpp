@@ -1,4 +1,4 @@
-#include "tests/support/far_memory.hpp"
+#include "tests/support/emulated_memory.hpp"
 
 #include "messages/base/errors.hpp"
 
@@ -22,7 +22,7 @@ namespace {
 constexpr size_t mapping_bytes = size_t{32} << 30;
 
 size_t limit() {
-  const auto* text = std::getenv("CAPS_FAR_MEMORY");
+  const auto* text = std::getenv("CAPS_EMULATED_MEMORY");
   return text == nullptr ? mapping_bytes : std::stoull(text);
 }
 
@@ -40,27 +40,28 @@ auto stream_kind() {
 
 } // namespace
 
-far_memory& far_memory::instance() {
-  static auto& result = *new far_memory;
+emulated_memory& emulated_memory::instance() {
+  static auto& result = *new emulated_memory;
   return result;
 }
 
-far_memory::far_memory()
-  : file_(::memfd_create("far device", MFD_CLOEXEC)), limit_(limit()) {
-  if (file_ < 0 || ::ftruncate(file_, mapping_bytes) != 0)
-    throw error("cannot allocate memory for the far device");
+emulated_memory::emulated_memory() : limit_(limit()) {
+  auto file = ::memfd_create("emulated device", MFD_CLOEXEC);
+  if (file < 0 || ::ftruncate(file, mapping_bytes) != 0)
+    throw error("cannot allocate memory for the emulated device");
   auto map = [&](int protection) {
     auto result = ::mmap(nullptr, mapping_bytes, protection,
-                         MAP_SHARED | MAP_NORESERVE, file_, 0);
+                         MAP_SHARED | MAP_NORESERVE, file, 0);
     if (result == MAP_FAILED)
-      throw error("cannot map the memory of the far device");
+      throw error("cannot map the memory of the emulated device");
     return static_cast<std::byte*>(result);
   };
   host_base_ = map(PROT_READ | PROT_WRITE);
   device_base_ = map(PROT_NONE);
+  ::close(file);
 }
 
-void* far_memory::allocate(size_t bytes) {
+void* emulated_memory::allocate(size_t bytes) {
   auto size = std::bit_ceil(std::max(bytes, size_t{64}));
   std::pair kind{current_stream(), size};
   std::lock_guard guard{mutex_};
@@ -69,7 +70,7 @@ void* far_memory::allocate(size_t bytes) {
   if (free.empty()) {
     next_ += size;
     TORCH_CHECK(next_ <= limit_, "out of memory: tried to allocate ", bytes,
-                " bytes on the far device");
+                " bytes on the emulated device");
   } else {
     place = free.back();
     free.pop_back();
@@ -78,23 +79,23 @@ void* far_memory::allocate(size_t bytes) {
   return device_base_ + place;
 }
 
-void far_memory::release(void* x) {
+void emulated_memory::release(void* x) {
   std::lock_guard guard{mutex_};
   auto place = offset_of(x);
   free_[allocations_.at(place)].push_back(place);
 }
 
-uint64_t far_memory::allocation_at(const void* x) {
+uint64_t emulated_memory::allocation_at(const void* x) {
   std::lock_guard guard{mutex_};
   return std::prev(allocations_.upper_bound(offset_of(x)))->first;
 }
 
-int64_t far_memory::current_stream() {
+int64_t emulated_memory::current_stream() {
   const auto* x = c10::ThreadLocalDebugInfo::get(stream_kind());
   return x == nullptr ? 0 : static_cast<const stream_info*>(x)->number;
 }
 
-void far_memory::switch_stream(int64_t to) {
+void emulated_memory::switch_stream(int64_t to) {
   if (current_stream() != 0)
     c10::ThreadLocalDebugInfo::_pop(stream_kind());
   if (to != 0)

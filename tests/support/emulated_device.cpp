@@ -1,8 +1,6 @@
-#include "tests/support/far_device.hpp"
+#include "tests/support/emulated_device.hpp"
 
-#include "tests/support/far_kernels.hpp"
-#include "tests/support/far_memory.hpp"
-#include "tests/support/far_sharing.hpp"
+#include "tests/support/emulated_memory.hpp"
 
 #include "messages/base/errors.hpp"
 
@@ -52,45 +50,48 @@ private:
 thread_local int operation::depth_ = 0;
 
 void release(void* x) {
-  far_memory::instance().release(x);
+  emulated_memory::instance().release(x);
 }
 
-class far_allocator final : public c10::Allocator {
+class emulated_allocator final : public c10::Allocator {
 public:
   // Whether `allocate` is const depends on the LibTorch version.
   c10::DataPtr allocate(size_t size) const {
-    auto data = size == 0 ? nullptr : far_memory::instance().allocate(size);
+    auto data
+      = size == 0 ? nullptr : emulated_memory::instance().allocate(size);
     return {data, data,
             data == nullptr ? &c10::detail::deleteNothing : &release,
-            far_device};
+            emulated_device};
   }
   c10::DataPtr allocate(size_t size) {
     return std::as_const(*this).allocate(size);
   }
   void copy_data(void*, const void*, size_t) const {
-    throw error("the far device does not support copy_data");
+    throw error("the emulated device does not support copy_data");
   }
   c10::DeleterFnPtr raw_deleter() const override { return &release; }
 };
 
-far_allocator allocator;
+emulated_allocator allocator;
 
 stream_order& order() {
-  return far_memory::instance().order();
+  return emulated_memory::instance().order();
 }
 
 c10::Stream stream_of(int64_t number) {
-  return c10::Stream{c10::Stream::UNSAFE, far_device, number};
+  return c10::Stream{c10::Stream::UNSAFE, emulated_device, number};
 }
 
-struct far_guard final : c10::impl::DeviceGuardImplInterface {
-  c10::DeviceType type() const override { return far_device.type(); }
-  c10::Device exchangeDevice(c10::Device) const override { return far_device; }
-  c10::Device getDevice() const override { return far_device; }
+struct emulated_guard final : c10::impl::DeviceGuardImplInterface {
+  c10::DeviceType type() const override { return emulated_device.type(); }
+  c10::Device exchangeDevice(c10::Device) const override {
+    return emulated_device;
+  }
+  c10::Device getDevice() const override { return emulated_device; }
   void setDevice(c10::Device) const override {}
   void uncheckedSetDevice(c10::Device) const noexcept override {}
   c10::Stream getStream(c10::Device) const noexcept override {
-    return stream_of(far_memory::current_stream());
+    return stream_of(emulated_memory::current_stream());
   }
   c10::Stream getDefaultStream(c10::Device) const override {
     return stream_of(0);
@@ -100,8 +101,8 @@ struct far_guard final : c10::impl::DeviceGuardImplInterface {
     return stream_of(++last);
   }
   c10::Stream exchangeStream(c10::Stream x) const noexcept override {
-    auto before = stream_of(far_memory::current_stream());
-    far_memory::switch_stream(x.id());
+    auto before = stream_of(emulated_memory::current_stream());
+    emulated_memory::switch_stream(x.id());
     return before;
   }
   c10::DeviceIndex deviceCount() const noexcept override { return 1; }
@@ -123,11 +124,11 @@ struct far_guard final : c10::impl::DeviceGuardImplInterface {
   }
 };
 
-C10_REGISTER_GUARD_IMPL(PrivateUse1, far_guard);
+C10_REGISTER_GUARD_IMPL(PrivateUse1, emulated_guard);
 
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
 /// Backend hooks required by newer LibTorch versions.
-struct far_hooks final : at::PrivateUse1HooksInterface {
+struct emulated_hooks final : at::PrivateUse1HooksInterface {
   bool hasPrimaryContext(c10::DeviceIndex) const override { return true; }
   // These are virtual only in some LibTorch versions.
   // NOLINTBEGIN(modernize-use-override)
@@ -139,15 +140,15 @@ struct far_hooks final : at::PrivateUse1HooksInterface {
 
 /// Synchronizes the host with the current stream.
 void finish() {
-  order().finish(far_memory::current_stream());
+  order().finish(emulated_memory::current_stream());
 }
 
 /// Returns a CPU tensor that aliases `x`, or `x` itself if it is on the CPU.
 at::Tensor host_alias(const at::Tensor& x) {
   if (x.is_cpu())
     return x;
-  auto data
-    = static_cast<std::byte*>(x.data_ptr()) + far_memory::instance().distance();
+  auto data = static_cast<std::byte*>(x.data_ptr())
+              + emulated_memory::instance().distance();
   return at::from_blob(data, x.sizes(), x.strides(),
                        x.options().device(at::kCPU).requires_grad(false));
 }
@@ -155,12 +156,12 @@ at::Tensor host_alias(const at::Tensor& x) {
 /// Like `host_alias`, but records the access for race detection.
 at::Tensor host_read(const at::Tensor& x) {
   if (!x.is_cpu() && x.numel() > 0)
-    far_memory::instance().read(x.data_ptr());
+    emulated_memory::instance().read(x.data_ptr());
   return host_alias(x);
 }
 at::Tensor host_write(const at::Tensor& x) {
   if (!x.is_cpu() && x.numel() > 0)
-    far_memory::instance().write(x.data_ptr());
+    emulated_memory::instance().write(x.data_ptr());
   return host_alias(x);
 }
 
@@ -175,8 +176,8 @@ at::Tensor copy_from(const at::Tensor& from, const at::Tensor& to, bool) {
 at::Tensor copy_from_and_resize(const at::Tensor& from, const at::Tensor& to) {
   if (to.sizes() != from.sizes()) {
     TORCH_CHECK(to.numel() == 0,
-                "the far device can resize only empty tensors");
-    auto fresh = at::empty_like(from, from.options().device(far_device));
+                "the emulated device can resize only empty tensors");
+    auto fresh = at::empty_like(from, from.options().device(emulated_device));
     to.unsafeGetTensorImpl()->set_storage_keep_dtype(fresh.storage());
     to.unsafeGetTensorImpl()->set_sizes_contiguous(from.sizes());
   }
@@ -211,7 +212,7 @@ at::Tensor convolution(const at::Tensor& input, const at::Tensor& weight,
     here = host_read(*bias);
   return at::convolution(host_read(input), host_read(weight), here, stride,
                          padding, dilation, transposed, output_padding, groups)
-    .to(far_device);
+    .to(emulated_device);
 }
 
 std::tuple<at::Tensor, at::Tensor, at::Tensor>
@@ -227,8 +228,9 @@ convolution_backward(const at::Tensor& gradient, const at::Tensor& input,
     host_read(gradient), host_read(input), host_read(weight),
     at::IntArrayRef{biases}, stride, padding, dilation, transposed,
     output_padding, groups, wanted);
-  auto there
-    = [](const at::Tensor& t) { return t.defined() ? t.to(far_device) : t; };
+  auto there = [](const at::Tensor& t) {
+    return t.defined() ? t.to(emulated_device) : t;
+  };
   return {there(x), there(y), there(z)};
 }
 
@@ -251,14 +253,16 @@ batch_norm(const at::Tensor& input, const c10::optional<at::Tensor>& weight,
   auto [x, y, z] = at::native_batch_norm(host_read(input), here(weight),
                                          here(bias), kept(mean), kept(variance),
                                          training, momentum, eps);
-  return {x.to(far_device), y.to(far_device), z.to(far_device)};
+  return {x.to(emulated_device), y.to(emulated_device), z.to(emulated_device)};
 }
 
 /// Avoids the generic fallback, which would copy the whole source tensor.
 at::Tensor index_select(const at::Tensor& from, int64_t dim,
                         const at::Tensor& index) {
   operation device_operation;
-  return host_read(from).index_select(dim, host_read(index)).to(far_device);
+  return host_read(from)
+    .index_select(dim, host_read(index))
+    .to(emulated_device);
 }
 
 void run_on_cpu(const c10::OperatorHandle& what, torch::jit::Stack* stack) {
@@ -292,11 +296,9 @@ TORCH_LIBRARY_IMPL(aten, PrivateUse1, m) {
 }
 
 const auto registered = [] {
-  c10::SetAllocator(far_device.type(), &allocator);
-  set_kernel_compiler(far_device.type(), make_far_kernels());
-  set_memory_sharing(far_device.type(), make_far_sharing());
+  c10::SetAllocator(emulated_device.type(), &allocator);
 #if __has_include(<ATen/detail/PrivateUse1HooksInterface.h>)
-  at::RegisterPrivateUse1HooksInterface(new far_hooks);
+  at::RegisterPrivateUse1HooksInterface(new emulated_hooks);
 #if TORCH_VERSION_MAJOR > 2 || TORCH_VERSION_MINOR > 6
   // Newer autograd versions ignore a backend until its name is registered.
   c10::register_privateuse1_backend("privateuseone");
@@ -310,7 +312,7 @@ const auto registered = [] {
 c10::Device device_to_test() {
   const auto* name = std::getenv("CAPS_TEST_DEVICE");
   if (name == nullptr)
-    return far_device;
+    return emulated_device;
   c10::Device result{name};
   return {result.type(), std::max<c10::DeviceIndex>(result.index(), 0)};
 }

@@ -1,4 +1,4 @@
-// End-to-end tests on a simulated device whose memory the host cannot read, as
+// End-to-end tests on an emulated device whose memory the host cannot read, as
 // on a GPU. LibTorch's operations are bit-identical there, so all output must
 // match a CPU run.
 
@@ -15,14 +15,15 @@ using caps::test::read_text;
 
 namespace {
 
-const std::string far_plugin
-  = std::string{CAPS_TEST_PLUGINS} + "/far_device.so";
+const std::string emulated_plugin
+  = std::string{CAPS_TEST_PLUGINS} + "/emulated_device.so";
 
 process_result train(const cli_sandbox& sandbox, const std::string& folder,
                      std::vector<std::string> settings,
                      const caps::test::process_options& options = {}) {
-  std::vector<std::string> arguments{"--scenario", "scenario.toml", "--plugin",
-                                     far_plugin,   "--out",         folder};
+  std::vector<std::string> arguments{"--scenario", "scenario.toml",
+                                     "--plugin",   emulated_plugin,
+                                     "--out",      folder};
   for (auto& x : settings) {
     if (!x.starts_with("--"))
       arguments.emplace_back("--set");
@@ -31,12 +32,12 @@ process_result train(const cli_sandbox& sandbox, const std::string& folder,
   return sandbox.caps(arguments, options);
 }
 
-const std::string far = "model.device=privateuseone";
+const std::string on_device = "model.device=privateuseone";
 
 } // namespace
 
 TEST_CASE("a device run produces the same output as a CPU run",
-          "[far_device]") {
+          "[emulated_device]") {
   using settings = std::vector<std::string>;
   auto more = GENERATE_MATRIX(
     4, settings{"optimizer.name=adam"},
@@ -51,7 +52,7 @@ TEST_CASE("a device run produces the same output as a CPU run",
   auto here = train(sandbox, "here", more);
   REQUIRE(here.err == "");
   auto mixed = more;
-  more.push_back(far);
+  more.push_back(on_device);
   auto there = train(sandbox, "there", more);
   CHECK(there.err == "");
   REQUIRE(there.code == 0);
@@ -72,11 +73,11 @@ TEST_CASE("a device run produces the same output as a CPU run",
 }
 
 TEST_CASE("multiple processes on one device produce the same weights",
-          "[far_device]") {
+          "[emulated_device]") {
   cli_sandbox sandbox;
-  auto one = train(sandbox, "one", {far});
+  auto one = train(sandbox, "one", {on_device});
   REQUIRE(one.code == 0);
-  auto three = train(sandbox, "three", {far, "--processes=3"});
+  auto three = train(sandbox, "three", {on_device, "--processes=3"});
   CHECK(three.err == "");
   REQUIRE(three.code == 0);
   for (auto node : {"0.safetensors", "1.safetensors", "2.safetensors"})
@@ -84,23 +85,23 @@ TEST_CASE("multiple processes on one device produce the same weights",
           == read_text(sandbox / "three" / node));
 }
 
-TEST_CASE("the recording of a device run replays", "[far_device]") {
+TEST_CASE("the recording of a device run replays", "[emulated_device]") {
   cli_sandbox sandbox;
-  auto run = train(sandbox, "out", {far, "recording.level=payloads"});
+  auto run = train(sandbox, "out", {on_device, "recording.level=payloads"});
   REQUIRE(run.code == 0);
   auto asked = sandbox.caps(
-    {"replay", "--verify", "out/run.caps", "--plugin", far_plugin});
+    {"replay", "--verify", "out/run.caps", "--plugin", emulated_plugin});
   CHECK(asked.err == "");
   CHECK(asked.code == 0);
 }
 
-TEST_CASE("device out-of-memory is reported in one line", "[far_device]") {
+TEST_CASE("device out-of-memory is reported in one line", "[emulated_device]") {
   cli_sandbox sandbox;
   for (auto bytes : {"1000", "40000"}) {
     INFO(bytes);
     caps::test::process_options options;
-    options.environment = {std::string{"CAPS_FAR_MEMORY="} + bytes};
-    auto run = train(sandbox, bytes, {far}, options);
+    options.environment = {std::string{"CAPS_EMULATED_MEMORY="} + bytes};
+    auto run = train(sandbox, bytes, {on_device}, options);
     CHECK(run.code == 1);
     CHECK_THAT(run.err, contains("out of memory: tried to allocate"));
     CHECK(std::ranges::count(run.err, '\n') == 1);

@@ -1,7 +1,7 @@
 // Tests that compression on a device matches the CPU.
 
 #include "tests/support/catch.hpp"
-#include "tests/support/far_device.hpp"
+#include "tests/support/emulated_device.hpp"
 #include "tests/support/set_options.hpp"
 
 #include "models/compression/compressor.hpp"
@@ -32,7 +32,8 @@ void check_same(const at::Tensor& on_device, const at::Tensor& on_cpu) {
 
 } // namespace
 
-TEST_CASE("device and CPU compression are bit-identical", "[device_codec]") {
+TEST_CASE("device and CPU compression are bit-identical",
+          "[device_compression]") {
   struct setting {
     const char* name;
     caps::test::option_values options;
@@ -89,7 +90,7 @@ TEST_CASE("device and CPU compression are bit-identical", "[device_codec]") {
 }
 
 TEST_CASE("device quantization of subnormals matches the CPU",
-          "[device_codec]") {
+          "[device_compression]") {
   auto method
     = caps::test::configured(caps::built_in_compressors(), "quantize8", {})
         ->make();
@@ -104,7 +105,7 @@ TEST_CASE("device quantization of subnormals matches the CPU",
                   caps::diverged_error);
 }
 
-TEST_CASE("top-k on a device ranks NaN highest", "[device_codec]") {
+TEST_CASE("top-k on a device ranks NaN highest", "[device_compression]") {
   auto x = wave(2000, at::kFloat);
   x[700] = std::numeric_limits<float>::quiet_NaN();
   x[20] = -std::numeric_limits<float>::infinity();
