@@ -250,7 +250,7 @@ json_object graph_json(const run_plan& plan) {
 }
 
 /// Returns the resolved scenario as JSON.
-json_object scenario_json(scenario& x) {
+json_object scenario_json(const scenario& x) {
   auto table = toml::parse(to_toml(x));
   std::ostringstream text;
   text << toml::json_formatter(table);

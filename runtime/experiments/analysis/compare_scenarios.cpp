@@ -126,15 +126,15 @@ comparison_plan plan_comparison(const compare_options& options,
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
     auto loaded = load_scenario(file, options.settings, known);
-    kernels.select_for(loaded.content, file.string());
+    kernels.select_for(loaded.scenario, file.string());
     reject_overridden_keys(loaded);
-    auto name = unused_name(loaded.content.name, names);
-    result.rows.push_back({name, file, loaded.content.seed});
+    auto name = unused_name(loaded.scenario.name, names);
+    result.rows.push_back({name, file, loaded.scenario.seed});
     auto plan = make_plan(std::move(loaded), &setup);
     warnings.insert(plan.warnings.begin(), plan.warnings.end());
     check_primary_metric(plan);
     auto available = probe_metrics(plan);
-    primary.insert(plan.content.evaluation_metric.primary(available).name);
+    primary.insert(plan.scenario.evaluation_metric.primary(available).name);
     tested.merge(available);
   }
   setup.end();

@@ -67,7 +67,7 @@ exit_code resume_or_start_trial(const trial_options& options,
                                 study_channel& study) {
   auto loaded = load_run(options, registry);
   normalize_scenario(loaded);
-  auto& resolved = loaded.content;
+  auto& resolved = loaded.scenario;
   auto text = to_toml(resolved);
   if (options.resume
       && parse_recording_level(resolved.recording) >= recording_level::events

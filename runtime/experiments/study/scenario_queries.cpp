@@ -20,7 +20,7 @@ namespace {
 json_object describe_scenario(loaded_scenario loaded) {
   reject_overridden_keys(loaded);
   normalize_scenario(loaded);
-  auto& resolved = loaded.content;
+  auto& resolved = loaded.scenario;
   return {{"toml", to_toml(resolved)},
           {"unit", unit_name(resolved.unit())},
           {"epochs", resolved.epochs},
@@ -32,19 +32,19 @@ json_object describe_scenario(loaded_scenario loaded) {
 /// Selecting other kernels would re-execute the program, and no answer depends
 /// on them.
 auto plan_with_native_kernels(loaded_scenario loaded) {
-  loaded.content.cpu_kernels = "native";
+  loaded.scenario.cpu_kernels = "native";
   return make_plan(std::move(loaded));
 }
 
 json_object describe_length(loaded_scenario loaded) {
   auto plan = plan_with_native_kernels(std::move(loaded));
-  return {{"length", plan.environment->length()},
-          {"steps_per_epoch", plan.environment->steps_per_epoch}};
+  return {{"length", plan.training.length()},
+          {"steps_per_epoch", plan.training.steps_per_epoch}};
 }
 
 json_object describe_objective(loaded_scenario loaded,
                                const json_object& metric) {
-  auto selection = loaded.content.evaluation_metric;
+  auto selection = loaded.scenario.evaluation_metric;
   auto name = metric.is_null() ? selection.name : metric.get<std::string>();
   auto objective = name != "auto"
                      ? selection.objective(name)
