@@ -70,6 +70,9 @@ run(out ${caps_runtime} --scenario first/scenario.toml --out second --threads 2)
 foreach(node RANGE 7)
   expect_same_file(first/${node}.safetensors second/${node}.safetensors)
 endforeach()
+# The installation has its own copy of the Python package, with the templates.
+run(out ${caps_runtime} report first --trust)
+expect("${out}" "first/report.html: 1 run")
 run(out ${caps_runtime} --scenario scenario.toml --out processes --processes 2
   --set training.epochs=1)
 expect("${out}" "2 processes")

@@ -59,7 +59,6 @@ def train_ring3():
     shell("caps_runtime download fashion_mnist --mirror http://localhost:8000")
     print(shell(f"{RING3} --out ring3"))
     assert accuracy("ring3") > 0.6
-    assert "gnuplot-nox" in shell("caps_runtime report ring3", code=2)
 
 
 def edit_examples():
@@ -72,7 +71,7 @@ def edit_examples():
         'grid = {"optimizer.lr" = [0.01, 0.1]}\n'
     )
     output = shell("caps_runtime study mine.study.toml --set data.samples_per_node=64")
-    assert "no figures" in output and "## rates" in output
+    assert "## rates" in output
 
 
 def train_python_task():
@@ -130,24 +129,24 @@ def view():
 
 
 def write_report():
-    print(shell("caps_runtime report ring3"))
+    """The environment need not be active."""
+    print(shell(f"PATH=/usr/bin {shutil.which('caps_runtime')} report ring3"))
     assert "<svg" in Path("ring3/report.html").read_text()
 
 
-STAGES = {
-    "install": [
-        install_beside_torch,
-        train_ring3,
-        edit_examples,
-        train_python_task,
-        train_on_image_files,
-        load_plugin,
-        view,
-    ],
-    "report": [write_report],
-}
+def draw_landscape():
+    shell("caps_runtime landscape ring3 --directions random --grid 3 --samples 10 --png")
+    assert Path("ring3/landscape/surface.png").read_bytes().startswith(b"\x89PNG")
+
 
 if __name__ == "__main__":
     os.chdir(Path(__file__).parent)
-    for step in STAGES[sys.argv[1]]:
-        step()
+    install_beside_torch()
+    train_ring3()
+    edit_examples()
+    train_python_task()
+    train_on_image_files()
+    load_plugin()
+    view()
+    write_report()
+    draw_landscape()

@@ -130,7 +130,9 @@ private:
 std::vector<std::string> write_results(const landscape_plan& plan,
                                        const fs::path& folder, bool png) {
   std::vector<std::string> names{"grid.csv", "landscape.json"};
-  if (!plan.trajectories.empty()) {
+  if (plan.trajectories.empty()) {
+    fs::remove(folder / "trajectory.csv");
+  } else {
     names.emplace_back("trajectory.csv");
     write_file(folder / names.back(), trajectory_csv(plan));
   }

@@ -28,15 +28,19 @@ def fake_program(folder):
 
 def test_the_distribution_has_all_sources_and_the_version_of_the_executable():
     source = ROOT / "runtime/python"
-    expected = {str(file.relative_to(source)) for file in source.glob("caps_runtime/**/*.py")}
-    assert expected | {"caps_runtime/py.typed"} <= set(map(str, metadata.files("caps-runtime")))
+    files = (file for file in source.glob("caps_runtime/**/*") if file.is_file())
+    expected = {str(file.relative_to(source)) for file in files if file.suffix != ".pyc"}
+    assert "caps_runtime/py.typed" in expected
+    assert expected <= set(map(str, metadata.files("caps-runtime")))
     version = subprocess.check_output([os.environ["CAPS_RUNTIME"], "--version"], text=True)
     assert version.split()[1] == metadata.version("caps-runtime")
 
 
 def test_importing_loads_no_large_library():
     modules = python("-c", "import sys, caps_runtime; print(*sys.modules)").split()
-    assert not {"cloudpickle", "numpy", "pandas", "torch"} & set(modules)
+    assert not {"cloudpickle", "jinja2", "matplotlib", "numpy", "optuna", "pandas", "torch"} & set(
+        modules
+    )
 
 
 def test_search_order_of_the_executable(tmp_path, capfd):

@@ -18,6 +18,7 @@ from matplotlib.ticker import MaxNLocator
 from .. import _files
 from . import style
 
+_AXES = ("\N{GREEK SMALL LETTER ALPHA}", "\N{GREEK SMALL LETTER BETA}")
 _LEVELS_MAX = 12
 #: The scale is logarithmic from this ratio of the highest to the lowest loss.
 _LOGARITHMIC_RATIO = 5
@@ -25,7 +26,9 @@ _LOGARITHMIC_RATIO = 5
 _MARKERS_MAX = 60
 #: With more cells per side, the outlines of a surface would cover it.
 _SURFACE_CELLS_MAX = 75
-_LEGEND_ENTRIES_MAX = 20
+_LEGEND_ROWS_MAX = 3
+_LEGEND_ROW_CHARACTERS = 96
+_NAME_CHARACTERS_MAX = 60
 
 
 @dataclass(frozen=True)
@@ -69,9 +72,7 @@ class Landscape:
         return f"Loss landscape: {self.name}"
 
     def axis_label(self, axis: int) -> str:
-        prefix = ("\N{GREEK SMALL LETTER ALPHA}: first", "\N{GREEK SMALL LETTER BETA}: second")[
-            axis
-        ]
+        prefix = f"{_AXES[axis]}: {('first', 'second')[axis]}"
         if self.explained is None:
             return f"{prefix} random direction"
         return f"{prefix} principal direction, {100 * self.explained[axis]:.1f} % of the variance"
@@ -133,7 +134,7 @@ def contour_figure(landscape: Landscape) -> Figure:
         axes.scatter(*points[-1], color=color, zorder=3)
     axes.set(xlabel=landscape.axis_label(0), ylabel=landscape.axis_label(1))
     axes.grid(False)
-    _add_title_and_legend(axes, landscape)
+    _add_title_and_legend(axes, landscape, legend_top=-0.1)
     return figure
 
 
@@ -142,8 +143,9 @@ def surface_figure(landscape: Landscape) -> Figure:
     """Draw the loss as a surface, with the trajectories on it."""
     scale = LossScale(landscape.loss)
     heights = scale.height(landscape.loss)
-    figure = style.new_figure(6.6, 6.2)
-    axes = figure.add_subplot(projection="3d", computed_zorder=False)
+    figure = style.new_figure(6.6, 6.4)
+    figure.set_layout_engine("none")  # it cannot measure 3D axes
+    axes = figure.add_axes((0, 0.11, 0.94, 0.8), projection="3d", computed_zorder=False)
     axes.plot_surface(
         *np.meshgrid(landscape.alpha, landscape.beta),
         heights,
@@ -159,14 +161,15 @@ def surface_figure(landscape: Landscape) -> Figure:
     corners = {-135: heights[0, 0], -45: heights[0, -1], 45: heights[-1, -1], 135: heights[-1, 0]}
     axes.view_init(elev=35, azim=min(corners, key=corners.get))
     axes.set(xlim=landscape.alpha[[0, -1]], ylim=landscape.beta[[0, -1]], zlim=(0, 1))
-    axes.set(xlabel=landscape.axis_label(0), ylabel=landscape.axis_label(1), zlabel="loss")
+    axes.set(xlabel=_AXES[0], ylabel=_AXES[1], zlabel="loss")
+    caption = f"{landscape.axis_label(0)}\n{landscape.axis_label(1)}"
+    figure.text(0.02, 0.93, caption, color=style.QUIET, verticalalignment="top")
     axes.set_zticks(scale.bands[1:-1], labels=scale.labels())
-    axes.set_box_aspect((4, 4, 3), zoom=0.9)  # the layout leaves no room for the labels
     for axis in (axes.xaxis, axes.yaxis):
-        axis.set_major_locator(MaxNLocator(5))
+        axis.set_major_locator(MaxNLocator(5, steps=[1, 2, 5, 10]))
     for axis in (axes.xaxis, axes.yaxis, axes.zaxis):
         axis.pane.set_visible(False)
-    _add_title_and_legend(axes, landscape)
+    _add_title_and_legend(axes, landscape, legend_top=-0.03)
     return figure
 
 
@@ -222,10 +225,17 @@ def _line_style(index: int) -> dict[str, Any]:
     }
 
 
-def _add_title_and_legend(axes: Axes, landscape: Landscape) -> None:
-    axes.set_title(style.literal(landscape.title))
-    if names := [style.literal(name) for name in landscape.trajectories][:_LEGEND_ENTRIES_MAX]:
-        characters_per_row = 90
-        columns = max(1, characters_per_row // (max(map(len, names)) + 10))
-        lines = axes.lines[: len(names)]
-        axes.legend(lines, names, loc="upper center", bbox_to_anchor=(0.5, -0.1), ncol=columns)
+def _label(text: str) -> str:
+    if len(text) > _NAME_CHARACTERS_MAX:
+        text = text[: _NAME_CHARACTERS_MAX - 1] + "\N{HORIZONTAL ELLIPSIS}"
+    return style.literal(text)
+
+
+def _add_title_and_legend(axes: Axes, landscape: Landscape, legend_top: float) -> None:
+    """The legend lists as many trajectories as fit. `legend_top` is in axes coordinates."""
+    axes.figure.suptitle(_label(landscape.title), fontsize=10.5, fontweight="bold")
+    if names := [_label(name) for name in landscape.trajectories]:
+        columns = max(1, _LEGEND_ROW_CHARACTERS // (max(map(len, names)) + 10))
+        shown = min(len(names), columns * _LEGEND_ROWS_MAX)
+        position = {"loc": "upper center", "bbox_to_anchor": (0.5, legend_top)}
+        axes.legend(axes.lines[:shown], names[:shown], ncol=columns, **position)
