@@ -23,8 +23,3 @@ function(caps_add_plugin name)
   target_link_libraries(${name} PRIVATE caps::plugin)
   set_target_properties(${name} PROPERTIES PREFIX "" CXX_EXTENSIONS OFF)
 endfunction()
-
-# caps_add_protocol(name source.cpp...): alias of caps_add_plugin.
-function(caps_add_protocol name)
-  caps_add_plugin(${name} ${ARGN})
-endfunction()

@@ -21,20 +21,13 @@ struct numbers {
   std::vector<double> reals;
 };
 
-/// @param added number of trailing integers and reals that older snapshots lack
-void visit(state_visitor& visitor, std::string_view name, numbers& x,
-           size_t added = 0) {
+void visit(state_visitor& visitor, std::string_view name, numbers& x) {
   auto integers = x.integers.size();
   auto reals = x.reals.size();
   visitor.enter(name);
   visitor.integers("integers", x.integers);
   visit_value(visitor, "reals", x.reals);
   visitor.leave();
-  if (x.integers.size() + added == integers
-      && x.reals.size() + added == reals) {
-    x.integers.resize(integers);
-    x.reals.resize(reals);
-  }
   if (x.integers.size() != integers || x.reals.size() != reals)
     throw input_error(
       fmt::format("the state '{}' has {} integers and {} reals, expected {} "
@@ -90,7 +83,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
     x.integers.push_back(entry ? 1 : 0);
     x.reals.push_back(entry ? entry.mapped() : 0);
   }
-  visit(visitor, name, x, 1);
+  visit(visitor, name, x);
   visit_named_values(visitor, fmt::format("{}.metrics", name), columns);
   // Every snapshot saves all rows so far, so skip rebuilding them.
   if (dynamic_cast<state_writer*>(&visitor) != nullptr)

@@ -113,10 +113,8 @@ registry<net_factory> built_in_nets() {
       group_resnet("resnet10_gn", resnet10_depth));
   add("resnet18_gn", "ResNet-18, group norm, dropout (ETRI, NTT)",
       group_resnet("resnet18_gn", resnet18_depth));
-  add("resnet34_gn", "ResNet-34, group norm, dropout (ETRI, NTT)",
+  add("resnet34_gn", "ResNet-34, group norm, dropout (ETRI as resnet32, NTT)",
       group_resnet("resnet34_gn", resnet34_depth));
-  add("resnet32", "alias of resnet34_gn, as named in the ETRI code",
-      group_resnet("resnet32", resnet34_depth));
   add("resnet50_gn", "ResNet-50, group norm, dropout (ETRI, NTT)",
       group_resnet("resnet50_gn", resnet50_depth));
   add("alexnet", "AlexNet for 32 x 32 pixels (Krizhevsky et al. 2012)",

@@ -4,7 +4,6 @@
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/scenario/access_policy.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
 
 #include <algorithm>
@@ -92,8 +91,6 @@ void command_line::add_python(const std::string& name,
 }
 
 std::optional<int> command_line::parse(std::vector<std::string> arguments) {
-  for (const auto& x : apply_command_aliases(arguments))
-    std::cerr << "warning: " << x << '\n';
   if (!arguments.empty() && is_python_command(app_, arguments.front())) {
     forwarded_.assign(arguments.begin() + 1, arguments.end());
     arguments.resize(1);

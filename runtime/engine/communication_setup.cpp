@@ -65,9 +65,6 @@ communication_mode resolve_mode(const scenario& x, const used_settings& used,
       || (!used.communication
           && places.overrides_key("protocol.name", "communication.mode")))
     return supported.at(0);
-  // Earlier versions ran any protocol without waiting; such runs still replay.
-  if (places.recorded() && x.mode == "overlap")
-    return communication_mode::overlap;
   std::vector<std::string_view> names;
   for (auto mode : supported)
     if (names.emplace_back(mode_name(mode)) == x.mode)

@@ -11,8 +11,8 @@
 
 namespace caps {
 
-/// The metadata of a weights file or recording. Files of older versions and of
-/// other programs lack the entries below, and pass every check.
+/// The metadata of a weights file or recording. Files of other programs lack
+/// the entries below, and pass every check.
 using file_metadata = std::map<std::string, std::string>;
 
 /// JSON, see `preprocessing::json`.

@@ -385,7 +385,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
        fmt::format("the largest shard has {} samples", largest));
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   idle("protocol.weighting",
-       !peers && !places.recorded() && !plan.training.shared
+       !peers && !plan.training.shared
          && std::ranges::min(weights) == std::ranges::max(weights),
        "all shards already have the same weight");
   idle("data.fit_on_validation", plan.validation_samples.empty(),

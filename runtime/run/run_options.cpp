@@ -4,7 +4,6 @@
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/membership_plan.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/scenario/deprecation_printer.hpp"
 
 #include <fmt/format.h>
 
@@ -68,7 +67,6 @@ std::optional<hosts_file> hosts_of(const placement_options& options,
                       "remove --processes or --hosts");
   auto result = where ? hosts_of(*where, options.cluster_folder)
                       : read_hosts_file(options.hosts);
-  deprecation_printer{options.quiet}.print(result.deprecations);
   if (options.head_only)
     result.head.reset();
   result.term = options.term;

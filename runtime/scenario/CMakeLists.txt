@@ -4,7 +4,6 @@ caps_library(scenario OPTIMIZE -Og PRECOMPILE
 
 caps_sources(scenario GROUP scenario
   access_policy.cpp
-  aliases.cpp
   documentation.cpp
   network_options.cpp
   overrides.cpp

@@ -1,7 +1,6 @@
 #include "runtime/scenario/overrides.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
@@ -55,13 +54,9 @@ toml::table parse_setting(const std::string& setting) {
 
 std::map<std::string, std::string>
 assigned_values(const std::vector<std::string>& settings) {
-  std::vector<toml::table> layers;
-  for (const auto& setting : settings)
-    layers.push_back(parse_setting(setting));
-  apply_aliases(layers, false);
   std::map<std::string, std::string> result;
-  for (const auto& layer : layers)
-    flatten_table(layer, "", result);
+  for (const auto& setting : settings)
+    flatten_table(parse_setting(setting), "", result);
   return result;
 }
 

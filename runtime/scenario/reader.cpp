@@ -2,7 +2,6 @@
 
 #include "actors/network/bandwidth.hpp"
 #include "runtime/scenario/access_policy.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
 #include "runtime/scenario/table_reader.hpp"
@@ -307,29 +306,6 @@ components load_python_protocol(toml::table& source, components known,
   }
 }
 
-/// Preserves the meaning of a scenario recorded by an older version. Recorded
-/// scenarios list every key, so a missing key is a newer one.
-void add_legacy_defaults(toml::table& recorded) {
-  auto model = recorded["model"];
-  if (model["name"] == "least_squares" && model["weight"]
-      && !model["weight"][0])
-    model.as_table()->insert("intercept", false); // keeps an existing value
-  auto protocol = recorded["protocol"];
-  for (auto name : {"local_sgd", "diloco", "slowmo"})
-    if (protocol["name"] == name && protocol["servers"].value_or(0) == 0)
-      protocol.as_table()->insert("final_sync", false);
-  for (auto name : {"sync_sgd", "async_sgd", "local_sgd", "diloco",
-                    "async_diloco", "streaming_diloco", "easgd"})
-    if (protocol["name"] == name && protocol["servers"].value_or(0) > 0)
-      protocol.as_table()->insert("weighting", "uniform");
-  auto data = recorded["data"];
-  auto validates
-    = data["validation"].value_or(0) > 0 || data["folds"].value_or(0) > 0;
-  for (auto name : {"npz", "safetensors", "csv", "image_folder"})
-    if (validates && data["name"] == name)
-      data.as_table()->insert("fit_on_validation", true);
-}
-
 /// Whether a file defines the schedule of a run that is measured in epochs.
 bool has_epoch_schedule(std::span<const toml::table> files) {
   bool counts_epochs = false;
@@ -366,10 +342,6 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   auto file_count = layers.size();
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
-  for (const auto& warning : apply_aliases(layers, places.recorded()))
-    places.deprecate(warning);
-  if (places.recorded())
-    add_legacy_defaults(layers.front());
   auto keeps_epochs = has_epoch_schedule({layers.data(), file_count});
   toml::table source;
   for (auto& layer : layers) {
@@ -455,7 +427,6 @@ parse_recorded_scenario(std::string_view text, const std::string& origin,
 
 std::vector<std::string> tables_of_setting(const std::string& setting) {
   auto layer = parse_setting(setting);
-  apply_aliases({&layer, 1}, false);
   std::vector<std::string> result;
   for (const auto& [key, value] : layer)
     result.emplace_back(key.str());

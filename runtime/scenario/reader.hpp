@@ -62,16 +62,6 @@ public:
     return warnings_;
   }
 
-  /// Adds a warning about a deprecated spelling; it is also in `warnings`.
-  void deprecate(const std::string& text) {
-    deprecations_.push_back(text);
-    warnings_.push_back(text);
-  }
-
-  const std::vector<std::string>& deprecations() const noexcept {
-    return deprecations_;
-  }
-
   /// Whether the scenario was written by a run instead of a user.
   bool recorded() const noexcept { return recorded_; }
 
@@ -105,7 +95,6 @@ private:
   std::map<std::string, change> changes_;
   std::vector<std::string> warnings_;
   std::vector<std::string> files_;
-  std::vector<std::string> deprecations_;
   std::vector<std::string> unread_;
   bool recorded_ = false;
 };
@@ -131,16 +120,13 @@ loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const components& known);
 
 /// As `parse_scenario`, for the scenario of a recording or run folder.
-/// Deprecated spellings in `text`, and keys that did not exist yet, keep the
-/// behavior they had in that run.
 /// @throws data_error if it includes other files
 loaded_scenario
 parse_recorded_scenario(std::string_view text, const std::string& origin,
                         const std::vector<std::string>& settings,
                         const components& known);
 
-/// Returns the current names of the top-level tables and keys that a
-/// `key=value` setting changes.
+/// Returns the top-level tables and keys that a `key=value` setting changes.
 /// @throws input_error if the setting is malformed
 std::vector<std::string> tables_of_setting(const std::string& setting);
 

@@ -107,7 +107,6 @@ TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
   check("listen = \"a:70000\"", "expected HOST:PORT");
   check(listen + "color = 3\n[[host]]\nname = \"b\"",
         "hosts.toml:2:9: unknown key 'color'");
-  check(listen + "wait = 5", "hosts.toml:2:8: join_timeout: expected"); // alias
   check(listen + "join_timeout = \"long\"", "hosts.toml:2:16");
   CHECK_THROWS_WITH(read(listen + "join_timeout = 5"),
                     contains("hosts.toml:2:16: join_timeout: expected a string")

@@ -3,7 +3,6 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
 #include "runtime/cluster/pki/identity.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/toml_location.hpp"
 
@@ -253,7 +252,6 @@ std::string description_of(const host_entry& x) {
 hosts_file read_hosts_file(const std::filesystem::path& file) {
   auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
   hosts_file result;
-  result.deprecations = apply_aliases({&content, 1}, false, hosts_aliases());
   known_keys keys{content};
   if (auto x = keys.take("listen")) {
     result.listen = parse_endpoint(

@@ -78,9 +78,6 @@ struct hosts_file {
   /// Set by the election, not by the file.
   head_term term{};
 
-  /// One warning per deprecated key in the file.
-  std::vector<std::string> deprecations{};
-
   /// Returns all hosts that run nodes, by process index: the head, the listed
   /// hosts and the unlisted ones.
   std::vector<host_entry> all() const;

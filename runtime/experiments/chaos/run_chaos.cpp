@@ -6,7 +6,6 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
-#include "runtime/scenario/deprecation_printer.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -105,7 +104,6 @@ exit_code run_chaos(const chaos_test_options& options,
   const auto& interrupted = watch_interrupts(true);
   auto loaded = load_scenario(options.scenario, options.settings, known);
   select_kernels_for(loaded.scenario);
-  deprecation_printer{options.quiet}.print(loaded);
   chaos_options wanted = options;
   wanted.interrupted = &interrupted;
   stopwatch all;

@@ -199,7 +199,7 @@ name = "fedavg"
 const char* const cmake_project = R"cmake(cmake_minimum_required(VERSION 3.25)
 project(@name@ LANGUAGES CXX)
 find_package(caps REQUIRED)
-caps_add_protocol(@name@_plugin protocol.cpp)
+caps_add_plugin(@name@_plugin protocol.cpp)
 set_target_properties(@name@_plugin PROPERTIES OUTPUT_NAME @name@)
 )cmake";
 

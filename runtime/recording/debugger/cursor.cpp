@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
-#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -28,11 +28,11 @@ std::string_view name_of(stride unit) {
 constexpr int64_t round_steps_max = 1'000'000;
 
 /// Returns the steps per round K, or 1 for schedules without rounds.
-int64_t round_length(recording_file& file) {
+int64_t steps_per_round_of(recording_file& file) {
   auto text = file.meta("scenario").value_or("");
   toml::table scenario;
   try {
-    scenario = parse_recorded_toml(text, "scenario");
+    scenario = parse_toml(text, "scenario");
   } catch (const input_error& e) {
     throw data_error(
       fmt::format("{}: corrupt: cannot parse the recorded scenario: {}",
@@ -58,7 +58,7 @@ std::optional<stride> stride_of(std::string_view text) {
 
 cursor::cursor(recording_file& file)
   : file_(file), index_(file), position_(file.first() - 1),
-    steps_per_round_(round_length(file)),
+    steps_per_round_(steps_per_round_of(file)),
     is_federated_(file.unit() == progress_unit::round) {}
 
 bool cursor::marks_progress(const recorded_node& x) const {

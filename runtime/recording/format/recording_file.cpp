@@ -180,17 +180,12 @@ void recording_file::check_schema() {
 
 void recording_file::check_version() {
   auto schema = meta("schema");
-  for (auto x = oldest_recording_version; x <= recording_version; ++x)
-    if (schema == std::to_string(x)) {
-      version_ = x;
-      return;
-    }
-  throw data_error(
-    fmt::format("{}: unsupported recording schema {} (written by version {}); "
-                "this program reads schemas {} to {}",
-                path_.string(), schema.value_or("unknown"),
-                meta("version").value_or("unknown"), oldest_recording_version,
-                recording_version));
+  if (schema != std::to_string(recording_version))
+    throw data_error(fmt::format(
+      "{}: unsupported recording schema {} (written by version {}); this "
+      "program reads schema {}; open it with that version, or repeat the run",
+      path_.string(), schema.value_or("unknown"),
+      meta("version").value_or("unknown"), recording_version));
 }
 
 progress_unit recording_file::unit() {

@@ -50,9 +50,8 @@ public:
   /// The unit of the positions in the `metric` and `snapshot` tables.
   progress_unit unit();
 
-  /// The schema version in `meta`, and the schema version and application id in
-  /// the file header. Only `verify` checks their consistency.
-  int32_t version() const noexcept { return version_; }
+  /// The schema version and application id in the file header. Only `verify`
+  /// checks them.
   int32_t header_version() const noexcept { return header_version_; }
   int32_t application_id() const noexcept { return application_id_; }
 
@@ -106,7 +105,6 @@ private:
   std::filesystem::path path_;
   SQLite::Database connection_;
   read_guard guard_;
-  int32_t version_ = 0;
   int32_t header_version_ = 0;
   int32_t application_id_ = 0;
   std::vector<recorded_node> nodes_;

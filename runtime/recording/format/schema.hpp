@@ -18,10 +18,6 @@ inline constexpr int32_t recording_application_id = 0x43615053;
 /// The schema version, stored in `meta` and in the file header.
 inline constexpr int32_t recording_version = 2;
 
-/// The oldest readable version. It differs only in lacking compressed
-/// snapshots.
-inline constexpr int32_t oldest_recording_version = 1;
-
 /// A table's name and exact CREATE statement. Readers compare the statement
 /// before trusting a file.
 struct recording_table {

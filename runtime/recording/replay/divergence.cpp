@@ -53,9 +53,7 @@ std::vector<std::string> differences(const event_row& recorded,
   compare("kind", recorded.kind, now.kind);
   compare("source", recorded.source, now.source);
   compare("destination", recorded.destination, now.destination);
-  // Older recordings do not encode the start mode in the message number.
-  if (recorded.kind != event_kind::start)
-    compare("message", recorded.message, now.message);
+  compare("message", recorded.message, now.message);
   compare("step", recorded.step, now.step);
   compare("version", recorded.version, now.version);
   compare("bytes", recorded.bytes, now.bytes);

@@ -8,8 +8,8 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/table_reader.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 
@@ -136,7 +136,7 @@ void read_late_joiners(const toml::table& table, finished_run& to) {
 void read_scenario_metadata(const std::string& origin, finished_run& to) {
   toml::table table;
   try {
-    table = parse_recorded_toml(to.scenario, origin);
+    table = parse_toml(to.scenario, origin);
   } catch (const input_error& e) {
     throw data_error(e.what());
   }

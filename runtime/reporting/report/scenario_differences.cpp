@@ -1,7 +1,7 @@
 #include "runtime/reporting/report/scenario_differences.hpp"
 
 #include "runtime/reporting/report/final_metrics.hpp"
-#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/toml_location.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -64,7 +64,7 @@ report_table scenario_differences(std::span<const finished_run> runs) {
   std::vector<std::map<std::string, std::string>> all;
   std::set<std::string> keys;
   for (const auto& run : runs) {
-    flatten_scenario(parse_recorded_toml(run.scenario, run.source.string()), "",
+    flatten_scenario(parse_toml(run.scenario, run.source.string()), "",
                      all.emplace_back());
     for (const auto& [key, value] : all.back())
       keys.insert(key);

@@ -4,7 +4,7 @@
 #include "messages/base/options.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.pb.h"
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
-#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 
@@ -82,7 +82,7 @@ plugin_value hparams_value(std::string tag,
 hyperparameters hyperparameters_of(const std::string& scenario,
                                    const std::string& origin) {
   hyperparameters result;
-  collect("", parse_recorded_toml(scenario, origin), result);
+  collect("", parse_toml(scenario, origin), result);
   return result;
 }
 

@@ -3,7 +3,7 @@
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 
@@ -26,8 +26,7 @@ bool is_network_table(std::string_view name) {
 
 /// Returns the recorded scenario without its other tables, as TOML.
 std::string network_scenario(recording_file& file) {
-  auto all
-    = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
+  auto all = parse_toml(file.meta("scenario").value_or(""), "scenario");
   for (auto i = all.begin(); i != all.end();)
     i = is_network_table(i->first.str()) ? std::next(i) : all.erase(i);
   std::ostringstream result;

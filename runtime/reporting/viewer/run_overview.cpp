@@ -2,8 +2,8 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/scenario/aliases.hpp"
 #include "runtime/scenario/task_options.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <toml++/toml.h>
 
@@ -30,8 +30,7 @@ json scenario_overview(recording_file& file) {
   json result;
   toml::table scenario;
   try {
-    scenario
-      = parse_recorded_toml(file.meta("scenario").value_or(""), "scenario");
+    scenario = parse_toml(file.meta("scenario").value_or(""), "scenario");
   } catch (const input_error&) {
     // The debugger reports the parse error.
   }

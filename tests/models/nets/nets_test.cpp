@@ -47,7 +47,6 @@ const std::vector<published> published_nets{
   {"resnet10_gn", cifar10, 4'910'922},
   {"resnet18_gn", cifar10, 11'181'642},
   {"resnet34_gn", cifar10, 21'289'802},
-  {"resnet32", cifar10, 21'289'802},
   {"resnet50_gn", cifar10, 23'528'522},
   {"alexnet", cifar10, 23'272'266},
   {"vgg11", cifar10, 9'231'114},

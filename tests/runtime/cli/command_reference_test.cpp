@@ -98,17 +98,9 @@ TEST_CASE("--help and the man page group the commands", "[command_reference]") {
   cli_sandbox sandbox;
   CHECK_THAT(sandbox.caps({"--help"}).out,
              contains("\nTraining:\n  check")
-               && contains("\nClusters:\n  cluster") && !contains("storm"));
+               && contains("\nClusters:\n  cluster"));
   CHECK_THAT(sandbox.caps({"document", "man"}).out,
              contains(".SH COMMANDS: Clusters\n.SS cluster\n"));
-}
-
-TEST_CASE("a deprecated command works and warns", "[command_reference]") {
-  cli_sandbox sandbox;
-  auto got = sandbox.caps({"storm", "--help"});
-  CHECK(got.code == 0);
-  CHECK(got.err == "warning: 'storm' is deprecated; use 'chaos'\n");
-  CHECK_THAT(got.out, contains("--first-seed"));
 }
 
 TEST_CASE("--version lists libraries, compiler and CPU kernels",

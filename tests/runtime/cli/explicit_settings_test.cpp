@@ -45,7 +45,6 @@ TEST_CASE("settings that would be overridden are rejected",
     {"check scenario.toml --set fault=[{kind='leave'}] --set "
      "membership.elastic=false",
      "a [[fault]] requires it"},
-    {"check scenario.toml --set membership.standby=true", "has been removed"},
     {"chaos scenario.toml --set training.epochs=1", "its own test problem"},
     {"chaos scenario.toml --faults 100", "seed 1 has faults 1 to"},
     {"topology ring --set topology.lazy=true", "fixed weightings"},

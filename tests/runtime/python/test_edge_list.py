@@ -136,8 +136,7 @@ def test_bandwidth_with_a_unit(sandbox):
     assert "bad.toml:3:13: edge[0].bandwidth: '20Mb' is not a valid bandwidth" in output
 
 
-def test_drop_is_the_deprecated_name_of_message_loss(sandbox):
-    output = check(sandbox, "link.drop=0.25", "edge=[{from=0, to=1, drop=0.5}]")
-    assert "'link.drop' is deprecated; use 'link.message_loss'" in output
+def test_an_edge_overrides_the_message_loss(sandbox):
+    output = check(sandbox, "link.message_loss=0.25", "edge=[{from=0, to=1, message_loss=0.5}]")
     assert "message_loss = 0.25\n" in output
     assert "message_loss = 0.5\n" in output

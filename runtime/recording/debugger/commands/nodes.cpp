@@ -4,7 +4,7 @@
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/table.hpp"
-#include "runtime/scenario/aliases.hpp"
+#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -112,7 +112,7 @@ answer show_inbox(session& s, int64_t node) {
 /// Shows the scenario settings that affect a node.
 answer show_options(session& s, int64_t node) {
   auto scenario
-    = parse_recorded_toml(s.file().meta("scenario").value_or(""), "scenario");
+    = parse_toml(s.file().meta("scenario").value_or(""), "scenario");
   toml::table chosen;
   for (auto name : {"protocol", "communication", "optimizer", "lr_schedule",
                     "training", "compute", "link"})

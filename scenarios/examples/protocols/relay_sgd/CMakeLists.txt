@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
 project(relay_sgd LANGUAGES CXX)
 find_package(caps REQUIRED)
-caps_add_protocol(relay_sgd_plugin relay_sgd.cpp)
+caps_add_plugin(relay_sgd_plugin relay_sgd.cpp)
 set_target_properties(relay_sgd_plugin PROPERTIES OUTPUT_NAME relay_sgd)

@@ -108,6 +108,9 @@ TEST_CASE("a file with an unexpected schema is rejected", "[recording_file]") {
              contains("table 'payload' does not match the recording schema"));
   CHECK_THAT(refusal_after("ALTER TABLE event ADD COLUMN x INTEGER"),
              contains("table 'event' does not match the recording schema"));
+  CHECK_THAT(refusal_after("UPDATE meta SET value = '1' WHERE key = 'schema'"),
+             contains("unsupported recording schema 1")
+               && contains("this program reads schema"));
   CHECK_THAT(refusal_after("UPDATE meta SET value = '99' WHERE key = 'schema'"),
              contains("unsupported recording schema 99"));
   CHECK_THAT(refusal_after("UPDATE node SET neighbours = 'all'"),

@@ -26,7 +26,7 @@ constexpr auto layout = R"([
 
 constexpr auto scenario = R"(
 name = "ring"
-[swaps]
+[communication]
 kind = "round"
 steps = 2
 [optimizer]

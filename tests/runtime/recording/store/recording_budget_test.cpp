@@ -157,17 +157,4 @@ TEST_CASE("conflicting snapshot intervals are rejected", "[recording_budget]") {
                       contains("conflicts with snapshots_per_epoch"));
 }
 
-TEST_CASE("recordings with schema version 1 can be read",
-          "[recording_budget]") {
-  temporary_folder folder;
-  // Small vectors are stored as in version 1.
-  auto run = record(folder / "run.caps", {}, 1);
-  SQLite::Database{run.file.string(), SQLite::OPEN_READWRITE}.exec(
-    "UPDATE meta SET value = '1' WHERE key = 'schema'; "
-    "PRAGMA user_version = 1");
-  recording_file file{run.file};
-  CHECK(file.version() == 1);
-  CHECK(read_snapshot(file, 1).content == "float64");
-}
-
 } // namespace recording_budget_test
