@@ -50,5 +50,7 @@ add_library(compile_fuzzers OBJECT EXCLUDE_FROM_ALL ${sources} fuzzer.cpp wire_c
 target_link_libraries(compile_fuzzers PRIVATE caps_options caps::runtime)
 caps_optimize(compile_fuzzers -O0)
 set_target_properties(compile_fuzzers PROPERTIES
-  UNITY_BUILD ON UNITY_BUILD_UNIQUE_ID fuzz UNITY_BUILD_CODE_BEFORE_INCLUDE
-  "#include <string_view>\nnamespace caps::test { void fuzz(std::string_view); }")
+  UNITY_BUILD ON UNITY_BUILD_UNIQUE_ID fuzz UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+#pragma GCC diagnostic ignored "-Wshadow"
+#include <string_view>
+namespace caps::test { void fuzz(std::string_view); }]])
