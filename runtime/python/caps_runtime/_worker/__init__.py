@@ -4,6 +4,7 @@ The program embeds this package under another name, so all imports within it are
 """
 
 import faulthandler
+import gc
 import os
 import signal
 import socket
@@ -44,6 +45,9 @@ def main(socket_fd: int, memory_fd: int, role: str) -> None:
 
 
 def _make_worker(role: str, channel: Channel, memory_fd: int) -> Any:
+    # PyTorch's modules live as long as the process. Searching them for garbage would
+    # take a third of the time of a worker's start and exit.
+    gc.disable()
     try:
         from .protocol_worker import ProtocolWorker
         from .reproducibility import use_requested_blas_threads
@@ -52,5 +56,8 @@ def _make_worker(role: str, channel: Channel, memory_fd: int) -> Any:
         raise TaskError(
             f"{sys.executable}: {error}; set CAPS_PYTHON to an interpreter with PyTorch and NumPy"
         ) from None
+    finally:
+        gc.freeze()
+        gc.enable()
     use_requested_blas_threads()
     return Worker(memory_fd) if role == "task" else ProtocolWorker(channel, memory_fd)
