@@ -13,17 +13,27 @@ from pathlib import Path
 
 import pytest
 
+LONG_TESTS = bool(os.environ.get("CAPS_LONG_TESTS"))
 
-def pytest_collection_modifyitems(items):
-    """Keeps every n-th case of a test marked `matrix(n)`, unless CAPS_LONG_TESTS is set."""
+
+def matrix_cases(n, cases):
+    """Returns every n-th of `cases`, or all of them if CAPS_LONG_TESTS is set."""
+    return list(cases)[:: 1 if LONG_TESTS else n]
+
+
+def pytest_collection_modifyitems(config, items):
+    """Applies the markers `long` and `matrix(n)`, unless CAPS_LONG_TESTS is set."""
     counters = collections.defaultdict(itertools.count)
 
-    def is_sampled(item):
-        marker = item.get_closest_marker("matrix")
-        return not marker or next(counters[item.function]) % marker.args[0] == 0
+    def is_long(item):
+        if matrix := item.get_closest_marker("matrix"):
+            return next(counters[item.function]) % matrix.args[0] != 0
+        return item.get_closest_marker("long") is not None
 
-    if not os.environ.get("CAPS_LONG_TESTS"):
-        items[:] = filter(is_sampled, items)
+    if not LONG_TESTS:
+        deselected = list(filter(is_long, items))
+        config.hook.pytest_deselected(items=deselected)
+        items[:] = [x for x in items if x not in deselected]
 
 
 @contextlib.contextmanager

@@ -80,6 +80,7 @@ def ddp(shared_sandbox):
     return lambda case: [load_file(folder / f"{case}-{i}.safetensors") for i in range(3)]
 
 
+@pytest.mark.long
 def test_node_0_with_local_buffers_is_rank_0_of_ddp(sandbox, ddp):
     train_replicas(sandbox, "momentum", 3, "training.buffers=local")
     assert_close(sandbox.weights(), ddp("momentum")[0], atol=1e-5, rtol=0)
@@ -95,6 +96,7 @@ def test_averaged_buffers_are_the_mean_over_the_ranks_of_ddp(sandbox, ddp):
 
 # The all-reduce of step 4 begins at 140 ms. Node 0 completes it at 160 ms, node 1 at 180 ms.
 @pytest.mark.parametrize(("at", "steps_of_all"), [(150, 3), (170, 4)])
+@pytest.mark.matrix(2)
 def test_a_crash_neither_loses_nor_repeats_an_update(sandbox, at, steps_of_all):
     crash = f"fault=[{{node=2, at='{at}ms'}}]"
     train_replicas(sandbox, "adamw", 3, SLOW_EDGE, crash, "membership.elastic=true")
@@ -112,6 +114,7 @@ def test_a_crash_neither_loses_nor_repeats_an_update(sandbox, at, steps_of_all):
 
 
 @pytest.mark.parametrize("nodes", [1, 2, 3, 7])
+@pytest.mark.matrix(3)
 def test_any_ring_size_equals_a_server_and_sends_the_minimum(sandbox, nodes):
     # Three parameters leave some of seven chunks empty.
     common = [f"nodes.count={nodes}", "data={name='least_squares', rows=42, features=3}"]
@@ -135,6 +138,7 @@ def test_any_ring_size_equals_a_server_and_sends_the_minimum(sandbox, nodes):
 
 
 @pytest.mark.parametrize("name", ["local_sgd", "diloco", "slowmo"])
+@pytest.mark.matrix(3)
 def test_rounds_on_the_ring_equal_those_on_a_complete_graph(sandbox, name):
     common = [f"protocol.name={name}", "protocol.local_steps=7", "model.dtype=float64"]
     common += ["model.batch_norm=true", "optimizer.momentum=0.9"]
@@ -145,6 +149,7 @@ def test_rounds_on_the_ring_equal_those_on_a_complete_graph(sandbox, name):
 
 
 @pytest.mark.parametrize("rule", [[], ["protocol.error_feedback=false"]])
+@pytest.mark.matrix(2)
 def test_caps_equals_caps_with_a_server_and_sends_less(sandbox, rule):
     common = ["model={name='mlp', hidden=[200], dtype='float64'}", "training.epochs=4"]
     sandbox.train("tiny", ALLREDUCE, *common, out="dense")
@@ -160,7 +165,7 @@ def test_caps_equals_caps_with_a_server_and_sends_less(sandbox, rule):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
-@pytest.mark.matrix(2)
+@pytest.mark.long
 def test_survivors_are_identical_after_a_crash_at_any_time(sandbox, name):
     settings = [*PROTOCOLS[name], *STATEFUL, SLOW_EDGE, "membership.elastic=true"]
     settings += ["training={batch_size=20, steps=6}"]
@@ -191,7 +196,7 @@ FAULTS = {
 
 @pytest.mark.parametrize("name", ["caps", "slowmo"])
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(7)
 def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
     links = "link={latency='2ms', jitter='1ms', duplicate=0.2, reorder=0.2, reorder_delay='3ms'}"
     timeout = "membership.failure_timeout=30ms"
@@ -203,6 +208,7 @@ def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
 
 
 @pytest.mark.parametrize("duration", [", duration='300ms'", ""])
+@pytest.mark.matrix(2)
 def test_an_isolated_node_does_not_affect_the_ring(sandbox, duration):
     # Alone, node 0 could step much faster than the ring.
     settings = [ALLREDUCE, "link.latency=5ms", "membership.failure_timeout=30ms"]
@@ -221,6 +227,7 @@ def test_different_initial_weights_are_replaced_by_those_of_node_0(sandbox):
 
 
 @pytest.mark.parametrize("elastic", ["false", "true"])
+@pytest.mark.matrix(2)
 def test_a_fork_within_an_allreduce_changes_all_replicas_alike(sandbox, elastic):
     settings = [SLOW_EDGE, f"membership.elastic={elastic}", "training={batch_size=20, steps=3}"]
     sandbox.train("tiny", ALLREDUCE, *settings)
@@ -241,6 +248,7 @@ def test_processes_give_the_bits_of_the_simulation(sandbox):
         assert_close(sandbox.weights("real", node), sandbox.weights(), atol=0, rtol=0)
 
 
+@pytest.mark.long
 def test_a_killed_process_rejoins_the_ring(sandbox):
     settings = [ALLREDUCE, *STATEFUL, "training.epochs=40", "compute.delay=20ms"]
     with running(sandbox, *in_processes(settings)) as run:
@@ -270,5 +278,6 @@ def test_fixed_membership_names_the_lost_node(sandbox):
         ([*PROTOCOLS["slowmo"], "protocol.aggregation=median"], "computes only the mean"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_unsupported_settings_are_refused(sandbox, settings, text):
     assert text in sandbox.train("tiny", *settings, code=2)

@@ -51,6 +51,7 @@ def spot_trace():
         ("name='async_sgd', min_workers=1", 1),
     ],
 )
+@pytest.mark.matrix(4)
 def test_live_nodes_match_the_instances(sandbox, protocol, servers):
     train(sandbox, spot_trace(), "nodes.count=6", f"protocol={{{protocol}}}")
     rows = pd.read_csv(sandbox.path / "trace.csv", names=["time", "event", "name"])
@@ -96,6 +97,7 @@ def test_start_skips_earlier_rows(sandbox):
 
 
 @pytest.mark.parametrize("kind", ["restart", "pause"])
+@pytest.mark.matrix(2)
 def test_a_fault_does_not_bring_an_unavailable_node_back(sandbox, kind):
     fault = f"fault=[{{node=1, kind='{kind}', at='55ms', duration='100ms'}}]"
     train(sandbox, IDS, fault, "membership.failure_timeout=25ms")
@@ -120,6 +122,7 @@ def test_forks_and_resumed_runs_continue_the_trace(sandbox):
 
 
 @pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
+@pytest.mark.matrix(2)
 def test_real_clock(sandbox, flags):
     # An absence that has ended when the runtime gets to it is skipped, so these are long.
     trace = "0.1,remove,1\n3,add,3\n3.3,add,1\n"
@@ -171,6 +174,7 @@ def test_warnings(sandbox, trace, message):
         ("1e300,remove,1", "1: this row is over 100 years into the run"),
     ],
 )
+@pytest.mark.matrix(4)
 def test_errors_have_file_and_line(sandbox, trace, message):
     assert f"trace.csv:{message}" in train(sandbox, trace.replace(" ", "\n"), code=2)
 

@@ -54,6 +54,7 @@ def assert_network(fit, uplink, downlink, latency, tolerance=0.02):
 
 
 @pytest.mark.parametrize("link", [(8, 8, 0), (20, 20, 15), (10, 25, 5), (30, 12, 2)])
+@pytest.mark.matrix(4)
 def test_recovers_the_network(sandbox, link):
     record(sandbox, SYNC, network(*link))
     report, fit = calibrate(sandbox)
@@ -67,6 +68,7 @@ def test_recovers_the_network(sandbox, link):
     assert report["error"] < 0.03
 
 
+@pytest.mark.long
 def test_recovers_the_message_overhead(sandbox):
     record(sandbox, SYNC, network(100, 100, 3), "network.message_overhead=5ms")
     _, fit = calibrate(sandbox)
@@ -81,6 +83,7 @@ def test_recovers_the_message_overhead(sandbox):
         ["protocol.name=async_sgd", "protocol.compressor=top_k"],
     ],
 )
+@pytest.mark.matrix(3)
 def test_predicts_an_unseen_run(sandbox, unseen):
     link = network(10, 25, 5)
     record(sandbox, SYNC, link)
@@ -91,6 +94,7 @@ def test_predicts_an_unseen_run(sandbox, unseen):
     assert run_time(sandbox, "predicted") != pytest.approx(run_time(sandbox, "out"), rel=0.1)
 
 
+@pytest.mark.long
 def test_a_link_that_is_no_bottleneck_gets_a_lower_bound(sandbox):
     # Three workers together send 15 Mbit/s.
     record(sandbox, SYNC, "nodes.count=3", network(5, 1000, 2))
@@ -100,6 +104,7 @@ def test_a_link_that_is_no_bottleneck_gets_a_lower_bound(sandbox):
     assert 5 <= number(fit["network"]["downlink"]) < 1000
 
 
+@pytest.mark.long
 def test_equal_message_sizes_do_not_determine_the_latency(sandbox):
     record(sandbox, network(10, 10, 5), "network.packet_loss=0.001")
     report, _ = calibrate(sandbox)
@@ -128,6 +133,7 @@ def test_step_time_includes_injected_delays(sandbox):
     assert "node" not in calibrate(sandbox, "--pooled")[1]
 
 
+@pytest.mark.long
 def test_finds_a_slow_host(sandbox):
     slow = "host=[{nodes=[2], uplink='3Mbit/s'}]"
     record(sandbox, SYNC, network(20, 20, 2), slow)
@@ -138,6 +144,7 @@ def test_finds_a_slow_host(sandbox):
     assert calibrate(sandbox, "--pooled")[0]["hosts"] == {}
 
 
+@pytest.mark.long
 def test_a_host_receives_a_payload_once(sandbox):
     record(sandbox, SYNC, network(10, 10, 2), "host=[{nodes=[0, 1]}, {nodes=[2, 3]}]")
     assert_network(calibrate(sandbox)[1], 10, 10, 2)
@@ -160,11 +167,13 @@ def test_given_keys_are_not_fitted(sandbox):
     assert "only keys of [network]" in error
 
 
+@pytest.mark.long
 def test_recovers_a_lossy_network(sandbox):
     record(sandbox, SYNC, network(10, 10, 5), "network.packet_loss=0.01", "training.steps=40")
     assert_network(calibrate(sandbox)[1], 10, 10, 5, tolerance=0.1)
 
 
+@pytest.mark.long
 def test_uncertain_clocks_determine_only_the_round_trip(sandbox):
     record(sandbox, SYNC, network(10, 10, 5))
     with contextlib.closing(sqlite3.connect(sandbox.path / "out" / "run.caps")) as database:

@@ -85,6 +85,7 @@ def test_compressed_gossip_is_choco_sgd(train):
 
 
 @pytest.mark.parametrize("compressor", ["'powersgd', rank=1", "'top_k', ratio=0.2"])
+@pytest.mark.matrix(2)
 def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
     (sandbox.path / "noisy.toml").write_text(NOISY)
 
@@ -112,6 +113,7 @@ def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
         "communication.kind=random_matching",
     ],
 )
+@pytest.mark.matrix(3)
 def test_the_mean_takes_the_full_step(sandbox, train, settings):
     (sandbox.path / "by_hand.py").write_text(BY_HAND)
     x = train(*settings.split())

@@ -27,6 +27,7 @@ def used_edges(sandbox, graph, *settings):
 
 
 @pytest.mark.parametrize("options", [{}, {"data": False}, {"delimiter": ","}, {"delimiter": "\t"}])
+@pytest.mark.matrix(4)
 def test_messages_follow_the_edges(sandbox, options):
     graph = nx.barabasi_albert_graph(12, 2, seed=1)
     nx.write_edgelist(graph, sandbox.path / "graph.edges", **options)
@@ -42,6 +43,7 @@ def test_directed_graph(sandbox):
 
 
 @pytest.mark.parametrize(("count", "directed"), [("5\n", "false"), ("", "false"), ("", "true")])
+@pytest.mark.matrix(3)
 def test_edges_in_both_directions_are_undirected(sandbox, count, directed):
     """With the count, this is the layout of decentralizepy."""
     graph = nx.lollipop_graph(3, 2)
@@ -69,12 +71,14 @@ def test_edges_in_both_directions_are_undirected(sandbox, count, directed):
         ("0 1\n1 2\n2 3\n0 1", "as line 1 and line 4; remove one"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_errors_name_the_remedy(sandbox, text, remedy):
     (sandbox.path / "graph.edges").write_text(text)
     assert remedy in check(sandbox, *EDGES, code=2)
 
 
 @pytest.mark.parametrize("write", [nx.write_edgelist, nx.write_weighted_edgelist])
+@pytest.mark.matrix(2)
 def test_weights_are_ignored_only_on_request(sandbox, write):
     graph = nx.karate_club_graph()
     nx.set_edge_attributes(graph, 0.5, "weight")
@@ -102,6 +106,7 @@ def test_comments_and_line_endings(sandbox):
         (nx.MultiGraph([(0, 1), (0, 1), (2, 3)]), ":2: edges: edge 0 - 1 is given twice"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_unusable_graphs(sandbox, graph, message):
     nx.write_edgelist(graph, sandbox.path / "graph.edges")
     assert "graph.edges" + message in check(sandbox, *EDGES, code=2)

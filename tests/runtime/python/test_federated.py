@@ -12,6 +12,7 @@ from safetensors.torch import save_file
 from torch import nn
 from torch.nn.utils import parameters_to_vector
 
+from conftest import matrix_cases
 from test_recovery import query, results, running, summary, wait_for_snapshots
 
 # Written by tests/peer/flower_rounds.py, whose FedAdam lacks Flower's learning rate factor.
@@ -105,6 +106,7 @@ LOSSY = [*JITTER, "link.message_loss=0.2", "link.duplicate=0.3", "communication.
 
 @pytest.mark.parametrize("links", [[], LOSSY], ids=["ideal", "lossy"])
 @pytest.mark.parametrize("name", STRATEGIES)
+@pytest.mark.matrix(3)
 def test_rounds_match_flower(sandbox, name, links):
     write_problem(sandbox, SHARDS)
     sandbox.train("s", f"protocol={{{STRATEGIES[name]}, local_epochs=4}}", *links)
@@ -127,6 +129,7 @@ def make_task():
 FLOWER_FEDADAM = [-0.07351087013895721, -0.15856110876107957, -0.2488031629095835]
 
 
+@pytest.mark.long
 def test_fedadam_differs_from_flower_by_the_documented_factor(sandbox):
     (sandbox.path / "constant.py").write_text(CONSTANT_GRADIENT)
     (sandbox.path / "s.toml").write_text(
@@ -359,6 +362,7 @@ def test_python_task(sandbox):
         ),
     ],
 )
+@pytest.mark.matrix(4)
 def test_invalid_settings(tiny, settings, message):
     assert message in tiny.train("s", *settings, code=2)
 
@@ -391,6 +395,7 @@ def test_a_plugin_matches_flower(sandbox):
         ("outer_lr=0.5", "did not call optimizer_step in aggregate"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_errors_name_the_protocol_and_the_field(tiny, options, text):
     output = train_plugin(tiny, options, code=2 if "per_neighbor" in options else 1)
     assert "model_averaging" in output.splitlines()[-1]
@@ -401,6 +406,7 @@ def test_errors_name_the_protocol_and_the_field(tiny, options, text):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
+@pytest.mark.matrix(4)
 def test_training_continues_without_a_crashed_client(tiny, name):
     crash = ["fault=[{node=2, at='25ms'}]", "communication.timeout=50ms"]
     output = tiny.train("s", f"protocol.name={name}", *crash)
@@ -423,6 +429,7 @@ def test_fatal_faults_end_the_run(tiny, settings, message):
     assert message in tiny.train("s", *settings, code=5)
 
 
+@pytest.mark.long
 def test_scaffold_reaches_the_minimizer_after_a_client_lost_its_state(sandbox):
     (sandbox.path / "s.toml").write_text(
         """
@@ -460,6 +467,7 @@ VARIANTS = {
 
 
 @pytest.mark.parametrize("name", VARIANTS)
+@pytest.mark.matrix(3)
 def test_snapshots_and_threads_under_faults(tiny, name):
     settings = [f"protocol={{{VARIANTS[name]}}}", *JITTER, FAULTS, "training.rounds=16"]
     settings += ["membership.failure_timeout=25ms", "recording.snapshot_steps=3"]
@@ -471,7 +479,7 @@ def test_snapshots_and_threads_under_faults(tiny, name):
         tiny.path / "out/run.caps", "SELECT DISTINCT sequence FROM snapshot WHERE kind = 'run'"
     )
     assert len(positions) >= 2
-    for position in positions:
+    for position in matrix_cases(3, positions):
         tiny.command("fork", "out/run.caps", f"--at={position + 1}", "--out=fork", "--force")
         assert "resuming from the run snapshot" in (tiny.path / "fork/log.txt").read_text()
         assert results(tiny, "fork") == results(tiny, "out")
@@ -493,6 +501,7 @@ def test_real_clock_snapshots_include_idle_clients(tiny):
     assert query(tiny.path / "out/run.caps", "SELECT id FROM snapshot WHERE kind = 'run'")
 
 
+@pytest.mark.long
 def test_a_killed_run_resumes_in_processes(tiny):
     tiny.train("s", *SPARSE, out="simulated")
     settings = [f"--set={x}" for x in [*SPARSE, "compute.delay=150ms"]]
@@ -511,6 +520,7 @@ def test_resume_adds_rounds(tiny):
     assert results(tiny, "out") == results(tiny, "long")
 
 
+@pytest.mark.long
 def test_idle_clients_hold_no_model(tiny):
     """One model for each client that has trained would take 800 MB."""
     tiny.train(

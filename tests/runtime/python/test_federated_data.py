@@ -94,6 +94,7 @@ def test_a_column_an_array_and_a_folder_give_the_same_shards(users):
 
 
 @pytest.mark.parametrize(("settings", "flags"), [([], []), ([], ["--processes=2"]), (FEDAVG, [])])
+@pytest.mark.matrix(3)
 def test_the_global_model_is_evaluated_on_each_client(users, settings, flags):
     assert "per-client test acc %: mean" in users.train("users", *settings, flags=flags, threads=2)
     found = results(users)
@@ -121,6 +122,7 @@ def test_a_peer_is_evaluated_with_its_own_model(users):
 
 
 @pytest.mark.parametrize("source", [(), FOLDER], ids=["column", "folder"])
+@pytest.mark.matrix(2)
 def test_a_holdout_and_the_training_samples_make_up_each_shard(users, source):
     """With a tiny learning rate, the training loss is that of the final model."""
     users.train("users", *source, "evaluation.client_holdout=0.3", "optimizer.lr=1e-12")
@@ -182,6 +184,7 @@ def test_a_fork_reports_clients_and_refuses_changed_ids(users):
         ),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_settings_are_refused(users, settings, code, message):
     assert message in users.train("users", *settings, code=code)
 

@@ -41,12 +41,14 @@ def test_only_rounding_differs_from_one_thread(recorded):
 
 
 @pytest.mark.parametrize("flag", ["--clock=virtual", "--clock=real", "--processes=2"])
+@pytest.mark.matrix(3)
 def test_results_do_not_depend_on_the_compute_threads(recorded, flag):
     recorded.train("s", out="other", threads=3, flags=[flag, "--force"])
     assert weights(recorded, "other") == weights(recorded, "out")
 
 
 @pytest.mark.parametrize("limit", ["THREAD_LIMIT=1", "DYNAMIC=true", "MAX_ACTIVE_LEVELS=0"])
+@pytest.mark.matrix(3)
 def test_openmp_limits_do_not_change_the_results(recorded, limit, monkeypatch):
     monkeypatch.setitem(recorded.environment, *f"OMP_{limit}".split("="))
     monkeypatch.setitem(recorded.environment, "OMP_WAIT_POLICY", "passive")
@@ -59,6 +61,7 @@ def shell(sandbox, script):
 
 
 @pytest.mark.parametrize("source", ["/dev/stdin", "<(cat s.toml)"])
+@pytest.mark.matrix(2)
 def test_a_piped_scenario_survives_the_reexecution(recorded, source):
     shell(recorded, f'cat s.toml | "$CAPS_RUNTIME" --scenario {source} --out piped --force')
     assert weights(recorded, "piped") == weights(recorded, "out")
@@ -71,6 +74,7 @@ def test_replay_and_fork_use_the_recorded_count(recorded):
 
 
 @pytest.mark.parametrize("kernels", ["native", "portable"])
+@pytest.mark.long
 def test_the_workers_of_other_hosts_select_the_kernels(sandbox, kernels):
     (sandbox.path / "s.toml").write_text(f'cpu_kernels = "{kernels}"\n{SCENARIO}')
     sandbox.environment["OPENBLAS_CORETYPE"] = "Sandybridge"
@@ -87,6 +91,7 @@ def test_a_python_task_gets_the_threads(sandbox, count):
     assert (sandbox.path / "threads").read_text() == str(count)
 
 
+@pytest.mark.long
 def test_a_python_task_replays_on_fewer_cores(sandbox):
     sandbox.train("single", "task.python=small.py:wide", "intra_op_threads=2", "training.epochs=2")
     core = min(os.sched_getaffinity(0))

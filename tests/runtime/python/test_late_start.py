@@ -69,6 +69,7 @@ def check_rejoined(sandbox, process, nodes):
 @pytest.mark.parametrize(
     ("protocol", "process", "nodes"), [("dsgd", 1, 5), ("async_sgd", 0, 6), ("sync_sgd", 2, 6)]
 )
+@pytest.mark.matrix(3)
 def test_process_joins_after_the_start(sandbox, protocol, process, nodes):
     arguments = in_processes([*ELASTIC, f"protocol.name={protocol}"])
     code, output = kill_before_training(sandbox, arguments, [process])
@@ -76,6 +77,7 @@ def test_process_joins_after_the_start(sandbox, protocol, process, nodes):
     check_rejoined(sandbox, process, nodes)
 
 
+@pytest.mark.long
 def test_process_joins_after_a_resume(sandbox):
     with running(sandbox, *in_processes(ELASTIC)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
@@ -84,6 +86,7 @@ def test_process_joins_after_a_resume(sandbox):
     check_rejoined(sandbox, 1, 5)
 
 
+@pytest.mark.long
 def test_shard_that_replaces_a_lost_one_is_merged(sandbox):
     with running(sandbox, *in_processes(ELASTIC)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
@@ -103,6 +106,7 @@ def test_shard_that_replaces_a_lost_one_is_merged(sandbox):
         ("protocol={name='sync_sgd', min_workers=4}", [0], "3 workers are left, but 4"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_too_few_nodes_fail_the_start(sandbox, setting, processes, error):
     code, output = kill_before_training(sandbox, in_processes([*ELASTIC, setting]), processes)
     assert code == 5

@@ -40,6 +40,7 @@ def test_replaced_workers_change_no_bit(sandbox):
         assert summary(sandbox)["mean_test_loss"] == summary(sandbox, "reference")["mean_test_loss"]
 
 
+@pytest.mark.long
 def test_a_run_that_failed_by_accident_is_verified(sandbox):
     (sandbox.path / "die-memory").touch()
     sandbox.train("ring", *MORTAL, code=1)
@@ -97,6 +98,7 @@ def end_early(shard):
         (end_early, "process 0 of 3: shard is truncated after event"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_damaged_shard_blocks_nothing(killed, damage, remark):
     out = damage.__name__
     folder = shutil.copytree(killed.path / "out", killed.path / out)
@@ -138,6 +140,7 @@ def test_final_means_exclude_nodes_that_left_or_crashed(sandbox):
 
 
 @pytest.mark.parametrize(("elastic", "code"), [("true", 0), ("false", 5)])
+@pytest.mark.matrix(2)
 def test_final_means_exclude_the_nodes_of_a_lost_process(sandbox, elastic, code):
     with sandbox.start(*in_processes([*SLOW, f"membership.elastic={elastic}"])) as run:
         try:

@@ -21,12 +21,10 @@ CLIENTS = ["training.rounds=3", "protocol.local_steps=2"]
 ADAMW = "optimizer={name='adamw', lr=1e-4}"
 FULL = "topology.kind=full"
 SNAPSHOTS = "recording.snapshot_every_steps=3"
-CASES = {
-    "dsgd": [STEPS],
+CASES = {"dsgd": [STEPS]}
+LONG_CASES = {
     "pdmm_sgd full": [STEPS, FULL],
     "diloco adamw": [*ROUNDS, FULL, ADAMW],
-}
-LONG_CASES = {
     "dsgd top_k": [STEPS, "protocol.compressor=top_k"],
     "dsgd overlap": ["training.steps=10", "communication.mode=overlap", "link.latency=50ms"],
     "dsgd caps": [STEPS, "protocol.compressor=caps"],
@@ -102,6 +100,7 @@ def test_estimates_are_close(box, name):
     assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.5
 
 
+@pytest.mark.long
 def test_each_further_node_takes_few_copies_of_the_model(box):
     few, many = (peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={x}")) for x in (6, 12))
     # The parameters, the gradient, and the parameters that the neighbors last received.

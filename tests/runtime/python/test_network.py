@@ -75,6 +75,7 @@ def wire_bytes(message):
     "seed, protocol",
     [(1, FULL), (2, "protocol.name=allreduce_sgd"), (3, "protocol.name=async_sgd")],
 )
+@pytest.mark.matrix(3)
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     draw = random.Random(seed)
     nodes = range(6)
@@ -133,6 +134,7 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
         (["nodes.count=5", "protocol.name=async_sgd"], 10.7),
     ],
 )
+@pytest.mark.matrix(4)
 def test_six_hosts_behind_token_buckets(box, settings, measured):
     """The times were measured in network namespaces with `tc tbf`."""
     network = "network={uplink='8Mbit/s', downlink='8Mbit/s'}"
@@ -160,6 +162,7 @@ def test_six_hosts_behind_token_buckets(box, settings, measured):
         ),
     ],
 )
+@pytest.mark.matrix(3)
 def test_messages_per_step_on_the_bottleneck(box, settings, per_step):
     total = seconds(box, FULL, "training.steps=40", "compute.step_time=1ms", *settings)
     assert total / 39 == pytest.approx(per_step * MESSAGE_SECONDS, rel=0.07)
@@ -212,6 +215,7 @@ def test_packet_loss_delays_messages_and_loses_none(box):
         ["fault=[{node=3, kind='restart', at='700ms', duration='500ms'}]"],
     ],
 )
+@pytest.mark.matrix(3)
 def test_runs_are_reproducible_from_any_snapshot(box, settings):
     box.train("s", *NOISY, *settings)
     expected = events(box)
@@ -235,6 +239,7 @@ def test_runs_are_reproducible_from_any_snapshot(box, settings):
         ([], "network.uplink=2Mbit/s", False),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_fork_changes_the_network(box, before, change, is_faster):
     total = seconds(box, "recording.snapshot_every_steps=2", *before)
     fork = ["fork", "out/run.caps", f"--at={len(events(box)) // 2}", f"--set={change}"]
@@ -272,6 +277,7 @@ def test_a_fork_cannot_move_nodes(box):
         ("[[site]]\nname = 'eu'", "s.toml:7:1: site[0]: no [[host]] has"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_keys(box, text, error):
     (box.path / "s.toml").write_text(SCENARIO + text)
     assert error in box.command("check", "s.toml", code=2)
@@ -291,6 +297,7 @@ def test_invalid_keys(box, text, error):
         ("", "m.csv:1: expected a header"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_matrices(box, text, error):
     (box.path / "m.csv").write_text(text)
     settings = ["--set=network.matrix=m.csv", "--set=nodes.count=3"]

@@ -34,6 +34,7 @@ def bytes_sent(sandbox, out):
 
 @pytest.mark.parametrize("protocol", ["typed_dsgd", "scaled_dsgd"])
 @pytest.mark.parametrize("flags", [(), ("--processes=2",)])
+@pytest.mark.matrix(3)
 def test_plugins_get_the_optimizer_and_buffer_averaging(sandbox, train, protocol, flags):
     train("dsgd", "protocol.mix=fresh", out="built_in")
     train(protocol, flags=flags)
@@ -65,6 +66,7 @@ def test_messages_that_differ_by_neighbor_are_compressed(sandbox, train):
         ("torch_error", "in update: The size of tensor a"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_errors_name_the_protocol_and_the_field(train, mistake, text):
     code = 2 if mistake == "declared_twice" else 1
     output = train("scaled_dsgd", f"protocol.mistake={mistake}", code=code)

@@ -41,6 +41,7 @@ def check(box, *settings, flags=(), code=0):
         ("name='local_sgd', local_steps=2, compressor='powersgd'", "sgd"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_three_servers_compute_what_one_does(box, protocol, optimizer):
     for n in 1, 3:
         settings = f"protocol={{{protocol}, servers={n}}}", f"optimizer.name={optimizer}"
@@ -66,6 +67,7 @@ def test_powersgd_sends_factors_to_several_servers(box):
         ("name='sync_sgd', servers=2, aggregation='centered_clipping'", "set servers = 1"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_sharding_that_would_change_a_rule_is_refused(box, protocol, message):
     assert message in check(box, f"protocol={{{protocol}}}", code=2)
 
@@ -94,6 +96,7 @@ def mixture_with_gradients():
 
 
 @pytest.mark.parametrize("flatten", [False, True])
+@pytest.mark.matrix(2)
 def test_muon_updates_each_expert_and_no_embedding_or_head(box, flatten):
     optimizer = "optimizer={name='muon', lr=0.1, weight_decay=0, adamw_lr=0}"
     roles = ["model.parameter_roles.experts=matrix"] if flatten else []
@@ -146,5 +149,6 @@ def test_check_prints_the_roles(box):
         ("'*'='other', 'fc1.bias'='bias'", "give 'fc1.bias' different roles"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_overrides_are_refused(box, roles, message):
     assert message in check(box, f"model.parameter_roles={{{roles}}}", code=2)

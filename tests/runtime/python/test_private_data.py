@@ -169,6 +169,7 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     everything.command(*verify)
 
 
+@pytest.mark.long
 def test_python_task_on_hosts_matches_the_simulation(everything, silos):
     for host in silos.hosts.values():
         write_table(host.path / "sample.csv", *samples(5, 8, [0, 1]))
@@ -179,6 +180,7 @@ def test_python_task_on_hosts_matches_the_simulation(everything, silos):
     assert "Task.train(1) has 12 samples, but data.node_sizes lists 13" in output
 
 
+@pytest.mark.long
 def test_head_needs_no_data_if_the_scenario_has_the_schema(everything, silos):
     plan = json.loads(silos.head.command("check", "files.toml", "--json"))
     assert sum("is not on this host" in x for x in plan["warnings"]) == 3
@@ -188,6 +190,7 @@ def test_head_needs_no_data_if_the_scenario_has_the_schema(everything, silos):
     assert_same_bits(silos.head.weights(node=SERVER), everything.weights(node=SERVER))
 
 
+@pytest.mark.long
 def test_resume_on_hosts_refuses_changed_data_and_keeps_the_bits(everything, silos):
     everything.train("files", *SLOW)
     with silos.joined("--trust"):
@@ -204,6 +207,7 @@ def test_resume_on_hosts_refuses_changed_data_and_keeps_the_bits(everything, sil
     assert_same_bits(silos.head.weights(node=SERVER), everything.weights(node=SERVER))
 
 
+@pytest.mark.long
 def test_restarted_process_reloads_its_own_data(silos):
     settings = [*SLOW, "training.steps=100000", "membership.elastic=true", "protocol.min_workers=1"]
     settings += ["membership.failure_timeout=30s"]
@@ -218,6 +222,7 @@ def test_restarted_process_reloads_its_own_data(silos):
     assert views.read_text().count("lost") == 1
 
 
+@pytest.mark.long
 def test_error_on_a_host_reaches_a_trusted_head(silos):
     write_table(silos.hosts["c"].path / "train-1.csv", *node_samples(1), header="a,b,d,y")
     output = silos.train("files", code=5, policy=["--trust"])
@@ -244,6 +249,7 @@ def test_evaluation_on_the_training_data_spans_all_nodes(everything):
     assert json.loads(output)["files"][0]["loss"] == pytest.approx(expected, rel=1e-5)
 
 
+@pytest.mark.long
 def test_torchscript_finds_its_buffers_without_a_test_set(everything):
     layers = torch.nn.BatchNorm1d(3), torch.nn.Linear(3, 3)
     torch.jit.script(torch.nn.Sequential(*layers)).save(str(everything.path / "model.pt"))
@@ -281,6 +287,7 @@ def paths(name, extension):
 
 
 @pytest.mark.parametrize("name", ["npz", "safetensors"])
+@pytest.mark.matrix(2)
 def test_arrays_match_tables(everything, name):
     write_arrays(name, everything.path / f"test.{name}", "test", *samples(9, 30, [0, 1, 2]))
     for node in range(3):
@@ -343,6 +350,7 @@ def test_text_shares_the_vocabulary(everything):
         ("partition.kind=dirichlet", 0, "data.node_path provides the data of each node"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_inconsistent_keys_are_reported(everything, setting, code, message):
     assert message in everything.command("check", "files.toml", f"--set={setting}", code=code)
 

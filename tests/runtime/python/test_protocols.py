@@ -31,6 +31,7 @@ def assert_same_weights(sandbox, a, b, tolerance=0, nodes=(0, 1, 2)):
         ("ring", []),  # a Python task with batch normalization
     ],
 )
+@pytest.mark.matrix(5)
 def test_dsgd_equals_the_built_in(sandbox, scenario, settings):
     sandbox.train(scenario, "protocol.name=dsgd", *settings, out="built_in")
     assert "dsgd.py:DSGD" in sandbox.train(scenario, DSGD, *settings)
@@ -52,6 +53,7 @@ def test_changes_in_place_reach_the_node(sandbox):
         ("protocols", "scaffold", SCAFFOLD, ["model.dtype=float64", RESTART], 1e-12),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_federated_protocol_equals_the_built_in(
     sandbox, scenario, name, python, settings, tolerance
 ):
@@ -62,6 +64,7 @@ def test_a_federated_protocol_equals_the_built_in(
     assert_same_weights(sandbox, "out", "built_in", tolerance, nodes=[server])
 
 
+@pytest.mark.long
 def test_a_fork_of_an_asynchronous_federated_run_draws_the_same_noise(sandbox):
     options = "protocol={python='federated.py:Private', asynchronous=true, buffer_size=2}"
     sandbox.train("protocols", options, "compute.step_time_std=4ms")
@@ -87,6 +90,7 @@ def test_views_by_layer_and_shared_seeds(noisy):
 
 
 @pytest.mark.parametrize("flags", [["--threads=2"], ["--processes=2", "--set=clock.kind=real"]])
+@pytest.mark.matrix(2)
 def test_results_do_not_depend_on_threads_or_processes(noisy, flags):
     noisy.command("--scenario=out/scenario.toml", "--out=again", "--force", *flags)
     assert_same_weights(noisy, "again", "out")
@@ -103,6 +107,7 @@ def test_a_fork_restores_the_state_and_takes_new_options(noisy):
     assert "cannot change" in noisy.command(*fork, "--trust", f"--set={FAULTY}", code=2)
 
 
+@pytest.mark.long
 def test_the_later_selection_wins(noisy):
     noisy.train("out/scenario", "protocol.name=dsgd", out="by_name")
     noisy.train("by_name/scenario", DSGD, out="by_class")
@@ -163,6 +168,7 @@ def sending(expression):
         ),
     ],
 )
+@pytest.mark.matrix(6)
 def test_an_error_names_the_protocol_and_the_cause(sandbox, settings, exit_code, text):
     output = sandbox.train("protocols", *settings, code=exit_code)
     assert text in output
@@ -183,10 +189,12 @@ def test_an_error_names_the_protocol_and_the_cause(sandbox, settings, exit_code,
         (['protocol={name="dsgd", python="peers.py:Noisy"}'], "remove one of them"),
     ],
 )
+@pytest.mark.matrix(5)
 def test_an_invalid_scenario_is_refused(sandbox, settings, text):
     assert text in sandbox.train("protocols", *settings, code=2)
 
 
 @pytest.mark.parametrize("scenario", sorted(x.name for x in EXAMPLES.glob("*.toml")))
+@pytest.mark.matrix(5)
 def test_the_examples_are_valid(sandbox, scenario):
     assert "warning" not in sandbox.command("check", "--trust", str(EXAMPLES / scenario))

@@ -121,16 +121,19 @@ def check_limit(box, flag, bottleneck):
 @pytest.mark.parametrize(
     ("flag", "bottleneck"), [(ONE, "downlink"), *((THREE, x) for x in BOTTLENECKS)]
 )
+@pytest.mark.matrix(5)
 def test_run_is_no_faster_than_its_bottleneck(box, flag, bottleneck):
     check_limit(box, flag, bottleneck)
 
 
+@pytest.mark.long
 def test_hosts_share_the_link_of_a_site(box):
     with second_host(box, [1, 3]):
         check_limit(box, "--hosts=hosts.toml", "site")
 
 
 @pytest.mark.parametrize(("fault", "copies"), [("duplicate", 2), ("message_loss", 0)])
+@pytest.mark.matrix(2)
 def test_link_faults_apply_in_processes(box, fault, copies):
     # Node 1 waits for no message, so the run must outlast a stall of another process.
     settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=150"]
@@ -147,6 +150,7 @@ def test_link_faults_apply_in_processes(box, fault, copies):
 @pytest.mark.parametrize(
     ("name", "flag"), [("dsgd", "--processes=2"), ("sync_sgd", THREE), ("fedavg", THREE)]
 )
+@pytest.mark.matrix(3)
 def test_killed_run_resumes_and_forks_with_the_same_bits(box, name, flag):
     settings = [f"protocol.name={name}", *LONG[name], *SLOW]
     box.train("s", *settings, out="simulated")
@@ -159,6 +163,7 @@ def test_killed_run_resumes_and_forks_with_the_same_bits(box, name, flag):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "pdmm_sgd", "choco_sgd", "gradient_tracking"])
+@pytest.mark.matrix(4)
 def test_reordered_messages_do_not_change_a_synchronous_run(box, name):
     # A fork of a real-clock run reorders messages too, by its trace of latencies.
     settings = [f"protocol.name={name}", "training.steps=40"]
@@ -168,12 +173,14 @@ def test_reordered_messages_do_not_change_a_synchronous_run(box, name):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "fedavg"])
+@pytest.mark.matrix(2)
 def test_snapshots_of_one_process_hold_the_messages_in_the_network(box, name):
     settings = [f"protocol.name={name}", *LONG[name], *SLOW]
     box.command(*arguments(ONE, *settings))
     check_fork(box)
 
 
+@pytest.mark.long
 def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
     # The killed process's tickets fall due while the new one holds the same numbers.
     settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=250"]
@@ -197,6 +204,7 @@ def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
 
 
 @pytest.mark.parametrize("flag", [ONE, THREE])
+@pytest.mark.matrix(2)
 def test_run_ends_while_the_network_holds_messages(box, flag):
     settings = [*GOSSIP, "training.steps=20"]
     box.command(*arguments(flag, *settings, "network.uplink=8bit/s"))

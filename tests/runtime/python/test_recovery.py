@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from conftest import matrix_cases
+
 ROUNDS = ["protocol.local_steps=3"]
 PROTOCOLS = {
     "dsgd": [],
@@ -132,7 +134,7 @@ def in_processes(settings):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
-@pytest.mark.matrix(3)
+@pytest.mark.matrix(12)
 def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name):
     sandbox.train("tiny", *protocol(name), FAULTS, "membership.failure_timeout=30ms")
     recording = sandbox.path / "out" / "run.caps"
@@ -142,7 +144,7 @@ def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name
         "(SELECT max(sequence) FROM event)",
     )
     assert len(positions) >= 2
-    for position in positions:
+    for position in matrix_cases(3, positions):
         sandbox.command("fork", recording, f"--at={position + 1}", "--out=fork", "--force")
         log = (sandbox.path / "fork" / "log.txt").read_text()
         assert f"from the run snapshot after event {position}" in log
@@ -154,6 +156,7 @@ def test_simulation_continues_exactly_from_snapshots_between_views(sandbox, name
 @pytest.mark.parametrize(
     ("name", "budget"), [("pdmm_sgd", 0), ("sync_sgd", 2**30), ("allreduce_sgd", 0)]
 )
+@pytest.mark.matrix(3)
 def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbox, name, budget):
     settings = [*protocol(name), "training.epochs=60", "compute.delay=20ms"]
     settings += ["membership.elastic=false", f"recording.budget={budget}"]
@@ -178,6 +181,7 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
 
 
 @pytest.mark.parametrize(("name", "processes"), [("push_sum", 2), ("async_sgd", 2), ("dsgd", 1)])
+@pytest.mark.matrix(3)
 def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, processes):
     settings = [*protocol(name), "training.epochs=80", "compute.delay=20ms"]
     settings += ["membership.elastic=true", "membership.failure_timeout=30s"]
@@ -211,6 +215,7 @@ def equal_events(sandbox, one, other):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "gossip_sgd", "sync_sgd"])
+@pytest.mark.matrix(3)
 def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, name):
     settings = [*protocol(name), "training.epochs=40", "compute.delay=20ms"]
     with running(sandbox, *in_processes(settings)) as run:
@@ -238,6 +243,7 @@ def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, na
     assert results(sandbox, "again")[0] == results(sandbox, "fork")[0]
 
 
+@pytest.mark.long
 def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     settings = ["training.epochs=80", "compute.delay=20ms", "recording.snapshot_every_steps=3"]
     absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
@@ -260,6 +266,7 @@ def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     assert_verifies(sandbox, "fork")
 
 
+@pytest.mark.long
 def test_fork_of_an_elastic_run_injects_the_remaining_faults(sandbox):
     leave = 'fault=[{kind="leave", node=3, at="1s"}]'
     sandbox.train("tiny", "clock.kind=real", "compute.delay=20ms", "training.epochs=20", leave)
@@ -286,6 +293,7 @@ def test_fork_replaces_the_faults_of_an_elastic_simulation(sandbox):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "push_sum", "diloco", "sync_sgd"])
+@pytest.mark.matrix(4)
 def test_elastic_default_changes_no_bit(sandbox, name):
     sandbox.train("tiny", *protocol(name), out="reference")
     output = sandbox.train("tiny", *protocol(name), flags=["--processes=2"], threads=2)
@@ -307,6 +315,7 @@ def test_elastic_default_changes_no_bit(sandbox, name):
         ("edge=[{from=0, to=1, weight=0.2}]", False, "adaptive", "edge.weight"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_membership_across_processes_is_resolved(sandbox, setting, elastic, timeout, warning):
     output = sandbox.command("check", "tiny.toml", "--processes=2", f"--set={setting}", "--json")
     plan = json.loads(output)
@@ -315,6 +324,7 @@ def test_membership_across_processes_is_resolved(sandbox, setting, elastic, time
     assert [warning in x for x in plan["warnings"]] == ([True] if warning else [])
 
 
+@pytest.mark.long
 def test_process_that_pauses_briefly_is_not_evicted_by_default(sandbox):
     settings = ["training.epochs=40", "compute.delay=20ms"]
     sandbox.train("tiny", *settings, out="reference")
@@ -340,6 +350,7 @@ def test_process_that_pauses_briefly_is_not_evicted_by_default(sandbox):
     ],
     ids=" ".join,
 )
+@pytest.mark.matrix(5)
 def test_run_in_processes_diverges(sandbox, settings):
     sandbox.command(*in_processes([*settings, "optimizer.lr=1e30"]), code=4)
     assert summary(sandbox)["status"] == "diverged"
@@ -349,6 +360,7 @@ def test_run_in_processes_diverges(sandbox, settings):
     ("clock", "ending"),
     [("virtual", signal.SIGKILL), ("virtual", signal.SIGINT), ("real", signal.SIGKILL)],
 )
+@pytest.mark.matrix(3)
 def test_run_beyond_its_budget_resumes_from_the_latest_snapshot(sandbox, clock, ending):
     settings = ["training.epochs=600", "evaluation.every=20", "compute.delay=1ms"]
     settings += ["checkpoint.every_steps=0", "recording.snapshot_every_steps=50"]
@@ -408,6 +420,7 @@ def test_resume_that_cannot_start_keeps_the_results(sandbox):
     assert results(sandbox, "out") == before
 
 
+@pytest.mark.long
 def test_snapshots_continue_while_the_evaluator_lags(sandbox):
     settings = ["compute.delay=5ms", "training.epochs=20", "data.test=50000"]
     sandbox.train("tiny", *settings, flags=["--processes=2"], threads=2)
@@ -430,6 +443,7 @@ def train_poisoned(sandbox, options, *settings, code=0):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "sync_sgd", "async_sgd"])
+@pytest.mark.matrix(3)
 def test_node_that_keeps_computing_nan_is_evicted(sandbox, name):
     train_poisoned(sandbox, "nodes=[1], samples=16", *protocol(name), "training.epochs=10")
     assert summary(sandbox)["status"] == "degraded"
@@ -446,6 +460,7 @@ def test_node_with_a_non_finite_gradient_is_restored_from_a_peer(sandbox):
     assert all(x.isfinite().all() for x in sandbox.weights().values())
 
 
+@pytest.mark.long
 def test_leaving_node_may_compute_nan(sandbox):
     leave = 'fault=[{kind="leave", node=1, at="2ms"}]'
     train_poisoned(sandbox, "nodes=[1], samples=16", leave)
@@ -453,6 +468,7 @@ def test_leaving_node_may_compute_nan(sandbox):
 
 
 @pytest.mark.parametrize("name", ["dsgd", "sync_sgd"])
+@pytest.mark.matrix(2)
 def test_run_diverges_if_all_nodes_compute_nan(sandbox, name):
     train_poisoned(sandbox, "nodes=[0, 1, 2], samples=16", *protocol(name), code=4)
     assert summary(sandbox)["status"] == "diverged"

@@ -48,7 +48,7 @@ def distance_from_initial_mean(sandbox):
     ],
     ids=["link", "partition", "pause", "both"],
 )
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(7)
 def test_push_sum_converges_to_the_initial_mean(sandbox, faults, failure_timeout, mode):
     sandbox.train(
         "tiny",
@@ -80,7 +80,7 @@ def test_push_sum_loses_the_mass_of_a_node_that_crashes(sandbox):
     ],
     ids=["restart", "pause", "partition", "join"],
 )
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(5)
 def test_returning_worker_ends_with_the_others(sandbox, fault, name, servers):
     settings = [f"protocol.name={name}", f"protocol.servers={servers}", f"fault=[{{{fault}}}]"]
     settings += ["compute.step_time=10ms", "membership.failure_timeout=30ms"]

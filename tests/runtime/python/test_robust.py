@@ -67,6 +67,7 @@ def train(sandbox, *settings, out="out", flags=(), **options):
 @pytest.mark.parametrize("problem", BYZFL, ids=["odd", "even"])
 @pytest.mark.parametrize("options", BYZFL[0]["results"])
 @pytest.mark.parametrize("role", ["server", "peers"])
+@pytest.mark.matrix(5)
 def test_rules_match_byzfl(sandbox, problem, options, role):
     write_quadratic(sandbox, problem["x"])
     settings = [f"training.steps={problem['steps']}", f"optimizer.lr={problem['lr']}"]
@@ -82,6 +83,7 @@ def test_rules_match_byzfl(sandbox, problem, options, role):
 
 
 @pytest.mark.parametrize("options", BYZFL[0]["results"])
+@pytest.mark.matrix(4)
 def test_fedavg_matches_byzfl(sandbox, options):
     """After one local step with lr = 1, the pseudo-gradient is the gradient."""
     problem = BYZFL[0]
@@ -93,6 +95,7 @@ def test_fedavg_matches_byzfl(sandbox, options):
 
 
 @pytest.mark.parametrize("rule", RULES)
+@pytest.mark.matrix(3)
 def test_rules_leave_out_non_finite_values(sandbox, rule):
     random = np.random.default_rng(1)
     gradients = random.normal(size=(21, 300)).astype("float32")
@@ -128,7 +131,7 @@ def test_rules_leave_out_non_finite_values(sandbox, rule):
     ],
     ids=["sync_sgd", "server", "local_sgd", "dsgd", "fedavg"],
 )
-@pytest.mark.matrix(3)
+@pytest.mark.matrix(10)
 def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batch_norm):
     """With batch normalization, the wrong unit spoils only the running statistics.
 
@@ -165,6 +168,7 @@ def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batc
         ("protocol.mix=fresh topology.mixing=uniform", "topology.mixing: is not used"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_rule_that_cannot_work_is_refused(blobs, settings, message):
     rule = "protocol.aggregation=trimmed_mean"
     assert message in blobs.train("blobs", *settings.split(), rule, out="no", code=2)
@@ -178,6 +182,7 @@ def test_a_rule_that_cannot_work_is_refused(blobs, settings, message):
         ("name='scaffold'", "remove protocol.aggregation"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_rule_that_cannot_work_in_rounds_is_refused(blobs, protocol, message):
     choice = f"protocol={{{protocol}, aggregation='median'}}"
     assert message in blobs.train("blobs", choice, *ROUNDS, out="no", code=2)
@@ -187,6 +192,7 @@ def test_a_rule_that_cannot_work_in_rounds_is_refused(blobs, protocol, message):
 
 
 @pytest.mark.parametrize(("attack", "factor"), [("sign_flip", -3), ("scaling", 3)])
+@pytest.mark.matrix(2)
 def test_an_attack_changes_the_gradient_from_its_start_time(sandbox, attack, factor):
     centers = np.array([[1.5, -2.5], [0.5, 4.5]])
     write_quadratic(sandbox, centers)
@@ -221,7 +227,7 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
     ids=["sync_sgd", "fedavg", "diloco", "slowmo", "dsgd"],
 )
 @pytest.mark.parametrize("rule", RULES)
-@pytest.mark.matrix(2)
+@pytest.mark.matrix(7)
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
     if rule == "centered_clipping":  # needs the norm of a whole update
         settings = [x.replace("servers=2", "servers=1") for x in settings]
@@ -242,6 +248,7 @@ def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings,
 
 
 @pytest.mark.parametrize("protocol", ["dsgd", "pdmm_sgd", "push_sum", "ad_psgd", "async_sgd"])
+@pytest.mark.matrix(5)
 def test_an_attack_defeats_protocols_without_a_robust_rule(blobs, protocol):
     settings = f"protocol.name={protocol}", "optimizer.lr=0.05"
     attacker = 'fault=[{kind="byzantine", node=2, scale=7}]'
@@ -254,6 +261,7 @@ def test_an_attack_defeats_protocols_without_a_robust_rule(blobs, protocol):
     [PEERS, ["protocol.name=sync_sgd"], FEDAVG],
     ids=["peers", "server", "fedavg"],
 )
+@pytest.mark.matrix(3)
 def test_an_attack_is_reproducible(blobs, settings):
     node = 0 if settings == PEERS else 7
     fault = 'fault=[{kind="byzantine", node=2, attack="noise", scale=5}]'
@@ -288,6 +296,7 @@ def test_an_attack_is_reproducible(blobs, settings):
         ("dsgd", "rate='1 per 1s'", "stays Byzantine"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_an_invalid_fault_is_refused(blobs, protocol, fault, message):
     settings = f"protocol.name={protocol}", f"fault=[{{kind='byzantine', {fault}}}]"
     assert message in blobs.train("blobs", *settings, out="no", code=2)
@@ -305,6 +314,7 @@ def test_an_invalid_fault_is_refused(blobs, protocol, fault, message):
     ],
     ids=["deadline", "buffer", "batch_norm_in_pairs"],
 )
+@pytest.mark.matrix(3)
 def test_a_fast_attacker_cannot_take_over_a_round(blobs, protocol, more):
     attack = ['fault=[{kind="byzantine", node=2, scale=1000}]', "node=[{id=2, slowdown=0.1}]"]
     train(blobs, f"protocol={{{protocol}, local_steps=5}}", *ROUNDS, *attack, *more)

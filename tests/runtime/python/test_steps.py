@@ -57,6 +57,7 @@ def test_outputs_count_steps(program, tmp_path):
 
 
 @pytest.mark.parametrize("protocol", ["name='diloco',local_steps=3", "name='async_sgd'"])
+@pytest.mark.matrix(2)
 def test_extended_run_equals_longer_run(program, tmp_path, protocol):
     start = f"--scenario s.toml --set protocol={{{protocol}}}"
     longer = "--set training.steps=230"

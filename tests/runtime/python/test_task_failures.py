@@ -16,6 +16,7 @@ def failing(how):
         ("hang", 5, ["did not respond within 3s", "in fail"]),
     ],
 )
+@pytest.mark.matrix(3)
 def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, messages):
     output = sandbox.train("ring", failing(how), "task.timeout=3s", code=code)
     for message in ["node 0 at step 5", *messages]:
@@ -33,6 +34,7 @@ def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, mess
         ("task.python=typo.py:make_task", "expected a Python file"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_invalid_tasks_are_refused_before_training(sandbox, setting, message):
     assert message in sandbox.train("ring", setting, code=2)
 

@@ -35,6 +35,7 @@ def test_peers_do_not_average_counters(recorded):
 
 
 @pytest.mark.parametrize("protocol", ["dsgd", "ad_psgd"])
+@pytest.mark.matrix(2)
 def test_peers_do_not_spread_an_initial_infinity(sandbox, protocol):
     sandbox.train("ring", "task.python=small.py:observed", f"protocol.name={protocol}")
     assert all(sandbox.weights(node=x)["4.min_val"].isfinite() for x in range(3))
@@ -107,6 +108,7 @@ def address():
         yield result
 
 
+@pytest.mark.long
 def test_two_hosts_compute_the_same_weights(recorded, address):
     (recorded.path / "hosts.toml").write_text(f'listen = "{address}"\nhost = [{{name = "b"}}]')
     recorded.command("cluster", "init", "cluster", "--name=head")

@@ -21,6 +21,7 @@ OPTIMIZERS = {"sgd": torch.optim.SGD, "adamw": torch.optim.AdamW}
         ("adamw", {"weight_decay": 0.5}, "float64", False, 1e-9),
     ],
 )
+@pytest.mark.matrix(2)
 def test_ten_steps_match_a_pytorch_loop(sandbox, name, options, dtype, sparse, tolerance):
     sandbox.train(
         "single",
@@ -42,6 +43,7 @@ def test_ten_steps_match_a_pytorch_loop(sandbox, name, options, dtype, sparse, t
 
 
 @pytest.mark.parametrize("save", [torch.save, save_file])
+@pytest.mark.matrix(2)
 def test_a_state_dict_replaces_frozen_and_trainable_weights(sandbox, save):
     model = small.make_task().model
     save(model.state_dict(), sandbox.path / "start")
@@ -53,6 +55,7 @@ def test_a_state_dict_replaces_frozen_and_trainable_weights(sandbox, save):
 
 
 @pytest.mark.parametrize(("dtype", "autocast"), [("float32", "bfloat16"), ("bfloat16", "none")])
+@pytest.mark.matrix(2)
 def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, autocast):
     sandbox.train(
         "ring",
@@ -94,6 +97,7 @@ def test_accumulation_weights_batches_by_their_count(sandbox):
 
 
 @pytest.mark.parametrize("scale", [0.001, 4])
+@pytest.mark.matrix(2)
 def test_a_count_may_be_fractional(sandbox, scale):
     sandbox.train(
         "single",

@@ -59,6 +59,7 @@ def links_of(result):
 
 
 @pytest.mark.parametrize("table", ["link", "network"])
+@pytest.mark.matrix(2)
 def test_ring_with_latency_only(sandbox, table):
     # A small model fits into TCP's initial window.
     result = breakdown(sandbox, f"{table}.latency=30ms", "data.height=4", "data.width=4")
@@ -174,6 +175,7 @@ def test_edge_bandwidth_is_a_link(sandbox):
         ["network.uplink=1Gbit/s", "communication.mode=overlap"],
     ],
 )
+@pytest.mark.matrix(3)
 def test_no_bottleneck(sandbox, settings):
     result = breakdown(sandbox, *settings)
     assert result["bottleneck"] is None
@@ -201,6 +203,7 @@ def test_offline_time(sandbox):
 
 
 @pytest.mark.parametrize("protocol", ["allreduce_sgd", "async_sgd", "fedavg", "ad_psgd"])
+@pytest.mark.matrix(4)
 def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
     network = ["network.uplink=50Mbit/s", "network.latency=2ms", "compute.step_time_std=3ms"]
     result = breakdown(sandbox, f"protocol.name={protocol}", *network)
@@ -212,6 +215,7 @@ def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
 
 
 @pytest.mark.parametrize("flags", [[], ["--processes=2"]])
+@pytest.mark.matrix(2)
 def test_real_clock(sandbox, flags):
     result = breakdown(sandbox, "clock.kind=real", "link.latency=20ms", flags=flags)
     assert "On the real clock" in result["notes"][0]

@@ -39,6 +39,7 @@ def train(sandbox, model, *settings, targets=LABELS, code=0):
         (1, INPUTS.sum(1), lambda x, y: functional.mse_loss(x[:, 0], y)),
     ],
 )
+@pytest.mark.matrix(3)
 def test_frozen_tied_and_normalized_layers_match_pytorch(sandbox, outputs, targets, criterion):
     first, tied, frozen = (nn.Linear(4, 4) for _ in range(3))
     tied.weight = first.weight

@@ -76,11 +76,13 @@ def test_peak_counts_forked_workers_but_their_data_once(box):
     check_peak(box, arguments("--processes=2", *SLOW, LARGE_DATA, "model.hidden=[20000]"))
 
 
+@pytest.mark.long
 def test_peak_counts_python_workers(box):
     settings = ["--set=compute.delay=200ms", "--set=training.epochs=8", "--clock=real"]
     check_peak(box, ["--scenario=ring.toml", "--out=out", "--threads=2", *settings])
 
 
+@pytest.mark.long
 def test_peak_counts_other_hosts(box):
     with second_host(box, [1, 3]) as agent:
         check_peak(box, arguments(HOSTS, *SLOW, LARGE_DATA), agent)
