@@ -15,6 +15,7 @@ endfunction()
 # Sanitizer builds are too slow for these tests.
 if(NOT CAPS_SANITIZE)
   caps_guide(cluster runtime/cluster/README.md)
+  caps_guide(contributing CONTRIBUTING.md)
   caps_guide(examples scenarios/examples/README.md)
   caps_guide(federated actors/protocols/federated.md)
   caps_guide(first README.md)
