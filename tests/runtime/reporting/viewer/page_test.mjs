@@ -20,13 +20,18 @@ import {
   view,
 } from "./browser.mjs";
 
-const small = ["training.epochs=2", "data.samples_per_node=960"];
+const smallTestSet = "evaluation.test_samples=200";
+const small = ["training.epochs=2", "data.samples_per_node=960", smallTestSet];
 const ring = recording("ring3", "ring3", small);
 const servers = recording("async", "async_sgd", [
   "training.epochs=1",
   "data.samples_per_node=640",
+  smallTestSet,
 ]);
-const killed = await killedRecording("cut", "ring3", ["data.samples_per_node=64"]);
+const killed = await killedRecording("cut", "ring3", [
+  "data.samples_per_node=64",
+  smallTestSet,
+]);
 mkdirSync(`${folder}/screenshots`, { recursive: true });
 
 const server = await view([ring, servers, killed]);
@@ -89,6 +94,9 @@ async function test(name, body) {
     console.log(`failed: ${name}`);
   }
 }
+
+/** A test that runs only if CAPS_LONG_TESTS is set. */
+const longTest = process.env.CAPS_LONG_TESTS ? test : () => {};
 
 /** Runs debugger commands in the CLI and returns the last result. */
 const replay = (file, ...lines) =>
@@ -218,7 +226,7 @@ await test("selects a range on the chart", async () => {
   await page.context().close();
 });
 
-await test("redraws every canvas in the same frame as a resize", async () => {
+await longTest("redraws every canvas in the same frame as a resize", async () => {
   const page = await open("#event=100", { deviceScaleFactor: 2 });
   await waitForText(page, "event 100 of");
   // Resize observers run in creation order just before painting, so this one
@@ -305,7 +313,7 @@ await test("inspects a node", async () => {
   await page.context().close();
 });
 
-await test("shows next-token predictions", async () => {
+await longTest("shows next-token predictions", async () => {
   const tiny = ["training.steps=2", "model.width=8"];
   const from = await view([recording("gpt", "diloco_gpt", tiny)]);
   const page = await open("#event=4&node=0", { from });
@@ -338,7 +346,7 @@ await test("completes and evaluates conditions", async () => {
   await page.context().close();
 });
 
-await test("restores state from the URL and supports dark mode", async () => {
+await longTest("restores state from the URL and supports dark mode", async () => {
   const page = await open("#event=200&node=2&metric=loss&colorMetric=loss", {
     colorScheme: "dark",
   });
@@ -462,7 +470,7 @@ await test("follows a run to its end", async () => {
   await run.end();
 });
 
-await test("shows the tour on the first visit", async () => {
+await longTest("shows the tour on the first visit", async () => {
   const tourServer = await view([]);
   const page = await open("", { from: tourServer, toured: false });
   for (let step = 1; step <= 7; ++step) {
@@ -480,7 +488,7 @@ await test("shows the tour on the first visit", async () => {
   await tourServer.end();
 });
 
-await test("shows a thousand nodes as groups", async () => {
+await longTest("shows a thousand nodes as groups", async () => {
   const many = await view([
     recording("ring1000", "bench/ring1000", ["training.epochs=4"]),
   ]);
@@ -501,7 +509,7 @@ await test("shows a thousand nodes as groups", async () => {
   await many.end();
 });
 
-await test("shows the curves of a recording without events", async () => {
+await longTest("shows the curves of a recording without events", async () => {
   const curves = await view([
     recording("curves", "ring3", ["recording.level=metrics", ...small]),
   ]);
