@@ -165,7 +165,7 @@ compare() {
 # Tests whether the program of a skipped command exists or is a build target.
 has_program() {
   case $1 in
-    build/caps_runtime) return 0 ;;
+    build/caps_runtime | *=*) return 0 ;;
     build/*) grep -RqwF --include=CMakeLists.txt "${1##*/}" tests/ ;;
     */*) [[ -x ${1/#\~/$HOME} ]] ;;
   esac
@@ -175,8 +175,11 @@ has_program() {
 # valid.
 check_command() {
   local words=() settings=() word previous="" check=(build/caps_runtime check --trust)
-  eval "words=($1
+  local assignment="words=($1
   )"
+  # Only simple commands without variables can be checked.
+  (eval "$assignment") 2>/dev/null || return 0
+  eval "$assignment"
   ((${#words[@]})) || return 0
   has_program "${words[0]}" || problem "program not found: ${words[0]}"
   [[ ${words[0]} == build/caps_runtime ]] || return 0
@@ -187,7 +190,7 @@ check_command() {
   [[ " ${settings[*]} " != *" data.path=DIR "* ]] || { check=(test -f) settings=(); }
   for word in "${words[@]}"; do
     case $word in
-      *=*) ;;
+      *=* | hosts.toml) ;;
       *.study.toml) [[ -f $word ]] || problem "study not found: $word" ;;
       *.toml)
         "${check[@]}" "$word" "${settings[@]}" >"$printed" 2>&1 \
