@@ -12,8 +12,13 @@ namespace caps {
 /// file without tensors. Such a node rejoins when the run resumes.
 inline constexpr std::string_view absent_node_state{"\2\0\0\0\0\0\0\0{}", 10};
 
+/// `run_snapshot::views` entry of a node whose process is down.
+inline constexpr int64_t unreachable_view = -2;
+
 /// A snapshot of a whole run between two events: all state needed to resume it
-/// with the same plan, on either clock.
+/// with the same plan, on either clock. Resume, fork, replay and failover all
+/// restore it. In a multi-process run, each process contributes a share, which
+/// holds only its own nodes and in-flight messages.
 struct run_snapshot {
   /// Sequence number of the last event included.
   int64_t position = 0;
@@ -40,10 +45,14 @@ struct run_snapshot {
     std::string run;
   };
 
-  /// Only if `number` is set: the processes that were up, and the head's
-  /// elapsed time in nanoseconds.
+  /// Only if `number` is set: the processes that were up, by ascending index,
+  /// and the head's elapsed time in nanoseconds.
   std::vector<process_state> processes{};
   int64_t elapsed = 0;
+  /// Only in a share, by node id. From a worker: `saved_node::view` of its
+  /// nodes. From the head: the value that its membership state implies; empty
+  /// if membership is fixed.
+  std::vector<int64_t> views{};
 
   size_t size_bytes() const noexcept {
     auto result = run.size();

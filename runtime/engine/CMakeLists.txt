@@ -20,6 +20,7 @@ caps_sources(engine GROUP engine
   parameter_shards.cpp
   plan.cpp
   real_compute.cpp
+  real_process.cpp
   real_run.cpp
   resumed_run.cpp
   run_archive.cpp

@@ -1,17 +1,19 @@
 #include "runtime/engine/cluster.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"
+#include "actors/coordination/coordinator.hpp"
+#include "actors/membership/membership.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/initial_weights.hpp"
 #include "messages/actors.hpp"
 #include "runtime/engine/distributed_snapshot.hpp"
 #include "runtime/engine/resumed_run.hpp"
 
-#include <caf/actor_system_config.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
 #include <future>
+#include <memory>
 #include <numeric>
 #include <span>
 
@@ -35,6 +37,24 @@ sample_set test_samples(const run_plan& plan) {
   return result;
 }
 
+std::shared_ptr<node_environment>
+make_node_environment(const run_plan& plan, compute_service& compute,
+                      event_sink* events, state_store& states) {
+  auto saves_states = plan.membership && plan.membership->restore_own_state;
+  return std::make_shared<node_environment>(node_environment{
+    plan.training, &compute, events, saves_states ? &states : nullptr,
+    std::make_shared<initial_weights>(), nullptr});
+}
+
+local_actors all_actors_local(const run_plan& plan, run_observer& observer) {
+  local_actors result{{}, &observer};
+  for (const auto& own : plan.nodes)
+    result.nodes.push_back(own.id);
+  return result;
+}
+
+namespace {
+
 membership_config make_membership_config(const run_plan& plan,
                                          const coordinator_config& all_nodes) {
   membership_config result;
@@ -54,18 +74,9 @@ membership_config make_membership_config(const run_plan& plan,
   return result;
 }
 
-void cluster::shut_down() const {
-  for (const auto& node : nodes)
-    caf::anon_send_exit(node, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(evaluator, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(coordinator, caf::exit_reason::user_shutdown);
-  for (const auto& x : {membership, network})
-    if (x)
-      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
-}
-
 evaluator_config make_evaluator_config(const run_plan& plan,
-                                       const cluster_services& services) {
+                                       compute_service& compute,
+                                       run_observer& observer) {
   evaluator_config result;
   result.model = plan.model;
   result.options = plan.training.options;
@@ -78,117 +89,138 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.servers = plan.training.servers;
   result.has_clients = plan.training.unit == progress_unit::round;
   result.tracks_counter_resets = plan.membership != nullptr;
-  result.pool = &services.compute->pool();
-  result.observer = services.observer;
+  result.pool = &compute.pool();
+  result.observer = &observer;
   return result;
 }
 
-namespace {
-
+/// Configures an actor of the head to take and restore run snapshots.
 template <class Config>
-void install_hooks(const cluster_services& services, Config& x) {
-  // In this order, restored results bypass the observation log of `states`.
+void install_snapshot_hooks(const cluster_services& services, Config& config) {
+  // In this order, restored results bypass the observation log of `snapshots`.
   if (services.from != nullptr)
-    services.from->install_hooks(x);
-  if (services.states != nullptr)
-    services.states->install_hooks(x);
+    services.from->install_hooks(config);
+  if (services.snapshots != nullptr)
+    services.snapshots->install_hooks(config);
+}
+
+caf::actor spawn_evaluator(caf::actor_system& system, evaluator_config config) {
+  // On the real clock, the evaluator gets its own thread.
+  return caf::actor_cast<caf::actor>(
+    virtual_scheduler::of(system) != nullptr
+      ? system.spawn(evaluator, std::move(config))
+      : system.spawn<caf::detached>(evaluator, std::move(config)));
 }
 
 } // namespace
 
-void install_snapshot_hooks(const cluster_services& services,
-                            coordinator_config& x) {
-  install_hooks(services, x);
-}
-
-void install_snapshot_hooks(const cluster_services& services,
-                            evaluator_config& x) {
-  install_hooks(services, x);
-}
-
-void install_snapshot_hooks(const cluster_services& services,
-                            membership_config& x) {
-  install_hooks(services, x);
-}
-
-std::shared_ptr<node_environment>
-make_node_environment(const run_plan& plan, compute_service& compute,
-                      event_sink* events, state_store& states) {
-  auto saves_states = plan.membership && plan.membership->restore_own_state;
-  return std::make_shared<node_environment>(node_environment{
-    plan.training, &compute, events, saves_states ? &states : nullptr,
-    std::make_shared<initial_weights>(), nullptr});
-}
-
-cluster
-start_cluster(caf::actor_system& system, const run_plan& plan,
-              const std::shared_ptr<const node_environment>& environment,
-              const cluster_services& services) {
+live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
+                           const cluster_services& services,
+                           const local_actors& local,
+                           const remote_actors& remote)
+  : system_(system), plan_(plan), actors_(remote.head) {
+  const auto& environment = *services.environment;
   // If a spawn throws, for example out of memory, the other actors would block
   // shutdown forever.
   system.await_actors_before_shutdown(false);
-  cluster result;
-  auto measure = make_evaluator_config(plan, services);
-  std::promise<caf::actor_addr> coordinator_address;
-  measure.coordinator = coordinator_address.get_future();
-  install_snapshot_hooks(services, measure);
-  // On the real clock, the evaluator gets its own thread.
-  auto rows = virtual_scheduler::of(system) != nullptr
-                ? system.spawn(evaluator, std::move(measure))
-                : system.spawn<caf::detached>(evaluator, std::move(measure));
-  result.evaluator = caf::actor_cast<caf::actor>(rows);
-  for (const auto& own : plan.nodes)
-    result.nodes.push_back(system.spawn<node>(environment, own));
-  coordinator_config all_nodes;
-  for (size_t i = 0; i < result.nodes.size(); ++i)
-    all_nodes.nodes.push_back({static_cast<node_id>(i), result.nodes[i]});
-  all_nodes.evaluator = result.evaluator;
-  for (const auto& x : plan.training.servers)
-    all_nodes.servers.push_back(x.server);
-  all_nodes.shared_steps = plan.training.protocol->servers().shared_steps;
-  all_nodes.has_clients = plan.training.unit == progress_unit::round;
-  all_nodes.observer = services.observer;
-  install_snapshot_hooks(services, all_nodes);
-  if (plan.membership != nullptr) {
-    auto rules = make_membership_config(plan, all_nodes);
-    install_snapshot_hooks(services, rules);
-    all_nodes.membership = system.spawn(membership, std::move(rules));
+  if (local.observer == nullptr) {
+    spawn_nodes(services, local, remote);
+  } else {
+    // On the virtual clock, this order determines the order of events.
+    auto config
+      = make_evaluator_config(plan, *environment.compute, *local.observer);
+    std::promise<caf::actor_addr> coordinator_address;
+    config.coordinator = coordinator_address.get_future();
+    install_snapshot_hooks(services, config);
+    actors_.evaluator = adopt(spawn_evaluator(system, std::move(config)));
+    spawn_nodes(services, local, remote);
+    spawn_coordination(services, *local.observer, remote);
+    coordinator_address.set_value(actors_.coordinator.address());
+    actors_.network = adopt(
+      system.spawn<network_injector>(environment.network, environment.seed));
+    for (auto& [handle, table] : peer_tables())
+      caf::anon_send(handle, std::move(table));
   }
-  result.membership = caf::actor_cast<caf::actor>(all_nodes.membership);
-  auto head = system.spawn(coordinator, all_nodes);
-  result.coordinator = caf::actor_cast<caf::actor>(head);
-  coordinator_address.set_value(result.coordinator.address());
-  result.network
-    = system.spawn<network_injector>(environment->network, environment->seed);
-  std::function<caf::actor(node_id)> resolve_peer;
-  if (plan.membership != nullptr)
-    resolve_peer
-      = [nodes = std::make_shared<const std::vector<caf::actor>>(result.nodes)](
-          node_id id) { return (*nodes)[static_cast<size_t>(id)]; };
-  for (size_t i = 0; i < result.nodes.size(); ++i) {
-    peer_table x;
-    for (auto id : plan.nodes[i].out_neighbors)
-      x.neighbors.push_back(all_nodes.nodes[static_cast<size_t>(id)]);
-    x.coordinator = result.coordinator;
-    x.evaluator = result.evaluator;
-    x.membership = result.membership;
-    x.resolve_peer = resolve_peer;
-    x.network = result.network;
-    caf::anon_send(result.nodes[i], std::move(x));
-  }
-  if (services.start)
-    caf::anon_send(result.coordinator, start_training{});
   system.await_actors_before_shutdown(true);
-  return result;
 }
 
-void configure_actors(caf::actor_system_config& config, size_t threads,
-                      const run_plan& plan) {
-  add_messages(config);
-  plan.scenario.messages.configure(config);
-  config.set("scheduler.max-threads", threads);
-  // Idle work-stealing threads poll about 20,000 times per second.
-  config.set("scheduler.policy", caf::atom("sharing"));
+live_cluster::~live_cluster() {
+  for (const auto& own : local_nodes_)
+    caf::anon_send_exit(own.handle, caf::exit_reason::user_shutdown);
+  for (const auto& handle : owned_)
+    caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
+  if (auto scheduler = virtual_scheduler::of(system_))
+    scheduler->run_ready(); // process the exit messages
+}
+
+caf::actor live_cluster::adopt(caf::actor handle) {
+  if (handle)
+    owned_.push_back(handle);
+  return handle;
+}
+
+void live_cluster::spawn_nodes(const cluster_services& services,
+                               const local_actors& local,
+                               const remote_actors& remote) {
+  actors_.nodes.resize(plan_.nodes.size());
+  for (auto id : local.nodes) {
+    auto config = plan_.nodes[static_cast<size_t>(id)];
+    config.absent |= local.is_restarted;
+    auto handle = system_.spawn<node>(services.environment, std::move(config));
+    actors_.nodes[static_cast<size_t>(id)] = handle;
+    local_nodes_.push_back({id, handle});
+  }
+  // Every node may hold a copy of this function, so the handles are shared.
+  auto nodes = std::make_shared<const std::vector<caf::actor>>(actors_.nodes);
+  resolve_ = [nodes, proxy = remote.node_proxy](node_id from, node_id to) {
+    const auto& handle = nodes->at(static_cast<size_t>(to));
+    return handle ? handle : proxy(from, to);
+  };
+}
+
+void live_cluster::spawn_coordination(const cluster_services& services,
+                                      run_observer& observer,
+                                      const remote_actors& remote) {
+  const auto& training = plan_.training;
+  coordinator_config config;
+  for (const auto& own : plan_.nodes)
+    config.nodes.push_back({own.id, resolve_(no_node, own.id)});
+  config.evaluator = actors_.evaluator;
+  for (const auto& shard : training.servers)
+    config.servers.push_back(shard.server);
+  config.shared_steps = training.protocol->servers().shared_steps;
+  config.has_clients = training.unit == progress_unit::round;
+  config.observer = &observer;
+  config.stop_timeout += remote.transfer_allowance;
+  if (plan_.membership != nullptr) {
+    auto rules = make_membership_config(plan_, config);
+    rules.proposal_timeout = remote.proposal_timeout;
+    rules.released = remote.released;
+    install_snapshot_hooks(services, rules);
+    config.membership = system_.spawn(membership, std::move(rules));
+  }
+  install_snapshot_hooks(services, config);
+  actors_.coordinator
+    = adopt(caf::actor_cast<caf::actor>(system_.spawn(coordinator, config)));
+  actors_.membership = adopt(caf::actor_cast<caf::actor>(config.membership));
+}
+
+std::vector<std::pair<caf::actor, peer_table>>
+live_cluster::peer_tables() const {
+  std::vector<std::pair<caf::actor, peer_table>> result;
+  for (const auto& own : local_nodes_) {
+    peer_table table;
+    for (auto id : plan_.nodes[static_cast<size_t>(own.id)].out_neighbors)
+      table.neighbors.push_back({id, resolve_(own.id, id)});
+    table.coordinator = actors_.coordinator;
+    table.evaluator = actors_.evaluator;
+    table.membership = actors_.membership;
+    if (actors_.membership)
+      table.resolve_peer = std::bind_front(resolve_, own.id);
+    table.network = actors_.network;
+    result.emplace_back(own.handle, std::move(table));
+  }
+  return result;
 }
 
 } // namespace caps

@@ -39,13 +39,6 @@ void append(tensor_file& to, tensor_file x) {
 
 } // namespace
 
-local_actors all_actors_local(const run_plan& plan, run_observer& observer) {
-  local_actors result{{}, &observer};
-  for (const auto& x : plan.nodes)
-    result.nodes.push_back(x.id);
-  return result;
-}
-
 distributed_snapshot::distributed_snapshot(event_sink& next,
                                            const run_plan& plan,
                                            caf::actor_system& system,
@@ -333,7 +326,8 @@ void distributed_snapshot::finish() {
     result.observed = std::move(observed);
     if (submit_) {
       next_.count_run_snapshot(result.size_bytes());
-      submit_({std::move(result), std::move(views)});
+      result.views = std::move(views);
+      submit_(std::move(result));
     } else {
       next_.keep(std::move(result));
     }

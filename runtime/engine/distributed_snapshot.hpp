@@ -5,10 +5,10 @@
 #include "actors/membership/membership.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "models/io/safetensors.hpp"
+#include "runtime/engine/cluster.hpp"
 #include "runtime/engine/in_flight.hpp"
 #include "runtime/engine/observation_log.hpp"
 #include "runtime/engine/plan.hpp"
-#include "runtime/engine/snapshot_share.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -24,20 +24,6 @@
 #include <vector>
 
 namespace caps {
-
-/// The actors of a run that one process hosts.
-struct local_actors {
-  std::vector<node_id> nodes;
-  /// Observer of the coordinator and evaluator, which it must outlive; null if
-  /// they run in another process.
-  run_observer* observer = nullptr;
-  /// Passes this process's share of each snapshot to the `snapshot_assembler`.
-  /// Empty if the process hosts the entire run. Calls may overlap.
-  std::function<void(snapshot_share)> submit{};
-};
-
-/// Describes a process that hosts the entire run.
-local_actors all_actors_local(const run_plan& plan, run_observer& observer);
 
 /// Takes consistent run snapshots on the real clock without pausing the nodes
 /// (Chandy and Lamport, "Distributed Snapshots", 1985). It sits between the
@@ -151,7 +137,7 @@ private:
   /// Indexed by node id.
   std::vector<bool> is_local_;
   size_t local_node_count_;
-  std::function<void(snapshot_share)> submit_;
+  std::function<void(run_snapshot)> submit_;
   /// Observations of the head's actors; each is accessed only by its actor.
   std::optional<observation_log> membership_log_;
   std::optional<observation_log> coordinator_log_;

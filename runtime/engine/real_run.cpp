@@ -1,8 +1,5 @@
-#include "runtime/engine/cluster.hpp"
 #include "runtime/engine/completion_observer.hpp"
-#include "runtime/engine/distributed_snapshot.hpp"
-#include "runtime/engine/real_compute.hpp"
-#include "runtime/engine/resumed_run.hpp"
+#include "runtime/engine/real_process.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -15,8 +12,6 @@
 #include <exception>
 #include <future>
 #include <memory>
-#include <optional>
-#include <utility>
 #include <vector>
 
 namespace caps {
@@ -28,34 +23,15 @@ using namespace std::chrono_literals;
 /// How often to check for a stop request.
 constexpr auto stop_poll_interval = 100ms;
 
-/// Shuts down the actors on destruction.
-class live_cluster {
-public:
-  explicit live_cluster(cluster actors) : actors_(std::move(actors)) {}
-  ~live_cluster() { actors_.shut_down(); }
-
-  live_cluster(const live_cluster&) = delete;
-  live_cluster& operator=(const live_cluster&) = delete;
-
-  const cluster& get() const noexcept { return actors_; }
-
-private:
-  cluster actors_;
-};
-
-/// Restores all nodes and lets them continue.
-void resume_cluster(resumed_run& from, const cluster& actors,
-                    event_sink* events) {
-  std::vector<node_handle> nodes;
-  for (const auto& x : actors.nodes)
-    nodes.push_back({static_cast<node_id>(nodes.size()), x});
+/// Restores the nodes and waits until all are done.
+void restore_all_nodes(resumed_run& from, const std::vector<node_handle>& nodes,
+                       event_sink* events) {
   auto outcome = std::make_shared<std::promise<std::exception_ptr>>();
   auto restored = outcome->get_future();
   from.restore_nodes(
     nodes, events, [outcome](std::exception_ptr x) { outcome->set_value(x); });
   if (auto failure = restored.get())
     std::rethrow_exception(failure);
-  caf::anon_send(actors.coordinator, start_training{});
 }
 
 run_end supervise_run(completion_observer& watch, const cluster& actors,
@@ -81,32 +57,23 @@ run_end run_real(const run_plan& plan, const run_settings& settings,
   if (settings.setup != nullptr)
     settings.setup->begin("starting the compute workers");
   plan.model->reserve(settings.threads);
-  real_compute compute{settings.threads};
   stall_notice notice{plan.training.nodes};
   completion_observer watch{services.observer, &notice};
-  // Objects that actors reference must outlive the actor system.
-  std::optional<distributed_snapshot> states;
-  memory_state_store saved_states;
-  std::optional<resumed_run> from;
   caf::actor_system_config config;
   configure_actors(config, settings.threads, plan);
-  caf::actor_system system{config};
-  if (services.events != nullptr)
-    states.emplace(*services.events, plan, system,
-                   all_actors_local(plan, watch));
-  auto environment = make_node_environment(
-    plan, compute, states ? &*states : nullptr, saved_states);
-  if (settings.from != nullptr)
-    from.emplace(*settings.from, plan, system);
+  real_process process{plan,
+                       config,
+                       settings.threads,
+                       all_actors_local(plan, watch),
+                       services.events,
+                       settings.from};
   return leaving.bound([&] {
     if (settings.setup != nullptr)
       settings.setup->begin("spawning the nodes");
-    live_cluster actors{
-      start_cluster(system, plan, environment,
-                    {&compute, &watch, !from, states ? &*states : nullptr,
-                     from ? &*from : nullptr})};
-    if (from)
-      resume_cluster(*from, actors.get(), environment->events);
+    auto actors = process.spawn();
+    if (auto from = process.resumed())
+      restore_all_nodes(*from, actors.local_nodes(), process.events());
+    caf::anon_send(actors.get().coordinator, start_training{});
     if (settings.setup != nullptr)
       settings.setup->end();
     return supervise_run(watch, actors.get(), settings);

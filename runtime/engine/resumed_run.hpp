@@ -1,6 +1,9 @@
 #pragma once
 
-#include "runtime/engine/cluster.hpp"
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/membership/membership.hpp"
+#include "runtime/engine/plan.hpp"
 #include "runtime/engine/run_archive.hpp"
 
 #include <caf/fwd.hpp>

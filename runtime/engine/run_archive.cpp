@@ -5,7 +5,11 @@
 #include "models/tensor/state_values.hpp"
 #include "runtime/engine/observation_log.hpp"
 
+#include <ATen/ops/from_blob.h>
+
 #include <fmt/format.h>
+
+#include <utility>
 
 namespace caps {
 
@@ -32,6 +36,64 @@ std::string name_of(const run_snapshot& state, std::string_view what) {
 }
 
 } // namespace
+
+tensor_file to_tensor_file(const run_snapshot& snapshot) {
+  state_writer writer;
+  auto add_integer = [&](std::string_view name, auto value) {
+    visit_value(writer, name, value);
+  };
+  // The states can be as large as the memory allows, so they are not copied.
+  auto add_state = [&](std::string_view name, const std::string& bytes) {
+    auto view = at::from_blob(const_cast<char*>(bytes.data()),
+                              {std::ssize(bytes)}, at::kByte);
+    writer.tensor(name, view);
+  };
+  add_integer("position", snapshot.position);
+  add_integer("number", snapshot.number);
+  add_integer("elapsed", snapshot.elapsed);
+  add_state("run", snapshot.run);
+  add_integer("nodes.size", snapshot.nodes.size());
+  for (size_t i = 0; i < snapshot.nodes.size(); ++i)
+    add_state(fmt::format("nodes.{}", i), snapshot.nodes[i]);
+  add_integer("processes.size", snapshot.processes.size());
+  for (size_t i = 0; const auto& process : snapshot.processes) {
+    writer.enter(fmt::format("processes.{}", i++));
+    add_integer("process", process.process);
+    add_integer("position", process.position);
+    add_integer("time", process.time);
+    add_state("run", process.run);
+    writer.leave();
+  }
+  auto views = snapshot.views;
+  writer.integers("views", views);
+  return writer.contents();
+}
+
+run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
+  run_snapshot result;
+  state_reader reader{std::move(contents), origin};
+  visit_value(reader, "position", result.position);
+  visit_value(reader, "number", result.number);
+  visit_value(reader, "elapsed", result.elapsed);
+  reader.bytes("run", result.run);
+  visit_list(reader, "nodes", result.nodes, {},
+             [&](const std::string& name, std::string& bytes) {
+               reader.bytes(name, bytes);
+             });
+  visit_list(
+    reader, "processes", result.processes, {},
+    [&](const std::string& name, run_snapshot::process_state& process) {
+      reader.enter(name);
+      visit_value(reader, "process", process.process);
+      visit_value(reader, "position", process.position);
+      visit_value(reader, "time", process.time);
+      reader.bytes("run", process.run);
+      reader.leave();
+    });
+  reader.integers("views", result.views);
+  reader.finish();
+  return result;
+}
 
 void visit_due(state_visitor& visitor, caf::actor_system& system,
                std::vector<due_delivery>& due) {

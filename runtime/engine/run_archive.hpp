@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +18,16 @@ namespace caps {
 
 // Serialization of run snapshots. Both clocks use the same format, with times
 // on the virtual clock's base, where a run starts at `virtual_start`.
+
+/// Converts a snapshot to the form in which it is sent to another process or
+/// stored as a file. Omits `observed`, which the recording holds. The tensors
+/// refer to the bytes of `snapshot` and must not outlive it.
+tensor_file to_tensor_file(const run_snapshot& snapshot);
+
+/// The inverse of `to_tensor_file`.
+/// @param origin name of the contents in errors
+/// @throws input_error if `contents` are not a run snapshot
+run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin);
 
 /// A pending delivery to a node.
 struct due_delivery {

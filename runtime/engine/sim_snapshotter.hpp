@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/clock/virtual_clock.hpp"
+#include "actors/membership/membership.hpp"
 #include "actors/observation/run_snapshot.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/observation_log.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/engine/snapshot_share.hpp"
 
-#include "models/io/state_archive.hpp"
-#include "models/tensor/state_values.hpp"
+#include "models/io/safetensors.hpp"
+#include "runtime/engine/run_archive.hpp"
 
 #include <iterator>
 #include <utility>
@@ -9,20 +9,6 @@
 namespace caps {
 
 namespace {
-
-constexpr auto share_origin = "a process's share of a run snapshot";
-
-void visit_share(state_visitor& visitor, snapshot_share& x) {
-  visit_value(visitor, "position", x.state.position);
-  visit_value(visitor, "number", x.state.number);
-  visit_value(visitor, "elapsed", x.state.elapsed);
-  visitor.bytes("run", x.state.run);
-  visit_list(visitor, "nodes", x.state.nodes, {},
-             [&](const std::string& name, std::string& bytes) {
-               visitor.bytes(name, bytes);
-             });
-  visitor.integers("views", x.views);
-}
 
 std::string with_negated_causes(const std::string& bytes) {
   if (bytes == absent_node_state)
@@ -35,29 +21,24 @@ std::string with_negated_causes(const std::string& bytes) {
   return to_safetensors(file);
 }
 
-bool is_reachable_in(const snapshot_share& head, node_id id) {
+bool is_reachable_in(const run_snapshot& head, node_id id) {
   return head.views.empty()
          || head.views[static_cast<size_t>(id)] != unreachable_view;
 }
 
 } // namespace
 
-std::string serialize_share(snapshot_share x) {
-  state_writer writer;
-  visit_share(writer, x);
-  return to_safetensors(writer.contents());
+std::string serialize_share(const run_snapshot& share) {
+  return to_safetensors(to_tensor_file(share));
 }
 
-snapshot_share deserialize_share(const std::string& bytes) {
-  snapshot_share result;
-  state_reader reader{from_safetensors(bytes, share_origin), share_origin};
-  visit_share(reader, result);
-  reader.finish();
-  return result;
+run_snapshot deserialize_share(const std::string& bytes) {
+  constexpr auto origin = "a process's share of a run snapshot";
+  return to_run_snapshot(from_safetensors(bytes, origin), origin);
 }
 
-snapshot_share share_to_resume(const run_snapshot& whole,
-                               const std::vector<node_id>& nodes) {
+run_snapshot share_to_resume(const run_snapshot& whole,
+                             const std::vector<node_id>& nodes) {
   run_snapshot result;
   result.position = whole.position;
   result.run = with_negated_causes(whole.run);
@@ -65,7 +46,7 @@ snapshot_share share_to_resume(const run_snapshot& whole,
   for (auto id : nodes)
     result.nodes[static_cast<size_t>(id)]
       = with_negated_causes(whole.nodes[static_cast<size_t>(id)]);
-  return {std::move(result)};
+  return result;
 }
 
 snapshot_assembler::snapshot_assembler(
@@ -77,12 +58,12 @@ snapshot_assembler::snapshot_assembler(
     node_count_ += nodes.size();
 }
 
-void snapshot_assembler::add(size_t process, snapshot_share x) {
+void snapshot_assembler::add(size_t process, run_snapshot share) {
   std::lock_guard lock{mutex_};
-  auto number = x.state.number;
+  auto number = share.number;
   auto is_head = process == nodes_by_process_.size();
   if (is_head) {
-    for (auto& bytes : std::exchange(x.state.observed, {}))
+    for (auto& bytes : std::exchange(share.observed, {}))
       observed_.emplace(number, std::move(bytes));
     // Only the head's last two snapshots may still complete.
     auto previous = std::exchange(head_number_, number);
@@ -90,11 +71,11 @@ void snapshot_assembler::add(size_t process, snapshot_share x) {
       return entry.first < number && entry.first != previous;
     });
   }
-  if (number <= completed_ || x.state.nodes.size() != node_count_
-      || (!is_head && x.views.size() != node_count_))
+  if (number <= completed_ || share.nodes.size() != node_count_
+      || (!is_head && share.views.size() != node_count_))
     return;
   auto& shares = pending_[number];
-  shares[process] = std::move(x);
+  shares[process] = std::move(share);
   if (is_complete(shares)) {
     completed_ = number;
     on_complete_(assemble(std::move(shares)));
@@ -125,24 +106,24 @@ bool snapshot_assembler::is_complete(const share_map& shares) const {
 }
 
 run_snapshot snapshot_assembler::assemble(share_map shares) {
-  auto& head = shares.at(nodes_by_process_.size());
-  auto result = std::move(head.state);
+  auto result = std::move(shares.at(nodes_by_process_.size()));
   result.nodes.assign(node_count_, std::string{absent_node_state});
   for (size_t process = 0; process < nodes_by_process_.size(); ++process) {
     auto is_up = false;
     for (auto id : nodes_by_process_[process]) {
-      if (!is_reachable_in(head, id))
+      if (!is_reachable_in(result, id))
         continue;
       is_up = true;
       auto i = static_cast<size_t>(id);
-      result.nodes[i] = std::move(shares.at(process).state.nodes[i]);
+      result.nodes[i] = std::move(shares.at(process).nodes[i]);
     }
     if (!is_up)
       continue;
-    auto& x = shares.at(process).state;
+    auto& x = shares.at(process);
     result.processes.push_back(
       {process, x.position, x.elapsed, std::move(x.run)});
   }
+  result.views.clear();
   while (!observed_.empty() && observed_.begin()->first <= result.number)
     result.observed.push_back(
       std::move(observed_.extract(observed_.begin()).mapped()));

@@ -16,28 +16,17 @@
 
 namespace caps {
 
-/// `snapshot_share::views` entry of a node whose process is down.
-inline constexpr int64_t unreachable_view = -2;
-
-/// What one process contributes to a run snapshot.
-struct snapshot_share {
-  /// Holds only the nodes and in-flight messages of this process.
-  run_snapshot state;
-  /// By node id. From a worker: `saved_node::view` of its nodes. From the head:
-  /// the value that its membership state implies; empty if membership is fixed.
-  std::vector<int64_t> views{};
-};
-
-std::string serialize_share(snapshot_share x);
+/// Serializes a share for another process.
+std::string serialize_share(const run_snapshot& share);
 
 /// @throws error if `bytes` is not a result of `serialize_share`
-snapshot_share deserialize_share(const std::string& bytes);
+run_snapshot deserialize_share(const std::string& bytes);
 
 /// Returns the share from which a worker process that hosts `nodes` resumes.
 /// References to events are negated, to tell them from the events of the new
 /// recording shard.
-snapshot_share share_to_resume(const run_snapshot& whole,
-                               const std::vector<node_id>& nodes);
+run_snapshot share_to_resume(const run_snapshot& whole,
+                             const std::vector<node_id>& nodes);
 
 /// Joins the shares of all processes at the head. Discards snapshots that a
 /// view change has made inconsistent. Thread-safe.
@@ -49,11 +38,11 @@ public:
                      std::function<void(run_snapshot)> on_complete);
 
   /// Adds the share of a process; the head's index follows the last worker's.
-  void add(size_t process, snapshot_share x);
+  void add(size_t process, run_snapshot share);
 
 private:
   /// By process index.
-  using share_map = std::map<size_t, snapshot_share>;
+  using share_map = std::map<size_t, run_snapshot>;
 
   /// Limits the snapshots that wait for the head, whose evaluator may lag.
   static constexpr size_t pending_max = 3;

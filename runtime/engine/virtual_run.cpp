@@ -79,27 +79,6 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
   return result;
 }
 
-/// Shuts down the actors on destruction.
-class scheduled_cluster {
-public:
-  scheduled_cluster(cluster actors, virtual_scheduler& scheduler)
-    : actors_(std::move(actors)), scheduler_(scheduler) {}
-
-  ~scheduled_cluster() {
-    actors_.shut_down();
-    scheduler_.run_ready(); // process the exit messages
-  }
-
-  scheduled_cluster(const scheduled_cluster&) = delete;
-  scheduled_cluster& operator=(const scheduled_cluster&) = delete;
-
-  const cluster& get() const noexcept { return actors_; }
-
-private:
-  cluster actors_;
-  virtual_scheduler& scheduler_;
-};
-
 /// Passes a run snapshot to the recorder. Returns false if this run cannot be
 /// snapshotted.
 bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
@@ -154,13 +133,14 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
         : std::nullopt;
   if (settings.setup != nullptr)
     settings.setup->begin("spawning the nodes");
-  auto starts = settings.from == nullptr && sequencer == nullptr;
-  scheduled_cluster actors{
-    start_cluster(system, changed_plan ? *changed_plan : plan, environment,
-                  {&compute, &watch, starts}),
-    scheduler};
+  live_cluster actors{system,
+                      changed_plan ? *changed_plan : plan,
+                      {environment},
+                      all_actors_local(plan, watch)};
   sim_snapshotter states{actors.get(), system, time};
-  if (!starts)
+  if (settings.from == nullptr && sequencer == nullptr)
+    caf::anon_send(actors.get().coordinator, start_training{});
+  else
     scheduler.run_ready(); // deliver the peer tables
   if (settings.from != nullptr)
     states.resume_from(*settings.from, services.observer, sequencer);

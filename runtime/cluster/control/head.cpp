@@ -1,16 +1,13 @@
 #include "runtime/cluster/control/head.hpp"
 
 #include "actors/coordination/hub.hpp"
-#include "actors/network/network_injector.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
-#include "runtime/engine/cluster.hpp"
 #include "runtime/engine/completion_observer.hpp"
-#include "runtime/engine/distributed_snapshot.hpp"
-#include "runtime/engine/real_compute.hpp"
-#include "runtime/engine/resumed_run.hpp"
+#include "runtime/engine/real_process.hpp"
+#include "runtime/engine/snapshot_share.hpp"
 #include "runtime/os/failure_detector.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -19,8 +16,9 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <future>
-#include <optional>
+#include <map>
+#include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -36,21 +34,8 @@ constexpr auto worker_exit_grace = 5s;
 /// Interval between checks for the end of the run and for interrupts.
 constexpr auto process_poll_interval = 20ms;
 
-/// One for the evaluator, and one for the actors that it must not block.
+/// The hub may wait for the recorder, and must not block the other actors.
 constexpr size_t head_actor_threads = 2;
-
-/// Terminates local actors on every exit path, because the actor system's
-/// destructor waits for them.
-struct actor_exit_guard {
-  /// Null handles are skipped.
-  std::vector<caf::actor> handles;
-
-  ~actor_exit_guard() {
-    for (const auto& x : handles)
-      if (x)
-        caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
-  }
-};
 
 /// Forwards process failures and protocol violations to the hub, which is
 /// spawned after the links are created.
@@ -106,97 +91,54 @@ private:
   std::vector<uint32_t> all_;
 };
 
-/// The head's own actors.
-struct head_actors {
-  caf::actor evaluator;
-  caf::actor coordinator;
-  /// Null unless membership is elastic.
-  caf::actor membership;
-  caf::actor hub;
-  /// Both are null if the simulated network is ideal.
-  caf::actor network_injector;
-  caf::actor network_server;
+/// Describes how the head's actors reach the nodes.
+remote_actors workers_of(const run_plan& plan, const placement& where,
+                         data_plane& plane, released_processes& released) {
+  remote_actors result;
+  result.node_proxy = [&plane, &where](node_id, node_id to) {
+    return plane.make_proxy(to_coordinator, to, where.process_of(to));
+  };
+  result.transfer_allowance = transfer_allowance(plan);
+  if (plan.membership != nullptr)
+    result.proposal_timeout
+      = std::max<std::chrono::nanoseconds>(plan.membership->deadline,
+                                           failure_detector::adaptive_max)
+        + result.transfer_allowance;
+  result.released = [&released](uint32_t process) { released.add(process); };
+  return result;
+}
 
-  /// Returns the actors that workers can reach, by address.
-  std::map<node_id, caf::actor> receivers() const {
-    std::map<node_id, caf::actor> result{{to_hub, hub},
-                                         {to_coordinator, coordinator},
-                                         {to_evaluator, evaluator},
-                                         {to_membership, membership},
-                                         {to_network, network_server}};
-    std::erase_if(result, [](const auto& x) { return !x.second; });
-    return result;
-  }
-};
-
-/// Spawns the actors of the simulated network, unless it is ideal.
-void spawn_network(caf::actor_system& system, const run_plan& plan,
-                   const placement& where, data_plane& plane,
-                   head_actors& result) {
-  const auto& training = plan.training;
-  if (training.network->is_ideal())
-    return;
-  result.network_injector
-    = system.spawn<network_injector>(training.network, training.seed);
+/// Spawns the actor through which workers reach the network injector. Returns
+/// null if the simulated network is ideal.
+caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
+                         const placement& where, data_plane& plane,
+                         const cluster& actors) {
+  if (plan.training.network->is_ideal())
+    return {};
   std::vector<caf::actor> clients;
   for (size_t i = 0; i < where.processes(); ++i)
     clients.push_back(plane.make_proxy(to_network, to_network, i));
-  result.network_server = spawn_network_server(
-    system, {result.network_injector, std::move(clients), where});
+  return spawn_network_server(system,
+                              {actors.network, std::move(clients), where});
 }
 
-head_actors spawn_actors(caf::actor_system& system, const run_plan& plan,
-                         const process_group& all, data_plane& plane,
-                         const cluster_services& services, hub_config own,
-                         released_processes& released) {
-  head_actors result;
-  auto measure = make_evaluator_config(plan, services);
-  std::promise<caf::actor_addr> coordinator_address;
-  measure.coordinator = coordinator_address.get_future();
-  install_snapshot_hooks(services, measure);
-  result.evaluator
-    = caf::actor_cast<caf::actor>(system.spawn(evaluator, std::move(measure)));
-  coordinator_config coordination;
-  for (node_id id = 0; id < plan.training.nodes; ++id)
-    coordination.nodes.push_back(
-      {id, plane.make_proxy(to_coordinator, id, all.where().process_of(id))});
-  coordination.evaluator = result.evaluator;
-  for (const auto& x : plan.training.servers)
-    coordination.servers.push_back(x.server);
-  coordination.shared_steps = plan.training.protocol->servers().shared_steps;
-  coordination.has_clients = plan.training.unit == progress_unit::round;
-  coordination.observer = services.observer;
-  auto allowance = transfer_allowance(plan);
-  coordination.stop_timeout += allowance;
-  if (plan.membership != nullptr) {
-    auto rules = make_membership_config(plan, coordination);
-    rules.proposal_timeout
-      = std::max<std::chrono::nanoseconds>(plan.membership->deadline,
-                                           failure_detector::adaptive_max)
-        + allowance;
-    rules.released = [&released](uint32_t x) { released.add(x); };
-    install_snapshot_hooks(services, rules);
-    coordination.membership = system.spawn(membership, std::move(rules));
-  }
-  result.membership = caf::actor_cast<caf::actor>(coordination.membership);
-  install_snapshot_hooks(services, coordination);
-  result.coordinator
-    = caf::actor_cast<caf::actor>(system.spawn(coordinator, coordination));
-  coordinator_address.set_value(result.coordinator.address());
+/// @param config the result of `snapshot_exchange`
+caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
+                     const process_group& all, data_plane& plane,
+                     const cluster& actors, run_observer& observer,
+                     hub_config config) {
   for (size_t i = 0; i < all.size(); ++i)
-    own.processes.push_back({all.name_of(i),
-                             plane.make_proxy(to_hub, to_host, i),
-                             all.where().nodes_of(i)});
-  own.identity = identity_of(plan);
-  if (own.snapshot_for) // the nodes' states cross the links first
-    own.join_timeout += allowance * plan.training.nodes;
-  own.snapshot_bytes_max = snapshot_share_bytes_max(plan);
-  own.coordinator = result.coordinator;
-  own.membership = coordination.membership;
-  own.observer = services.observer;
-  result.hub = caf::actor_cast<caf::actor>(system.spawn(hub, own));
-  spawn_network(system, plan, all.where(), plane, result);
-  return result;
+    config.processes.push_back({all.name_of(i),
+                                plane.make_proxy(to_hub, to_host, i),
+                                all.where().nodes_of(i)});
+  config.identity = identity_of(plan);
+  if (config.snapshot_for) // the nodes' states cross the links first
+    config.join_timeout += transfer_allowance(plan) * plan.training.nodes;
+  config.snapshot_bytes_max = snapshot_share_bytes_max(plan);
+  config.coordinator = actors.coordinator;
+  config.membership = caf::actor_cast<membership_actor>(actors.membership);
+  config.observer = &observer;
+  return caf::actor_cast<caf::actor>(system.spawn(hub, std::move(config)));
 }
 
 /// Returns an assembler that passes complete run snapshots to `recording`.
@@ -303,44 +245,47 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
   if (settings.setup != nullptr)
     settings.setup->delegate_interrupts();
   plan.model->reserve(settings.threads);
-  real_compute compute{settings.threads};
   stall_notice notice{plan.training.nodes};
   completion_observer watch{services.observer, &notice};
   // Objects that actors reference must outlive the actor system.
   std::unique_ptr<snapshot_assembler> assembler;
-  std::optional<distributed_snapshot> states;
-  std::optional<resumed_run> from;
-  caf::actor_system_config config;
-  configure_process(config, head_actor_threads, plan);
-  caf::actor_system system{config};
+  released_processes released;
+  local_actors local{{}, &watch};
   if (auto recording = services.events) {
     assembler = make_assembler(all.where(), *recording);
-    auto submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
-                                  all.where().processes());
-    states.emplace(*recording, plan, system, local_actors{{}, &watch, submit});
+    local.submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
+                                   all.where().processes());
   }
-  if (settings.from != nullptr)
-    from.emplace(*settings.from, plan, system);
+  caf::actor_system_config config;
+  configure_process(config, head_actor_threads, plan);
+  real_process process{
+    plan,         config, settings.threads, std::move(local), services.events,
+    settings.from};
   return leaving.bound([&] {
+    auto& system = process.system();
     auto hub = std::make_shared<hub_handle>();
-    released_processes released;
     data_plane plane{system, head_data_plane_settings(
                                plan, all, std::move(streams), hub, watch)};
-    auto own = spawn_actors(
-      system, plan, all, plane,
-      {&compute, &watch, true, states ? &*states : nullptr,
-       from ? &*from : nullptr},
-      snapshot_exchange(all.where(), assembler.get(), settings.from), released);
-    actor_exit_guard here{{own.hub, own.evaluator, own.coordinator,
-                           own.membership, own.network_server,
-                           own.network_injector}};
+    auto owner = process.spawn(workers_of(plan, all.where(), plane, released));
+    const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};
-      hub->hub = own.hub;
+      hub->hub = owner.adopt(spawn_hub(
+        system, plan, all, plane, actors, watch,
+        snapshot_exchange(all.where(), assembler.get(), settings.from)));
     }
-    plane.start(own.receivers());
+    std::map<node_id, caf::actor> receivers{
+      {to_hub, hub->hub},
+      {to_coordinator, actors.coordinator},
+      {to_evaluator, actors.evaluator},
+      {to_membership, actors.membership},
+      {to_network,
+       owner.adopt(serve_network(system, plan, all.where(), plane, actors))}};
+    std::erase_if(receivers, [](const auto& entry) { return !entry.second; });
+    plane.start(std::move(receivers));
     auto end = supervise_run(watch, settings, all, *hub, plane, released);
-    caf::anon_send(own.hub, run_over{static_cast<int32_t>(end.code), end.text});
+    caf::anon_send(hub->hub,
+                   run_over{static_cast<int32_t>(end.code), end.text});
     auto grace = worker_exit_grace + transfer_allowance(plan);
     stop_processes(all, plane, watch.started() ? grace : 0ms);
     return end;

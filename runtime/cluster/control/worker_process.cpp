@@ -10,9 +10,8 @@
 #include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/control/retained_states.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
-#include "runtime/engine/distributed_snapshot.hpp"
-#include "runtime/engine/real_compute.hpp"
-#include "runtime/engine/resumed_run.hpp"
+#include "runtime/engine/real_process.hpp"
+#include "runtime/engine/snapshot_share.hpp"
 #include "runtime/os/failure_detector.hpp"
 #include "runtime/os/limits.hpp"
 #include "runtime/os/shutdown_watchdog.hpp"
@@ -174,6 +173,28 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
   return result;
 }
 
+/// Describes how the local nodes reach other nodes and the head's actors.
+/// Spawns a client of the simulated network, unless that is ideal.
+remote_actors peers_of(caf::actor_system& system, const run_plan& plan,
+                       const launch_spec& order,
+                       const std::shared_ptr<data_plane>& plane) {
+  remote_actors result;
+  result.node_proxy = [plane, where = order.where](node_id from, node_id to) {
+    return plane->make_proxy(from, to, where.process_of(to));
+  };
+  auto head = order.where.processes();
+  result.head.coordinator = plane->make_proxy(to_host, to_coordinator, head);
+  result.head.evaluator = plane->make_proxy(to_host, to_evaluator, head);
+  if (plan.membership != nullptr)
+    result.head.membership = plane->make_proxy(to_host, to_membership, head);
+  if (!plan.training.network->is_ideal())
+    result.head.network = spawn_network_client(
+      system,
+      {order.incarnation, plane->make_proxy(to_network, to_network, head),
+       result.head.coordinator});
+  return result;
+}
+
 /// Sends this process's shares of run snapshots to the head, and restores its
 /// nodes when a run resumes. Must outlive the actors.
 class snapshot_endpoint {
@@ -184,8 +205,8 @@ public:
   /// weakly, because it must not outlive the actor system.
   void connect(const caf::actor& hub) { hub_ = hub.address(); }
 
-  void submit(snapshot_share x) {
-    auto bytes = serialize_share(std::move(x));
+  void submit(const run_snapshot& share) {
+    auto bytes = serialize_share(share);
     std::lock_guard lock{mutex_};
     if (auto hub = caf::actor_cast<caf::actor>(hub_))
       send_snapshot(hub, process_, std::move(bytes));
@@ -209,7 +230,7 @@ public:
       }
     };
     try {
-      snapshot_ = deserialize_share(bytes).state;
+      snapshot_ = deserialize_share(bytes);
       resumed_.emplace(snapshot_, plan, system)
         .restore_nodes(nodes, events, report);
     } catch (...) {
@@ -236,20 +257,20 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
   ensure_threads(settings.threads, settings.threads + 4);
   shutdown_watchdog leaving;
   plan.model->reserve(settings.threads);
-  real_compute compute{settings.threads};
-  file_state_store saved_states{order.states};
   snapshot_endpoint snapshots{process};
-  std::optional<distributed_snapshot> states; // outlives the actors
+  local_actors local{order.where.nodes_of(process), nullptr,
+                     std::bind_front(&snapshot_endpoint::submit, &snapshots),
+                     order.incarnation > 0};
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
-  caf::actor_system system{config};
-  if (events != nullptr)
-    states.emplace(
-      *events, plan, system,
-      local_actors{order.where.nodes_of(process), nullptr,
-                   std::bind_front(&snapshot_endpoint::submit, &snapshots)});
-  auto environment = make_node_environment(
-    plan, compute, states ? &*states : nullptr, saved_states);
+  real_process here{plan,
+                    config,
+                    settings.threads,
+                    std::move(local),
+                    events,
+                    nullptr,
+                    std::make_unique<file_state_store>(order.states)};
+  auto& system = here.system();
   return leaving.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
     std::shared_ptr<peer_connections> peers;
@@ -259,47 +280,30 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
         shortest_failure_timeout(plan));
     auto plane = std::make_shared<data_plane>(
       system, worker_data_plane_settings(plan, order, peers, over));
-    host_config own;
-    own.process = process;
-    std::map<node_id, caf::actor> receivers;
-    for (auto id : order.where.nodes_of(process)) {
-      auto config_of_node = plan.nodes[static_cast<size_t>(id)];
-      // After a restart, nodes must be readmitted to the ongoing run.
-      config_of_node.absent |= order.incarnation > 0;
-      auto handle = system.spawn<node>(environment, config_of_node);
-      own.nodes.push_back({id, handle});
-      own.out_neighbors.push_back(config_of_node.out_neighbors);
-      receivers[id] = handle;
-    }
-    auto nodes = own.nodes;
+    auto actors = here.spawn(peers_of(system, plan, order, plane));
+    const auto& nodes = actors.local_nodes();
     if (order.incarnation > 0)
       load_retained_states(nodes, order.states);
+    std::map<node_id, caf::actor> receivers;
+    for (const auto& [id, handle] : nodes)
+      receivers[id] = handle;
+    if (auto network = actors.adopt(actors.get().network))
+      receivers[to_network] = network;
+    host_config own;
+    own.process = process;
+    own.peer_tables = actors.peer_tables();
     own.hub = plane->make_proxy(to_host, to_hub, head);
-    own.coordinator = plane->make_proxy(to_host, to_coordinator, head);
-    own.evaluator = plane->make_proxy(to_host, to_evaluator, head);
-    if (plan.membership != nullptr)
-      own.membership = plane->make_proxy(to_host, to_membership, head);
-    if (!plan.training.network->is_ideal()) {
-      own.network = spawn_network_client(
-        system,
-        {order.incarnation, plane->make_proxy(to_network, to_network, head),
-         own.coordinator});
-      receivers[to_network] = own.network;
-    }
     own.on_over = [over](const run_over& x) { over->set(x); };
-    own.resolve_peer = [plane, where = order.where](node_id from, node_id to) {
-      return plane->make_proxy(from, to, where.process_of(to));
+    own.restore = [&, over, nodes](const std::string& bytes,
+                                   const std::function<void()>& on_success) {
+      snapshots.restore(bytes, plan, system, nodes, here.events(), over,
+                        on_success);
     };
-    own.restore
-      = [&, over, nodes = own.nodes, sink = environment->events](
-          const std::string& bytes, const std::function<void()>& on_success) {
-          snapshots.restore(bytes, plan, system, nodes, sink, over, on_success);
-        };
     snapshots.connect(own.hub);
     process_joined hello{process, getpid(), identity_of(plan)};
     auto to_hub_here = own.hub;
-    receivers[to_host]
-      = caf::actor_cast<caf::actor>(system.spawn(host, std::move(own)));
+    receivers[to_host] = actors.adopt(
+      caf::actor_cast<caf::actor>(system.spawn(host, std::move(own))));
     plane->start(receivers);
     if (order.streams >= 0)
       plane->take_streams_from(order.streams);
@@ -315,8 +319,6 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
     // the head is never restarted.
     if (!end.text.empty() && plan.membership != nullptr && order.network)
       save_retained_states(nodes, order.states);
-    for (const auto& [id, handle] : receivers)
-      caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
     return run_end{static_cast<exit_code>(end.code), end.text};
   });
 }
