@@ -117,14 +117,17 @@ private:
     return event < 0 ? head_ : find_shard(shard_by_node_, node, time);
   }
 
-  /// Returns the last event of `own` before a run snapshot; null if its process
-  /// was down, or was recording to another shard.
-  const sharded_snapshot::cut* cut_of(const shard_stream& own,
-                                      const sharded_snapshot& x) const {
-    auto cut = x.cuts.find(own.part->process);
-    auto has_cut = cut != x.cuts.end()
-                   && find_shard(shard_by_process_, cut->first, x.elapsed);
-    return has_cut ? &cut->second : nullptr;
+  /// Returns the part of a run snapshot that holds the last event of `own`
+  /// before it; null if its process was down, or was recording to another
+  /// shard.
+  const run_snapshot::process_state* cut_of(const shard_stream& own,
+                                            const run_snapshot& x) const {
+    auto process = own.part->process;
+    auto cut = std::ranges::lower_bound(x.processes, process, {},
+                                        &run_snapshot::process_state::process);
+    auto has_cut = cut != x.processes.end() && cut->process == process
+                   && find_shard(shard_by_process_, process, x.elapsed);
+    return has_cut ? &*cut : nullptr;
   }
 
   /// Returns the shard that holds the cause of the next event of `own`.
@@ -149,7 +152,7 @@ private:
   }
 
   /// Returns the run snapshot that the merge reaches next, or null.
-  sharded_snapshot* next_state() {
+  run_snapshot* next_state() {
     return states_passed_ < states_.size() ? &states_[states_passed_] : nullptr;
   }
 
@@ -160,7 +163,7 @@ private:
     if (!own.next || state == nullptr)
       return own.next.has_value();
     auto cut = cut_of(own, *state);
-    return cut != nullptr && own.next->sequence <= cut->event;
+    return cut != nullptr && own.next->sequence <= cut->position;
   }
 
   bool has_events_before_state() {
@@ -187,12 +190,13 @@ private:
   }
 
   /// Whether the shards hold all events before a run snapshot.
-  bool has_events_of(const sharded_snapshot& x) const {
+  bool has_events_of(const run_snapshot& x) const {
     return shards_.size() == shards_.front().part->processes + 1
-           && std::ranges::all_of(x.cuts, [&](const auto& cut) {
-                auto home = find_shard(shard_by_process_, cut.first, x.elapsed);
+           && std::ranges::all_of(x.processes, [&](const auto& cut) {
+                auto home
+                  = find_shard(shard_by_process_, cut.process, x.elapsed);
                 return home != nullptr
-                       && home->part->file.last() >= cut.second.event;
+                       && home->part->file.last() >= cut.position;
               });
   }
 
@@ -334,9 +338,9 @@ private:
   }
 
   /// Returns the mapping for a process's share of a run snapshot at time `now`.
-  shard_mapping mapping_of(const sharded_snapshot& x, size_t process,
+  shard_mapping mapping_of(const run_snapshot& x,
+                           const run_snapshot::process_state& cut,
                            int64_t now) {
-    const auto& cut = x.cuts.at(process);
     auto find = [this, &x](node_id node, int64_t event) {
       auto home = shard_of(node, event, x.elapsed);
       auto number
@@ -344,7 +348,7 @@ private:
       return number ? shard_mapping::place{*number, time_of(*number)}
                     : shard_mapping::place{};
     };
-    auto home = find_shard(shard_by_process_, process, x.elapsed);
+    auto home = find_shard(shard_by_process_, cut.process, x.elapsed);
     // Without events, only the cut relates the two clocks.
     if (home == nullptr || home->merged.empty())
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
@@ -362,8 +366,8 @@ private:
         continue;
       auto now = latest_.begin()[x.position - 1];
       std::map<size_t, shard_mapping> counts;
-      for (const auto& [process, cut] : x.cuts)
-        counts[process] = mapping_of(x, process, now);
+      for (const auto& cut : x.processes)
+        counts[cut.process] = mapping_of(x, cut, now);
       run_snapshot state;
       try {
         state = assemble_snapshot(x, head_->part->file, counts, now, before);
@@ -373,7 +377,7 @@ private:
         continue;
       }
       before = x.number;
-      if (x.latest) {
+      if (!x.run.empty()) { // from the snapshot file
         add_snapshot_reference(writer_, state, report_.snapshots_left_out);
         latest_snapshot_ = std::move(state);
       } else {
@@ -496,7 +500,7 @@ private:
   std::map<size_t, shard_stream*> shard_by_process_;
   /// Null if the head's shard is missing.
   shard_stream* head_ = nullptr;
-  std::vector<sharded_snapshot> states_;
+  std::vector<run_snapshot> states_;
   std::optional<run_snapshot> latest_snapshot_;
   int64_t last_state_position_ = 0;
   int64_t lost_causes_ = 0;

@@ -5,7 +5,6 @@
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <ATen/ops/full.h>
@@ -163,59 +162,49 @@ private:
 
 /// Reads a run snapshot as the head stored it, with all observations since
 /// snapshot number `after`.
-run_snapshot read_shares(const sharded_snapshot& x, recording_file& head,
+run_snapshot read_shares(const run_snapshot& x, recording_file& head,
                          int64_t after) {
-  auto result = x.latest.value_or(run_snapshot{});
+  auto result = x.run.empty() ? run_snapshot{} : x;
   query rows{head, "SELECT id FROM snapshot WHERE (kind = 'observed' AND epoch "
                    "> ? AND epoch <= ?) OR (kind IN ('run', 'process', 'node') "
                    "AND epoch = ?) ORDER BY id"};
   rows.bind(after).bind(x.number).bind(x.number);
-  while (rows.next()) {
-    auto row = read_snapshot(head, rows.integer(0).value_or(0));
-    if (row.kind == run_state_kind::observed)
-      result.observed.push_back(std::move(row.bytes));
-    else if (row.kind == run_state_kind::run)
-      result.run = std::move(row.bytes);
-    else if (row.kind == run_state_kind::process)
-      result.processes.push_back({static_cast<size_t>(row.node), row.sequence,
-                                  row.step, std::move(row.bytes)});
-    else
-      result.nodes.push_back(std::move(row.bytes));
-  }
+  read_snapshot_rows(head, rows, result);
   return result;
 }
 
 } // namespace
 
-std::vector<sharded_snapshot>
+std::vector<run_snapshot>
 find_sharded_snapshots(recording_file& head,
                        std::optional<run_snapshot> latest) {
-  std::vector<sharded_snapshot> result;
-  sharded_snapshot next;
+  std::vector<run_snapshot> result;
+  run_snapshot next;
   query rows{head, "SELECT kind, epoch, node, sequence, step FROM snapshot "
                    "WHERE kind IN ('run', 'process', 'node') AND epoch > 0 "
                    "ORDER BY id"};
   while (rows.next()) {
     auto kind = rows.text(0);
     auto column = [&](int i) { return rows.integer(i).value_or(0); };
-    if (kind == run_state_kind::run)
-      next = {column(1), column(4), {}};
-    else if (kind == run_state_kind::process)
-      next.cuts[static_cast<size_t>(column(2))] = {column(3), column(4)};
-    else if (column(2) + 1 == std::ssize(head.nodes())) // the final row
+    if (kind == run_state_kind::run) {
+      next = {};
+      next.number = column(1);
+      next.elapsed = column(4);
+    } else if (kind == run_state_kind::process) {
+      next.processes.push_back(
+        {static_cast<size_t>(column(2)), column(3), column(4), {}});
+    } else if (column(2) + 1 == std::ssize(head.nodes())) { // the final row
       result.push_back(next);
+    }
   }
   if (latest) {
-    next = {latest->number, latest->elapsed, {}};
-    for (const auto& x : latest->processes)
-      next.cuts[x.process] = {x.position, x.time};
-    next.latest = std::move(latest);
-    result.push_back(std::move(next));
+    latest->position = 0;
+    result.push_back(std::move(*latest));
   }
   return result;
 }
 
-run_snapshot assemble_snapshot(const sharded_snapshot& x, recording_file& head,
+run_snapshot assemble_snapshot(const run_snapshot& x, recording_file& head,
                                const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after) {
   auto shares = read_shares(x, head, after);

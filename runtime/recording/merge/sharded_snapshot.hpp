@@ -11,28 +11,11 @@
 
 namespace caps {
 
-/// A run snapshot of a multi-process run, as stored in the head's shard.
-struct sharded_snapshot {
-  /// The last event of a process before the snapshot, in its own shard.
-  struct cut {
-    int64_t event = 0;
-    int64_t time = 0;
-  };
-
-  int64_t number = 0;
-  /// The head's elapsed time in nanoseconds.
-  int64_t elapsed = 0;
-  /// By process index, without the processes that were down.
-  std::map<size_t, cut> cuts;
-  /// The position in the merged recording; 0 until known.
-  int64_t position = 0;
-  /// The states, if they are in the shard's snapshot file instead of its rows.
-  std::optional<run_snapshot> latest{};
-};
-
 /// Returns the complete run snapshots that the head has taken, oldest first.
+/// Those in the shard's rows lack their states, which `assemble_snapshot`
+/// reads. Each `position` is 0, for the caller to set.
 /// @param latest the content of the shard's snapshot file, if it is among them
-std::vector<sharded_snapshot>
+std::vector<run_snapshot>
 find_sharded_snapshots(recording_file& head,
                        std::optional<run_snapshot> latest);
 
@@ -52,11 +35,11 @@ struct shard_mapping {
 };
 
 /// Reads a run snapshot and translates it to the merged recording.
-/// @param counts one mapping for each process in `x.cuts`
+/// @param counts one mapping for each process in `x.processes`
 /// @param now elapsed time in nanoseconds at the snapshot's position
 /// @param after number of the previous run snapshot, or 0; the result includes
 ///   all observations since then
-run_snapshot assemble_snapshot(const sharded_snapshot& x, recording_file& head,
+run_snapshot assemble_snapshot(const run_snapshot& x, recording_file& head,
                                const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after);
 

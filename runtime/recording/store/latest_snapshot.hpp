@@ -10,9 +10,10 @@
 #include <string>
 
 // A recording is append-only, so run snapshots that exceed its budget go to a
-// file next to it, where each one replaces the previous. The file holds a
-// digest followed by the serialized states. The recording keeps each snapshot's
-// observations and a reference row with the digest and the size of each state.
+// safetensors file next to it (see `to_tensor_file`), where each one replaces
+// the previous. The recording keeps each snapshot's observations and a
+// reference row with the size and digest of its states. The file's metadata
+// repeats the digest.
 
 namespace caps {
 

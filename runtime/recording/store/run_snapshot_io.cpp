@@ -1,17 +1,11 @@
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
-#include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 
 namespace caps {
 
 namespace {
-
-/// Reads the snapshot whose id is the first column of `row`.
-std::string bytes_of_row(recording_file& file, query& row) {
-  return read_snapshot(file, row.integer(0).value_or(0)).bytes;
-}
 
 std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
                                             int64_t after) {
@@ -31,14 +25,10 @@ std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
 run_snapshot read_stored_states(recording_file& file, int64_t position) {
   run_snapshot result;
   result.position = position;
-  query parts{file, "SELECT id, kind FROM snapshot WHERE sequence = ? AND "
-                    "kind IN ('run', 'node') ORDER BY id"};
-  parts.bind(position);
-  while (parts.next())
-    if (parts.text(1) == run_state_kind::run)
-      result.run = bytes_of_row(file, parts);
-    else
-      result.nodes.push_back(bytes_of_row(file, parts));
+  query ids{file, "SELECT id FROM snapshot WHERE sequence = ? AND kind IN "
+                  "('run', 'node') ORDER BY id"};
+  ids.bind(position);
+  read_snapshot_rows(file, ids, result);
   return result;
 }
 
@@ -63,6 +53,21 @@ void write_run_snapshot(recording_writer& to, const run_snapshot& x,
     add(x.position, i, 0, run_state_kind::node, x.nodes[i]);
 }
 
+void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
+  while (ids.next()) {
+    auto row = read_snapshot(file, ids.integer(0).value_or(0));
+    if (row.kind == run_state_kind::observed)
+      to.observed.push_back(std::move(row.bytes));
+    else if (row.kind == run_state_kind::run)
+      to.run = std::move(row.bytes);
+    else if (row.kind == run_state_kind::process)
+      to.processes.push_back({static_cast<size_t>(row.node), row.sequence,
+                              row.step, std::move(row.bytes)});
+    else
+      to.nodes.push_back(std::move(row.bytes));
+  }
+}
+
 std::optional<run_snapshot> run_snapshot_before(recording_file& file,
                                                 int64_t event, int64_t after) {
   if (file.meta("state_format") != run_state_format)
@@ -76,8 +81,7 @@ std::optional<run_snapshot> run_snapshot_before(recording_file& file,
   query observed{file, "SELECT id FROM snapshot WHERE kind = ? AND "
                        "sequence <= ? ORDER BY id"};
   observed.bind(run_state_kind::observed).bind(result->position);
-  while (observed.next())
-    result->observed.push_back(bytes_of_row(file, observed));
+  read_snapshot_rows(file, observed, *result);
   return result;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_snapshot.hpp"
+#include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 
@@ -12,7 +13,7 @@ namespace caps {
 /// Version of the serialized run states, stored as `state_format` in `meta`.
 /// States of another version are ignored: the run is re-executed from its
 /// start.
-inline constexpr auto run_state_format = "3";
+inline constexpr auto run_state_format = "4";
 
 /// The kinds and the encoding of the `snapshot` rows that make up a
 /// `run_snapshot`.
@@ -36,6 +37,11 @@ inline constexpr std::string_view run_state_encoding = "safetensors";
 /// @param left_out number of node snapshots skipped so far
 void write_run_snapshot(recording_writer& to, const run_snapshot& x,
                         int64_t left_out);
+
+/// Adds rows that `write_run_snapshot` has written to a snapshot.
+/// @param ids yields the row ids in ascending order
+/// @throws data_error if a row is corrupt
+void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to);
 
 /// Reads the last run snapshot strictly between events `after` and `event`,
 /// from the recording or its snapshot file. Returns `nullopt` if there is none.
