@@ -24,7 +24,6 @@ caps_sources(engine GROUP engine
   real_run.cpp
   resumed_run.cpp
   run_archive.cpp
-  run_estimate.cpp
   scenario_change.cpp
   sim_snapshotter.cpp
   snapshot_share.cpp

@@ -13,9 +13,7 @@ caps_sources(run GROUP run
   shard_merging.cpp
   validate_scenario.cpp)
 
-caps_sources(run GROUP estimate
-  resource_estimate.cpp
-  step_probe.cpp)
+caps_sources(run GROUP estimate resource_estimate.cpp)
 
 caps_sources(run GROUP failover
   elected_run.cpp

@@ -72,10 +72,9 @@ execution::execution(const run_plan& plan, run_settings& settings,
                      size_t processes, std::optional<hosts_file> hosts)
   : plan_(plan), settings_(settings), hosts_(std::move(hosts)) {
   settings.processes = hosts_ ? hosts_->all().size() : processes;
-  if (auto warning = skipped_run_snapshots(plan))
+  if (auto warning
+      = check_memory(plan, hosts_ ? std::nullopt : std::optional{processes}))
     warnings_.push_back(*warning);
-  if (!hosts_)
-    require_memory(plan, processes);
   if (hosts_) {
     check_placement(plan, *hosts_);
     if (auto text = transfer_timeout_warning(plan))
@@ -146,7 +145,7 @@ exit_code run_launched_worker(const run_plan& plan,
   auto nodes = order.where.nodes_of(order.process);
   // The head does not know this host's memory.
   if (order.network && !nodes.empty())
-    require_memory(plan, 1, nodes);
+    check_host_memory(plan, nodes);
   for (const auto& x : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", order.process, x);
   auto recording = make_shard_recorder(plan, order);

@@ -97,8 +97,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
     if (!options.quiet)
       print_diagnostic("warning: {}\n", text);
   };
-  require_memory(plan, 1);
-  if (auto text = skipped_run_snapshots(plan))
+  if (auto text = check_memory(plan, 1))
     warn(*text);
   if (at == latest && at < options.at)
     warn(fmt::format("--at {}: forking after event {} instead, so that all "

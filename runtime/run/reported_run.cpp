@@ -9,7 +9,6 @@
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/metric_probe.hpp"
-#include "runtime/engine/run_estimate.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
@@ -232,7 +231,7 @@ recorder_options recording_options(const run_plan& plan) {
   result.snapshots = intervals_of(plan).snapshots;
   result.snapshot_steps = plan.scenario.recording_steps;
   result.budget = plan.scenario.recording_budget;
-  result.takes_run_snapshots = !skipped_run_snapshots(plan);
+  result.takes_run_snapshots = !skips_run_snapshots(plan);
   return result;
 }
 

@@ -1,18 +1,21 @@
 #include "runtime/run/resource_estimate.hpp"
 
+#include "actors/node/initial_weights.hpp"
+#include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
+#include "models/tensor/threads.hpp"
 #include "models/training/state_size.hpp"
 #include "runtime/engine/intervals.hpp"
-#include "runtime/engine/run_estimate.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
-#include "runtime/run/step_probe.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
+#include <future>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -36,6 +39,29 @@ constexpr double snapshot_compression_ratio = 0.65;
 
 /// The estimate may be this much too high before a run is refused.
 constexpr double refusal_margin = 1.1;
+
+// -- work ---------------------------------------------------------------------
+
+/// Expected local steps of all clients in a federated run.
+double steps_of_clients(const run_plan& plan, const federated_rounds& rounds) {
+  const auto& e = plan.training;
+  double sum = 0;
+  for (const auto& shard : plan.node_shards) {
+    auto batches
+      = sampler{shard, e.sampling, random_stream{0}}.steps_per_epoch();
+    sum += static_cast<double>(
+      rounds.local_steps_of((batches - 1) / e.accumulation_steps + 1));
+  }
+  auto clients = plan.scenario.nodes;
+  return sum / static_cast<double>(clients)
+         * static_cast<double>(rounds.uploads_of(clients))
+         * static_cast<double>(e.length());
+}
+
+double bytes_of(const run_plan& plan, int64_t numel) {
+  return static_cast<double>(numel)
+         * static_cast<double>(plan.training.options.dtype().itemsize());
+}
 
 /// Number of evaluations per model, including the final one.
 int64_t evaluation_count(const run_plan& plan) {
@@ -184,7 +210,7 @@ double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
                     1.0, rounds);
 }
 
-bool skips_run_snapshots(const run_plan& plan, const memory_cost& state) {
+bool run_snapshots_too_large(const run_plan& plan, const memory_cost& state) {
   return !intervals_of(plan).snapshots.is_required
          && run_snapshot_bytes(plan, state)
               > static_cast<double>(memory_limit_bytes()) / 8
@@ -192,7 +218,8 @@ bool skips_run_snapshots(const run_plan& plan, const memory_cost& state) {
 }
 
 double run_snapshots(const run_plan& plan, const memory_cost& state) {
-  return skips_run_snapshots(plan, state) ? 0 : due_run_snapshots(plan, state);
+  return run_snapshots_too_large(plan, state) ? 0
+                                              : due_run_snapshots(plan, state);
 }
 
 /// The raw size of the parameter snapshots in the recording.
@@ -365,6 +392,119 @@ memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
           .outputs = output_memory(plan, state)};
 }
 
+/// Throws `input_error` if `x` exceeds the memory of `processes` processes.
+/// @param nodes the number of nodes that `state` sums over
+void refuse_excess(const run_plan& plan, const memory_items& x,
+                   const memory_cost& state, size_t nodes, size_t processes) {
+  auto limit = static_cast<double>(memory_limit_bytes(processes));
+  if (x.total() <= refusal_margin * limit)
+    return;
+  throw input_error(fmt::format(
+    "the run needs about {} of memory, but this machine allows {}: {} nodes "
+    "hold {:.0f} copies of a {} model ({}), messages in flight take {}, "
+    "evaluation and recording {}, and the program and data {}; use fewer "
+    "nodes, a smaller model or more hosts",
+    human_bytes(x.total()), human_bytes(limit), nodes, state.resident,
+    human_bytes(vector_bytes(plan)), human_bytes(x.nodes),
+    human_bytes(x.transport), human_bytes(x.outputs), human_bytes(x.program)));
+}
+
+// -- measurement of the task --------------------------------------------------
+
+/// What one compute thread needs for a run's task.
+struct step_profile {
+  double gradient_seconds = 0;
+  double seconds_per_evaluated_sample = 0;
+  /// Memory for activations, other temporaries and a Python worker, in bytes.
+  double working_bytes = 0;
+  /// The libraries of the Python workers, which all of them share.
+  double library_bytes = 0;
+};
+
+/// Time budget of a measurement, unless a single call takes longer.
+constexpr std::chrono::milliseconds measuring_time{100};
+
+/// Returns the mean seconds per call of `f`, after one warm-up call.
+template <class F>
+double mean_seconds_of(F f) {
+  using clock = std::chrono::steady_clock;
+  auto start = clock::now();
+  f();
+  auto seconds = [](clock::duration x) {
+    return std::chrono::duration<double>{x}.count();
+  };
+  auto first = clock::now() - start;
+  if (first > measuring_time)
+    return seconds(first);
+  int64_t calls = 0;
+  start = clock::now();
+  while (clock::now() - start < measuring_time) {
+    f();
+    ++calls;
+  }
+  return seconds(clock::now() - start) / static_cast<double>(calls);
+}
+
+std::vector<int64_t> first_samples(const shards& all, int64_t batch) {
+  auto largest = std::ranges::max_element(
+    all, {}, [](const auto& xs) { return xs.size(); });
+  std::vector<int64_t> result{largest->begin(), largest->end()};
+  if (batch > 0 && batch < std::ssize(result))
+    result.resize(static_cast<size_t>(batch));
+  return result;
+}
+
+/// Planning has started one worker, if the task needs any.
+void add_python_worker(step_profile& x) {
+  for (auto pid : own_process_tree()) {
+    if (pid == getpid())
+      continue;
+    auto libraries = static_cast<double>(resident_memory_of(pid).file);
+    x.working_bytes += static_cast<double>(peak_memory_bytes(pid)) - libraries;
+    x.library_bytes = std::max(x.library_bytes, libraries);
+  }
+}
+
+step_profile measure_step(const run_plan& plan) {
+  const auto& e = plan.training;
+  step_profile result;
+  auto start = initial_weights{}.of(e, 0);
+  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
+  auto indices = first_samples(plan.node_shards, plan.scenario.batch_size);
+  auto probe = probe_data(plan.data);
+  for (auto& i : indices)
+    i %= probe->size();
+  // The allocator keeps freed memory, so the growth equals the peak.
+  auto before = resident_memory_of(getpid()).anonymous;
+  result.gradient_seconds = mean_seconds_of(
+    [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
+  const auto& tested = plan.data.test ? *plan.data.test : *probe;
+  std::vector<int64_t> chunk(static_cast<size_t>(
+    std::min(plan.scenario.evaluation_batch_size, tested.size())));
+  std::iota(chunk.begin(), chunk.end(), 0);
+  result.seconds_per_evaluated_sample
+    = mean_seconds_of([&] {
+        plan.model->evaluate(tensors.weights, tensors.buffers, tested, chunk,
+                             1);
+      })
+      / static_cast<double>(chunk.size());
+  result.working_bytes = static_cast<double>(
+    std::max<int64_t>(0, resident_memory_of(getpid()).anonymous - before));
+  add_python_worker(result);
+  return result;
+}
+
+/// Computes and measures a few gradients and evaluations on one thread.
+step_profile probe_step(const run_plan& plan) {
+  // Like a compute thread, a new one cannot reuse what loading has freed.
+  return std::async(std::launch::async,
+                    [&] {
+                      init_math_threads();
+                      return measure_step(plan);
+                    })
+    .get();
+}
+
 // -- time ---------------------------------------------------------------------
 
 double wall_seconds(const run_plan& plan, const step_profile& step,
@@ -390,6 +530,49 @@ double wall_seconds(const run_plan& plan, const step_profile& step,
 
 } // namespace
 
+double vector_bytes(const run_plan& plan) {
+  return bytes_of(plan, plan.model->layout().numel());
+}
+
+double weights_bytes(const run_plan& plan) {
+  auto is_federated = plan.training.unit == progress_unit::round;
+  return static_cast<double>(is_federated ? 1 : plan.nodes.size())
+         * vector_bytes(plan);
+}
+
+int64_t steps_per_node(const run_plan& plan) {
+  return plan.training.steps_total();
+}
+
+double steps_of_all(const run_plan& plan) {
+  if (auto rounds = plan.training.protocol->servers().rounds)
+    return steps_of_clients(plan, *rounds);
+  return static_cast<double>(steps_per_node(plan) * plan.scenario.nodes);
+}
+
+traffic traffic_of(const run_plan& plan) {
+  auto added = plan.training.averages_buffers
+                 ? bytes_of(plan, plan.model->layout().buffer_numel())
+                 : 0;
+  traffic result;
+  for (const auto& node : plan.nodes) {
+    auto cost
+      = plan.scenario.protocol.factory()->cost(setting_of(plan, node, 0));
+    result.messages_per_round += cost.messages;
+    result.bytes_per_round += cost.vectors * vector_bytes(plan)
+                              + cost.buffers.value_or(cost.messages) * added;
+    result.steps_per_round = cost.steps;
+  }
+  // An incomplete last round of local steps sends as much as a complete one.
+  auto local = plan.scenario.protocol.factory()->local_steps();
+  auto steps = (steps_per_node(plan) + local - 1) / local * local;
+  auto rounds
+    = static_cast<double>(steps) / static_cast<double>(result.steps_per_round);
+  result.messages = rounds * result.messages_per_round;
+  result.bytes = rounds * result.bytes_per_round;
+  return result;
+}
+
 resource_estimate estimate_resources(const run_plan& plan, size_t threads,
                                      size_t processes) {
   threads = std::max<size_t>(1, threads);
@@ -405,35 +588,31 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
           .wall_seconds = wall_seconds(plan, step, threads)};
 }
 
-void require_memory(const run_plan& plan, size_t processes,
-                    std::span<const node_id> nodes) {
-  auto state = memory_of_nodes(plan, nodes);
-  auto x = nodes.empty() ? memory_of_run(plan, state, processes)
-                         : memory_items{resident_bytes(),
-                                        state.resident * vector_bytes(plan)};
-  auto limit = static_cast<double>(memory_limit_bytes(processes));
-  if (x.total() <= refusal_margin * limit)
-    return;
-  throw input_error(fmt::format(
-    "the run needs about {} of memory, but this machine allows {}: {} nodes "
-    "hold {:.0f} copies of a {} model ({}), messages in flight take {}, "
-    "evaluation and recording {}, and the program and data {}; use fewer "
-    "nodes, a smaller model or more hosts",
-    human_bytes(x.total()), human_bytes(limit),
-    nodes.empty() ? plan.nodes.size() : nodes.size(), state.resident,
-    human_bytes(vector_bytes(plan)), human_bytes(x.nodes),
-    human_bytes(x.transport), human_bytes(x.outputs), human_bytes(x.program)));
-}
-
-std::optional<std::string> skipped_run_snapshots(const run_plan& plan) {
+std::optional<std::string> check_memory(const run_plan& plan,
+                                        std::optional<size_t> processes) {
   auto state = memory_of_nodes(plan);
-  if (!skips_run_snapshots(plan, state))
+  if (processes)
+    refuse_excess(plan, memory_of_run(plan, state, *processes), state,
+                  plan.nodes.size(), *processes);
+  if (!run_snapshots_too_large(plan, state))
     return std::nullopt;
   return fmt::format(
     "run snapshots are off, because each would take about {} of memory, so "
     "'resume' and 'fork' will recompute the run from its start; to take them "
     "anyway, set recording.snapshot_every_steps",
     human_bytes(run_snapshot_bytes(plan, state)));
+}
+
+void check_host_memory(const run_plan& plan, std::span<const node_id> nodes) {
+  auto state = memory_of_nodes(plan, nodes);
+  refuse_excess(
+    plan,
+    {.program = resident_bytes(), .nodes = state.resident * vector_bytes(plan)},
+    state, nodes.size(), 1);
+}
+
+bool skips_run_snapshots(const run_plan& plan) {
+  return run_snapshots_too_large(plan, memory_of_nodes(plan));
 }
 
 } // namespace caps

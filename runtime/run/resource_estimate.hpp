@@ -7,10 +7,36 @@
 #include <span>
 #include <string>
 
-// Predicts the memory, disk space and time of a run. The vectors that nodes
-// hold follow from `protocol_factory::memory`; the task is measured.
+// Predicts the traffic, memory, disk space and time of a run. Protocols declare
+// what their nodes send and hold (`protocol_factory::cost` and `memory`); the
+// task is measured.
 
 namespace caps {
+
+/// Total communication volume, according to the protocol's cost model.
+struct traffic {
+  double messages_per_round = 0;
+  double bytes_per_round = 0;
+  int64_t steps_per_round = 1;
+  /// Totals for the whole run.
+  double messages = 0;
+  double bytes = 0;
+};
+
+traffic traffic_of(const run_plan& plan);
+
+/// Size of one parameter vector in bytes.
+double vector_bytes(const run_plan& plan);
+
+/// Total size of all nodes' weight files in bytes.
+double weights_bytes(const run_plan& plan);
+
+/// Gradient computations per node; rounds in a federated run.
+int64_t steps_per_node(const run_plan& plan);
+
+/// Gradient computations of all nodes; the expected number with client
+/// sampling.
+double steps_of_all(const run_plan& plan);
 
 /// A run's resource usage on this machine, without other load.
 struct resource_estimate {
@@ -31,13 +57,19 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
 
 /// Refuses a run that cannot fit into the memory of this machine. It computes
 /// no gradient and thus ignores activations.
-/// @param nodes the nodes of this worker process; empty for the whole run
+/// @param processes the processes on this machine; `nullopt` for a run on
+///   several hosts, each of which calls `check_host_memory`
+/// @returns a warning if `skips_run_snapshots`
 /// @throws input_error with the sizes of the main items
-void require_memory(const run_plan& plan, size_t processes,
-                    std::span<const node_id> nodes = {});
+[[nodiscard]] std::optional<std::string>
+check_memory(const run_plan& plan, std::optional<size_t> processes);
 
-/// Returns a warning if the run must go without its default run snapshots,
-/// because each would occupy more than an eighth of the memory.
-std::optional<std::string> skipped_run_snapshots(const run_plan& plan);
+/// Like `check_memory`, for the `nodes` that this host runs.
+/// @pre `nodes` is not empty
+void check_host_memory(const run_plan& plan, std::span<const node_id> nodes);
+
+/// Whether the run must go without its default run snapshots, because each
+/// would occupy more than an eighth of the memory.
+bool skips_run_snapshots(const run_plan& plan);
 
 } // namespace caps

@@ -9,7 +9,6 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/node_data.hpp"
-#include "runtime/engine/run_estimate.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -398,9 +397,8 @@ exit_code validate_scenario(const run_options& options,
   setup.end();
   if (hosts)
     check_placement(plan, *hosts);
-  else
-    require_memory(plan, options.processes);
-  if (auto warning = skipped_run_snapshots(plan))
+  if (auto warning = check_memory(
+        plan, hosts ? std::nullopt : std::optional{options.processes}))
     warnings.push_back(*warning);
   // The estimate computes a gradient, which can still reject the scenario.
   auto costs

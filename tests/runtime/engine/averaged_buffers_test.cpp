@@ -6,7 +6,7 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/run.hpp"
-#include "runtime/engine/run_estimate.hpp"
+#include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <ATen/ops/equal.h>

@@ -6,7 +6,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/errors.hpp"
-#include "runtime/engine/run_estimate.hpp"
+#include "runtime/run/resource_estimate.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 #include <ATen/ops/equal.h>
