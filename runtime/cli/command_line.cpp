@@ -2,13 +2,13 @@
 
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/os/python_command.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <iostream>
 
 namespace caps {
 
@@ -105,9 +105,9 @@ std::optional<int> command_line::parse(std::vector<std::string> arguments) {
   } catch (const CLI::Success& e) {
     return app_.exit(e);
   } catch (const CLI::ParseError& e) {
-    std::cerr << "error: " << e.what() << "; see caps_runtime --help\n";
+    print_diagnostic("error: {}; see caps_runtime --help\n", e.what());
   } catch (const input_error& e) {
-    std::cerr << "error: " << e.what() << '\n';
+    print_diagnostic("error: {}\n", e.what());
   }
   return static_cast<int>(exit_code::bad_input);
 }

@@ -3,12 +3,12 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/exception_message.hpp"
 #include "models/tensor/threads.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <exception>
 #include <filesystem>
 #include <future>
@@ -35,7 +35,7 @@ namespace {
   } catch (const std::exception& e) {
     why = message_of(e);
   } catch (...) {}
-  std::fputs(("error: " + why + "\n").c_str(), stderr);
+  print_diagnostic("error: {}\n", why);
   ::_exit(static_cast<int>(exit_code::failure));
 }
 

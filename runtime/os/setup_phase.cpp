@@ -1,10 +1,9 @@
 #include "runtime/os/setup_phase.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
-
-#include <cstdio>
 
 #include <unistd.h>
 
@@ -98,7 +97,7 @@ void setup_phase::exit_if_interrupted(clock::time_point now) {
   if (now - *asked_ < setup_interrupt_grace || active_run_count > 0)
     return;
   clear_line();
-  std::fputs("error: interrupted\n", stderr);
+  print_diagnostic("error: interrupted\n");
   ::_exit(static_cast<int>(exit_code::interrupted));
 }
 
@@ -116,13 +115,12 @@ void setup_phase::show(clock::time_point now) {
     text += "\n";
     due_ *= 2;
   }
-  std::fputs(text.c_str(), stderr);
-  std::fflush(stderr);
+  print_diagnostic("{}", text);
 }
 
 void setup_phase::clear_line() {
   if (line_shown_)
-    std::fputs("\r\x1b[K", stderr);
+    print_diagnostic("\r\x1b[K");
   line_shown_ = false;
 }
 

@@ -1,5 +1,7 @@
 #include "runtime/os/shutdown_watchdog.hpp"
 
+#include "runtime/os/standard_streams.hpp"
+
 #include <fmt/format.h>
 
 #include <cstdio>
@@ -42,7 +44,7 @@ void shutdown_watchdog::watch() {
                           std::chrono::duration<double>{limit_}.count());
   if (!pending_exit_->text.empty())
     text = fmt::format("error: {}\n{}", pending_exit_->text, text);
-  std::fputs(text.c_str(), stderr);
+  print_diagnostic("{}", text);
   std::fflush(stdout);
   ::_exit(static_cast<int>(pending_exit_->code));
 }

@@ -17,7 +17,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <cstdio>
 #include <future>
 #include <mutex>
 #include <thread>
@@ -33,10 +32,6 @@ using namespace std::chrono_literals;
 
 constexpr auto campaign_interval = 250ms;
 constexpr auto lease_check_interval = 50ms;
-
-void print_line(const std::string& text) {
-  std::fputs((text + "\n").c_str(), stderr);
-}
 
 /// Rejects what would otherwise fail only after an election or a failover. Also
 /// lets `load_run` re-execute the program before it holds a lease.
@@ -66,7 +61,7 @@ void await_election(leader_election& election, bool quiet) {
       state = fmt::format("warning: {}", e.what());
     }
     if (std::exchange(reported, state) != state && !quiet)
-      print_line(state);
+      print_diagnostic("{}\n", state);
   }
 }
 
@@ -121,9 +116,9 @@ private:
   }
 
   [[noreturn]] void step_down() const {
-    print_line(fmt::format("error: term {} has ended: this head lost its lease "
-                           "in etcd; another candidate can resume the run",
-                           term()));
+    print_diagnostic("error: term {} has ended: this head lost its lease "
+                     "in etcd; another candidate can resume the run\n",
+                     term());
     ::_exit(static_cast<int>(exit_code::lost));
   }
 
@@ -159,8 +154,8 @@ private:
     sync_file_system(folder);
     leader_.commit({leader_.term(), outcome});
     if (!options_.quiet && !outcome)
-      print_line(
-        fmt::format("term {}: committed {}", leader_.term(), folder.string()));
+      print_diagnostic("term {}: committed {}\n", leader_.term(),
+                       folder.string());
   }
 
   const leadership& leader_;
@@ -200,7 +195,7 @@ exit_code lead(const leadership& leader, int64_t previous_term,
                                   "--out",
                                   own.out.string()));
   if (!options.quiet)
-    print_line(fmt::format("term {}: elected as the head", leader.term()));
+    print_diagnostic("term {}: elected as the head\n", leader.term());
   auto code
     = previous_term == 0
         ? run_scenario(own, known)
@@ -233,9 +228,9 @@ exit_code run_as_candidate(const candidate_options& options,
     return lead(leader, last.term, options, known);
   link_final_term(options.out, last.term);
   if (!options.quiet)
-    print_line(fmt::format("the run has finished with exit code {}; results "
-                           "in {}",
-                           static_cast<int>(*last.outcome), folder.string()));
+    print_diagnostic("the run has finished with exit code {}; results "
+                     "in {}\n",
+                     static_cast<int>(*last.outcome), folder.string());
   return *last.outcome;
 }
 

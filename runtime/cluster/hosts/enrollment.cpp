@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/dial.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
@@ -30,9 +31,8 @@ std::optional<enrollment> redeem_at_head(const host_service_settings& settings,
                     std::chrono::steady_clock::now() + 10s);
     } catch (const retryable_error&) {
       if (first)
-        std::cerr << fmt::format(
-          "waiting for a head at {} to enroll this host\n",
-          settings.head.text());
+        print_diagnostic("waiting for a head at {} to enroll this host\n",
+                         settings.head.text());
       std::this_thread::sleep_for(1s);
     }
   }
@@ -67,14 +67,14 @@ void enroll_this_host(const host_service_settings& settings,
   } catch (const error& e) {
     if (!enrolled)
       throw;
-    std::cerr << fmt::format("warning: {}; keeping the identity in {}\n",
-                             e.what(), folder.string());
+    print_diagnostic("warning: {}; keeping the identity in {}\n", e.what(),
+                     folder.string());
   }
   if (!issued)
     return;
   store_identity(folder, issued->authority, issued->certificate, key.get());
-  std::cerr << fmt::format("{}: enrolled as host {}\n", folder.string(),
-                           load_identity(folder).subject.name);
+  print_diagnostic("{}: enrolled as host {}\n", folder.string(),
+                   load_identity(folder).subject.name);
 }
 
 } // namespace caps

@@ -10,6 +10,7 @@
 #include "runtime/cluster/election/leader_watch.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/os/scratch_directory.hpp"
+#include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"
 
@@ -20,7 +21,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cstdio>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -42,10 +42,6 @@ constexpr auto session_poll_interval = 100ms;
 
 /// With `--once`: how long to wait for a head after a session that had no run.
 constexpr std::chrono::nanoseconds head_reconnect_timeout = 1min;
-
-void log_host_message(const std::string& text) {
-  std::fputs((text + "\n").c_str(), stderr);
-}
 
 /// Run IDs become part of file names.
 const std::string& checked_run_id(const std::string& run) {
@@ -142,7 +138,7 @@ public:
 
 private:
   void log(const std::string& text) const {
-    log_host_message(fmt::format("host {}: {}", own_.subject.name, text));
+    print_diagnostic("host {}: {}\n", own_.subject.name, text);
   }
 
   static void warn_on_error(const char* prefix,
@@ -150,7 +146,7 @@ private:
     try {
       f();
     } catch (const error& e) {
-      log_host_message(fmt::format("warning: {}{}", prefix, e.what()));
+      print_diagnostic("warning: {}{}\n", prefix, e.what());
     }
   }
 
@@ -201,8 +197,8 @@ public:
                      : clock::now() + connect_timeout;
     while (!interrupted(settings_) && find_head()) {
       if (last_error.empty())
-        log_host_message(
-          last_error = fmt::format("host {}: waiting for a head at {}",
+        print_diagnostic("{}\n", last_error = fmt::format(
+                                   "host {}: waiting for a head at {}",
                                    own_.subject.name, settings_.head.text()));
       session_outcome outcome;
       try {
@@ -219,7 +215,7 @@ public:
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const postponed_error& e) {
         if (last_error != e.what())
-          log_host_message(last_error = e.what());
+          print_diagnostic("{}\n", last_error = e.what());
       } catch (const retryable_error&) {
         // Retry silently.
       } catch (const revoked_error&) {
@@ -227,7 +223,7 @@ public:
       } catch (const error& e) {
         auto text = fmt::format("warning: {}", e.what());
         if (last_error != text)
-          log_host_message(last_error = text);
+          print_diagnostic("{}\n", last_error = text);
       }
       if (clock::now() > give_up)
         throw error(
@@ -273,8 +269,8 @@ private:
     }
     auto place = dial(settings_.head, tls, {"", cluster_role::head}, request,
                       clock::now() + timeout);
-    log_host_message(fmt::format("host {}: joined {} at {}", own_.subject.name,
-                                 place.subject.name, settings_.head.text()));
+    print_diagnostic("host {}: joined {} at {}\n", own_.subject.name,
+                     place.subject.name, settings_.head.text());
     return place;
   }
 

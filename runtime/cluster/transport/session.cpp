@@ -4,6 +4,7 @@
 #include "runtime/cluster/transport/reconnector.hpp"
 #include "runtime/cluster/transport/route_selector.hpp"
 #include "runtime/cluster/transport/session_protocol.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -12,7 +13,6 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
-#include <cstdio>
 #include <deque>
 #include <system_error>
 #include <utility>
@@ -363,9 +363,8 @@ private:
   }
 
   void log(std::string_view severity, std::string_view text) const {
-    auto line = fmt::format("{}: session with host {}: {}\n", severity,
-                            settings_.peer, text);
-    std::fputs(line.c_str(), stderr);
+    print_diagnostic("{}: session with host {}: {}\n", severity, settings_.peer,
+                     text);
   }
 
   plain_stream application_;

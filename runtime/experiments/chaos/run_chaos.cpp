@@ -10,8 +10,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cstdio>
-
 #include <unistd.h>
 
 namespace caps {
@@ -39,7 +37,7 @@ public:
 
   ~chaos_progress() {
     if (visible_)
-      std::fputs("\r\x1b[K", stderr);
+      print_diagnostic("\r\x1b[K");
   }
 
   chaos_progress(const chaos_progress&) = delete;

@@ -22,7 +22,6 @@
 
 #include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <deque>
 #include <optional>
 #include <set>
@@ -47,9 +46,8 @@ public:
     try {
       subprocess{{"xdg-open", file}}.detach();
     } catch (const error&) {
-      std::fputs("warning: --open: xdg-open not found (Debian package "
-                 "xdg-utils); open the URL manually\n",
-                 stderr);
+      print_diagnostic("warning: --open: xdg-open not found (Debian package "
+                       "xdg-utils); open the URL manually\n");
     }
   }
 
@@ -185,7 +183,7 @@ viewer_process::viewer_process(const fs::path& out, bool aside)
 void viewer_process::wait_for_interrupt() {
   if (page_.ended())
     return;
-  std::fputs("the viewer keeps running; press Ctrl-C to exit\n", stderr);
+  print_diagnostic("the viewer keeps running; press Ctrl-C to exit\n");
   for (auto signal : {SIGINT, SIGTERM, SIGHUP})
     std::signal(signal, [](int) { viewer_interrupted = 1; });
   while (viewer_interrupted == 0 && !page_.ended())
