@@ -342,8 +342,7 @@ void membership_state::handle_finish(const message_stamp& last) {
     return;
   // The ring of a view that the node has not entered would wait for it. After
   // the whole ring has finished, the nodes outside of it get their turn.
-  auto view = last.sequence / view_tracker::sequences_per_view;
-  if (static_cast<int64_t>(view) < number
+  if (view_tracker::view_number(last) < number
       || std::ranges::none_of(active_senders(), is_on_ring))
     change(fmt::format("node {} has finished", id));
 }

@@ -867,9 +867,8 @@ void node::receive_in_view(const observed_message& x) {
     return;
   }
   // Between processes, a neighbor's message may overtake the admitting view.
-  auto sent_in = x.origin.stamp.sequence / view_tracker::sequences_per_view;
   if (phase_ == phase::offline
-      && !views_.knows(static_cast<int64_t>(sent_in))) {
+      && !views_.knows(view_tracker::view_number(x.origin.stamp))) {
     deferred_.push_back(x);
     return;
   }

@@ -36,7 +36,7 @@ std::vector<node_id> ids_of(const std::vector<neighbor>& xs) {
 view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
                                              const node_config& own,
                                              bool begins) const {
-  auto sent_in = static_cast<int64_t>(stamp.sequence / sequences_per_view);
+  auto sent_in = view_number(stamp);
   if (begins) {
     auto first = joining_view();
     return first != nullptr && sent_in >= first->number ? verdict::defer

@@ -24,6 +24,11 @@ class view_tracker {
 public:
   static constexpr uint64_t sequences_per_view = 1'000'000'000;
 
+  /// Returns the number of the view in which a message was sent.
+  static int64_t view_number(const message_stamp& stamp) {
+    return static_cast<int64_t>(stamp.sequence / sequences_per_view);
+  }
+
   /// How to treat a received message.
   enum class verdict : uint8_t {
     deliver,
