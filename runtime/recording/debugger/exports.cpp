@@ -79,7 +79,7 @@ class trace_slice_writer {
 public:
   explicit trace_slice_writer(trace_writer& out) : out_(out) {}
 
-  void add(recorded_event x) {
+  void add(event_row x) {
     auto& open = open_[x.destination];
     if (!open.empty() && open.back().time != x.time) {
       draw(open, x.time);
@@ -94,14 +94,14 @@ public:
   }
 
 private:
-  void draw(const std::vector<recorded_event>& events, int64_t until) {
+  void draw(const std::vector<event_row>& events, int64_t until) {
     for (const auto& x : events) {
       auto width = std::clamp<int64_t>(until - x.time, 1, event_width);
       nlohmann::ordered_json args{{"sequence", x.sequence},
                                   {"step", x.step},
                                   {"version", x.version},
                                   {"node_step", x.node_step}};
-      if (x.is_between_nodes())
+      if (is_between_nodes(x))
         args["bytes"] = x.bytes;
       if (x.staleness)
         args["staleness"] = *x.staleness;
@@ -118,12 +118,12 @@ private:
   }
 
   trace_writer& out_;
-  std::map<int64_t, std::vector<recorded_event>> open_;
+  std::map<int64_t, std::vector<event_row>> open_;
 };
 
 /// Writes the interval from an event's cause to the event: a flow arrow for a
 /// message, or a slice for a computation.
-void add_flow_or_compute_slice(trace_writer& out, const recorded_event& x) {
+void add_flow_or_compute_slice(trace_writer& out, const event_row& x) {
   if (!x.sent)
     return;
   if (x.kind == "gradient_ready") {
@@ -136,7 +136,7 @@ void add_flow_or_compute_slice(trace_writer& out, const recorded_event& x) {
              {"args", {{"sequence", x.sequence}, {"step", x.step}}}});
     return;
   }
-  if (!x.is_between_nodes())
+  if (!is_between_nodes(x))
     return;
   nlohmann::ordered_json arrow{
     {"ph", "s"},           {"pid", x.source},

@@ -9,20 +9,16 @@
 
 namespace caps {
 
-const std::string_view event_columns
-  = "sequence, time, wall, kind, source, destination, message, step, version, "
-    "staleness, bytes, digest, state, node_step, loss, norm, cause, sent";
-
-recorded_event event_of(query& row) {
-  recorded_event x;
+event_row event_of(query& row) {
+  event_row x;
   int i = 0;
   auto number = [&] { return row.integer(i++).value_or(0); };
   x.sequence = number();
   x.time = number();
   x.wall = number();
   x.kind = row.text(i++);
-  x.source = number();
-  x.destination = number();
+  x.source = static_cast<node_id>(number());
+  x.destination = static_cast<node_id>(number());
   x.message = number();
   x.step = number();
   x.version = number();
@@ -38,8 +34,7 @@ recorded_event event_of(query& row) {
   return x;
 }
 
-std::optional<recorded_event> find_event(recording_file& file,
-                                         int64_t sequence) {
+std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
   query q{file, fmt::format("SELECT {} FROM event WHERE sequence = ?",
                             event_columns)};
   q.bind(sequence);
@@ -48,7 +43,7 @@ std::optional<recorded_event> find_event(recording_file& file,
   return event_of(q);
 }
 
-nlohmann::ordered_json to_json(const recorded_event& x) {
+nlohmann::ordered_json to_json(const event_row& x) {
   nlohmann::ordered_json result{
     {"sequence", x.sequence}, {"time", x.time},
     {"wall", x.wall},         {"kind", x.kind},
@@ -74,9 +69,9 @@ nlohmann::ordered_json to_json(const recorded_event& x) {
   return result;
 }
 
-std::string to_text(const recorded_event& x) {
+std::string to_text(const event_row& x) {
   auto description
-    = x.is_between_nodes()
+    = is_between_nodes(x)
         ? fmt::format("from node {} to node {}", x.source, x.destination)
         : fmt::format("at node {}", x.destination);
   return fmt::format("#{} at {}: {} {}", x.sequence, time_text(x.time), x.kind,

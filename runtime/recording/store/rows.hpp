@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace caps {
 
@@ -39,6 +40,11 @@ struct event_row {
 
   friend bool operator==(const event_row&, const event_row&) = default;
 };
+
+/// The columns of an `event_row`, for SELECT.
+constexpr std::string_view event_columns
+  = "sequence, time, wall, kind, source, destination, message, step, version, "
+    "staleness, bytes, digest, state, node_step, loss, norm, cause, sent";
 
 /// Calls `f` with all columns of an event, in their order in the table.
 template <class Row, class F>

@@ -411,10 +411,9 @@ private:
 
 event_reader::event_reader(recording_file& file, int64_t first)
   : path_(file.path().string()),
-    rows_(file, "SELECT sequence, time, wall, kind, source, destination, "
-                "message, step, version, staleness, bytes, digest, state, "
-                "node_step, loss, norm, cause, sent, chain FROM event WHERE "
-                "sequence >= ? ORDER BY sequence") {
+    rows_(file, fmt::format("SELECT {}, chain FROM event WHERE sequence >= ? "
+                            "ORDER BY sequence",
+                            event_columns)) {
   rows_.bind(first);
 }
 

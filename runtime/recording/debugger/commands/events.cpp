@@ -29,9 +29,9 @@ table event_table() {
                 "staleness", "bytes", "cause"}};
 }
 
-void add_event(table& to, const recorded_event& x) {
+void add_event(table& to, const event_row& x) {
   to.add({x.sequence, time_text(x.time), x.kind,
-          x.is_between_nodes() ? nlohmann::ordered_json(x.source) : nullptr,
+          is_between_nodes(x) ? nlohmann::ordered_json(x.source) : nullptr,
           x.destination, x.step, x.version, optional_json(x.staleness), x.bytes,
           optional_json(x.cause)});
 }
@@ -76,7 +76,7 @@ std::string why_empty(int64_t events) {
 
 /// Returns the note that explains the view of a membership event; empty for
 /// other events.
-std::string cause_of_view(recording_file& file, const recorded_event& x) {
+std::string cause_of_view(recording_file& file, const event_row& x) {
   if (x.kind != "view" && x.kind != "proposal")
     return {};
   query q{file,
@@ -101,7 +101,7 @@ answer messages_command(session& s, words& in) {
                     back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
                          : "AND sequence > ? ORDER BY sequence LIMIT ?");
   q.bind(s.place().position()).bind(count);
-  std::vector<recorded_event> found;
+  std::vector<event_row> found;
   while (q.next())
     found.push_back(event_of(q));
   if (back)
@@ -131,7 +131,7 @@ answer why_command(session& s, words& in) {
   if (sequence == s.place().start())
     throw input_error("no current event at the start of the recording; specify "
                       "an event number");
-  std::vector<recorded_event> chain;
+  std::vector<event_row> chain;
   int64_t length = 0;
   for (std::optional<int64_t> next = sequence; next; ++length) {
     s.file().guard().check();

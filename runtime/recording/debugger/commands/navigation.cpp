@@ -14,12 +14,12 @@ namespace caps {
 namespace {
 
 /// Formats the detail line of an event, e.g. "step 3, version 2, ...".
-std::string details(const recorded_event& x) {
+std::string details(const event_row& x) {
   std::string text;
   auto add = [&](const std::string& fact) {
     text += (text.empty() ? "  " : ", ") + fact;
   };
-  if (x.is_between_nodes()) {
+  if (is_between_nodes(x)) {
     add(fmt::format("sent at {}", time_text(x.sent.value_or(0))));
     add(fmt::format("step {}", x.step));
     add(fmt::format("version {}", x.version));

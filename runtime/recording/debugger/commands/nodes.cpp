@@ -95,7 +95,7 @@ answer show_inbox(session& s, int64_t node) {
     if (shown.size() < inbox_rows_max)
       shown.add(
         {x.sequence, x.kind,
-         x.is_between_nodes() ? nlohmann::ordered_json(x.source) : nullptr,
+         is_between_nodes(x) ? nlohmann::ordered_json(x.source) : nullptr,
          time_text(x.sent.value_or(0)), time_text(x.time), x.step, x.bytes});
   }
   answer result;

@@ -130,8 +130,8 @@ constexpr int64_t blamed_events_default = 100;
 
 /// Returns the source that an event is attributed to: the sending node, or the
 /// kind of local event.
-std::string blame_source(const recorded_event& x) {
-  if (x.is_between_nodes())
+std::string blame_source(const event_row& x) {
+  if (is_between_nodes(x))
     return fmt::format("node {}", x.source);
   return x.kind == "gradient_ready" ? "own gradient" : x.kind;
 }
@@ -152,14 +152,13 @@ double norm_of(const std::vector<double>& x) {
 }
 
 /// Returns a node's last `n` events up to the current position, oldest first.
-std::vector<recorded_event> last_events_of(session& s, int64_t node,
-                                           int64_t n) {
+std::vector<event_row> last_events_of(session& s, int64_t node, int64_t n) {
   query q{s.file(), fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
                                 "destination = ? ORDER BY sequence DESC LIMIT "
                                 "?",
                                 event_columns)};
   q.bind(s.place().position()).bind(node).bind(n);
-  std::vector<recorded_event> result;
+  std::vector<event_row> result;
   while (q.next())
     result.push_back(event_of(q));
   std::ranges::reverse(result);

@@ -63,7 +63,7 @@ void synthetic_recording::meta(const std::string& key,
   put.exec();
 }
 
-void synthetic_recording::event(const recorded_event& x) {
+void synthetic_recording::event(const event_row& x) {
   if (!put_event_)
     put_event_.emplace(database_,
                        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, "
@@ -74,7 +74,9 @@ void synthetic_recording::event(const recorded_event& x) {
   for (auto value : {x.sequence, x.time, x.wall})
     put.bind(++i, value);
   put.bind(++i, x.kind);
-  for (auto value : {x.source, x.destination, x.message, x.step, x.version})
+  for (auto node : {x.source, x.destination})
+    put.bind(++i, node);
+  for (auto value : {x.message, x.step, x.version})
     put.bind(++i, value);
   fill(put, ++i, x.staleness);
   put.bind(++i, x.bytes);
@@ -140,8 +142,8 @@ void make_ring(synthetic_recording& to, int64_t steps) {
   constexpr int64_t step_time = 10'000'000;
   constexpr int64_t link_time = 2'000'000;
   int64_t sequence = 0;
-  for (int64_t i = 0; i < nodes; ++i) {
-    recorded_event start;
+  for (node_id i = 0; i < nodes; ++i) {
+    event_row start;
     start.sequence = ++sequence;
     start.kind = "start";
     start.source = -1;
@@ -151,8 +153,8 @@ void make_ring(synthetic_recording& to, int64_t steps) {
   }
   for (int64_t k = 0; k < steps; ++k) {
     auto ready = 9 * k + 4;
-    for (int64_t i = 0; i < nodes; ++i) {
-      recorded_event x;
+    for (node_id i = 0; i < nodes; ++i) {
+      event_row x;
       x.sequence = ++sequence;
       x.time = (k + 1) * step_time;
       x.kind = "gradient_ready";
@@ -166,11 +168,11 @@ void make_ring(synthetic_recording& to, int64_t steps) {
       x.sent = k * step_time;
       to.event(x);
     }
-    for (int64_t i = 0; i < nodes; ++i)
-      for (int64_t j = 0; j < nodes; ++j) {
+    for (node_id i = 0; i < nodes; ++i)
+      for (node_id j = 0; j < nodes; ++j) {
         if (i == j)
           continue;
-        recorded_event x;
+        event_row x;
         x.sequence = ++sequence;
         x.time = (k + 1) * step_time + link_time;
         x.kind = "parameters";
@@ -186,13 +188,13 @@ void make_ring(synthetic_recording& to, int64_t steps) {
         to.event(x);
       }
     if (k % 2 == 1)
-      for (int64_t i = 0; i < nodes; ++i) {
+      for (node_id i = 0; i < nodes; ++i) {
         auto epoch = (k + 1) / 2;
         to.metric(sequence, (k + 1) * step_time + link_time, i, epoch,
                   "test_loss", 1.0 / static_cast<double>(epoch));
       }
   }
-  for (int64_t i = 0; i < nodes; ++i)
+  for (node_id i = 0; i < nodes; ++i)
     to.snapshot(sequence, i, steps, "parameters",
                 std::vector<float>(5, static_cast<float>(i + 1)));
 }
