@@ -56,10 +56,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
     print_diagnostic("warning: {}\n", *differs);
-  setup.begin("verifying the recording");
-  verify(file);
-  setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_of(file, known, &setup);
+  auto plan = verified_plan_of(file, known, setup);
   setup.begin("preparing the fork");
   check_fork(file, options.at);
   auto latest

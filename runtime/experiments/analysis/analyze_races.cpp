@@ -103,10 +103,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   recording_file file{options.recording};
   if (auto differs = select_kernels_for(file))
     print_diagnostic("warning: {}\n", *differs);
-  setup.begin("verifying the recording");
-  verify(file);
-  setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_of(file, known, &setup);
+  auto plan = verified_plan_of(file, known, setup);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))
     throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",
                                   options.node, file.path().string(),

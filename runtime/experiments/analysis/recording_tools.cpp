@@ -88,10 +88,7 @@ exit_code verify_replay(const replay_options& options,
   setup_phase setup{{settings.interrupted, true}};
   recording_file file{options.recording};
   auto differs = select_kernels_for(file);
-  setup.begin("verifying the recording");
-  verify(file);
-  setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_of(file, known, &setup);
+  auto plan = verified_plan_of(file, known, setup);
   setup.end();
   stopwatch all;
   auto report

@@ -3,8 +3,10 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/node_data.hpp"
+#include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
+#include "runtime/recording/store/verify.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -108,6 +110,14 @@ membership_payloads read_membership_payloads(recording_file& file) {
 }
 
 } // namespace
+
+run_plan verified_plan_of(recording_file& file, const components& known,
+                          setup_phase& setup) {
+  setup.begin("verifying the recording");
+  verify(file);
+  setup.begin(""); // loading plugins may prompt the user
+  return plan_of(file, known, &setup);
+}
 
 bool has_lossy_links(const run_plan& plan) {
   for (const auto& node : plan.nodes)

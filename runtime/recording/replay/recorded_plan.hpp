@@ -39,6 +39,11 @@ loaded_scenario load_recorded(const std::string& scenario,
 run_plan plan_of(recording_file& file, const components& known,
                  setup_phase* setup = nullptr);
 
+/// Like `plan_of`, but first verifies the recording's checksums.
+/// @throws data_error if the recording is corrupt
+run_plan verified_plan_of(recording_file& file, const components& known,
+                          setup_phase& setup);
+
 /// Like `plan_of`, but also accepts a recording without events.
 run_plan plan_without_events_of(recording_file& file, const components& known,
                                 setup_phase* setup = nullptr);
