@@ -30,10 +30,7 @@ process_result ask_head(const host_cluster& hosts, const std::string& command,
 
 /// Lets the nodes train for longer than the interval between run snapshots.
 void train_on(const host_cluster& hosts) {
-  // The last row may be incomplete.
-  auto rows = [&] {
-    return std::ranges::count(read_text(hosts / "out/metrics.csv"), '\n');
-  };
+  auto rows = [&] { return complete_rows(hosts / "out/metrics.csv"); };
   REQUIRE(wait_until([&] { return exists(hosts / "out/metrics.csv"); }));
   REQUIRE(wait_until([&, then = rows()] { return rows() > then + 30; }));
 }

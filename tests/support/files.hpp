@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -90,6 +91,12 @@ private:
 inline std::string read_text(const std::filesystem::path& path) {
   std::ifstream in{path, std::ios::binary};
   return {std::istreambuf_iterator<char>{in}, {}};
+}
+
+/// Counts the complete rows of a CSV file that may be growing, without its
+/// header. Returns 0 if the file does not exist yet.
+inline int64_t complete_rows(const std::filesystem::path& path) {
+  return std::max<int64_t>(std::ranges::count(read_text(path), '\n') - 1, 0);
 }
 
 /// Writes a whole file.

@@ -40,19 +40,15 @@ const std::string endless
 const std::vector<std::string> endless_settings{"--set",
                                                 "training.epochs=1000000"};
 
-/// Counts the complete rows of metrics.csv, which may be growing.
-int64_t rows_in(const cli_sandbox& sandbox) {
-  auto text = caps::test::read_text(sandbox / "out" / "metrics.csv");
-  return std::ranges::count(text, '\n') - 1;
-}
-
 /// Starts an endless run and waits for its first evaluation.
 std::unique_ptr<process> start_endless(const cli_sandbox& sandbox,
                                        std::vector<std::string> more) {
   more.insert(more.end(), endless_settings.begin(), endless_settings.end());
   auto result = sandbox.start(more);
-  auto measured
-    = wait_until([&] { return !result->running() || rows_in(sandbox) >= 3; });
+  auto measured = wait_until([&] {
+    return !result->running()
+           || complete_rows(sandbox / "out/metrics.csv") >= 3;
+  });
   REQUIRE(measured);
   REQUIRE(result->running());
   return result;
@@ -218,11 +214,12 @@ TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
   REQUIRE(children.size() == 3);
   run->send_signal(SIGTSTP);
   REQUIRE(wait_for_suspension(run->pid()));
-  auto then = rows_in(sandbox);
+  auto then = complete_rows(sandbox / "out/metrics.csv");
   std::this_thread::sleep_for(heartbeat_timeout + 2s);
-  CHECK(rows_in(sandbox) == then);
+  CHECK(complete_rows(sandbox / "out/metrics.csv") == then);
   run->send_signal(SIGCONT);
-  CHECK(wait_until([&] { return rows_in(sandbox) > then + 30; }));
+  CHECK(wait_until(
+    [&] { return complete_rows(sandbox / "out/metrics.csv") > then + 30; }));
   run->send_signal(SIGINT);
   auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 130);
