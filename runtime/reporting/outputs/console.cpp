@@ -212,9 +212,10 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   for (const auto& row : rows)
     metrics.add(row);
   const auto& first = rows.front();
-  auto text = fmt::format("{} {}/{}  {:.1f} s (run time {} s)",
+  const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
+  auto text = fmt::format("{} {}/{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, run_.length,
-                          watch_.seconds(), fmt::format("{:.2f}", first.time));
+                          watch_.seconds(), clock, first.time);
   if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
   text += progress_metrics(metrics);
