@@ -15,7 +15,7 @@ set(modules_runtime
   os
   scenario/topology scenario/plugin scenario
   bridge engine
-  recording/format recording/debugger recording/store recording/merge
+  recording/format recording/store recording/debugger recording/merge
   recording/replay
   cluster/pki cluster/transport cluster/election cluster/control cluster/hosts
   reporting/outputs reporting/http reporting/metrics reporting/tensorboard

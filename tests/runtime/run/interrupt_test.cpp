@@ -20,6 +20,7 @@ namespace interrupt_test {
 
 using caps::test::children_of;
 using caps::test::cli_sandbox;
+using caps::test::complete_rows;
 using caps::test::is_alive;
 using caps::test::process;
 using caps::test::wait_until;
