@@ -51,6 +51,6 @@ expect_violation(actors/protocols/bypass.cpp
   "#include \"actors/evaluation/evaluator.hpp\"")
 expect_violation(runtime/recording/store/up.cpp
   "#include \"runtime/cli/options.hpp\"")
-expect_violation(runtime/recording/debugger/up.cpp
+expect_violation(runtime/recording/format/up.cpp
   "#include \"runtime/recording/store/verify.hpp\"")
 run_check(0 "the valid tree after removing all violations")
