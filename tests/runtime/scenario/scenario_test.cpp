@@ -84,8 +84,9 @@ message_loss = 0.25
     auto once = as_toml(scenario_of(text));
     CHECK(as_toml(scenario_of(once)) == once);
   }
-  auto x = scenario_of("[[node]]\nid = 1\nslowdown = 2.5\n[link]\ndrop = 0.5\n"
-                       "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
+  auto x = scenario_of(
+    "[[node]]\nid = 1\nslowdown = 2.5\n[link]\nmessage_loss = 0.5\n"
+    "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
   REQUIRE(x.node_overrides.size() == 1);
   CHECK(x.node_overrides[0].compute.slowdown == 2.5);
   REQUIRE(x.link_overrides.size() == 1);

@@ -255,7 +255,7 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
     expected = "forbidden CAF type";
   } else if (what == "slot") {
     head.payloads = 1;
-    entry = {16, 2, 0};
+    entry = {.bytes = 16, .slot = 2};
     expected = "slot 2";
   } else if (what == "kept") {
     head.payloads = 1;
