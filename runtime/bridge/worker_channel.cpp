@@ -26,6 +26,7 @@ namespace {
 /// the shared memory and the archive.
 constexpr auto worker_bootstrap
   = "import sys; sys.path[:] = filter(None, sys.path); "
+    "import os; os.environ.pop('PYTHONSAFEPATH', None); "
     "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
     "package.__path__ = ['/proc/self/fd/5']; "
     "from _caps_runtime._worker import main; main(3, 4, sys.argv[1])";
@@ -74,6 +75,8 @@ worker_channel::worker_channel(worker_role role, int memory)
     .environment
     = {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
        "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
+       // Python 3.13 imports `linecache` before the bootstrap code runs.
+       "PYTHONSAFEPATH=1",
        // Keep freed activations instead of faulting them in at every step.
        "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=1073741824"},
     .dies_with_parent = true};
