@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,9 +11,9 @@ from typing import Any
 import numpy as np
 import pandas as pd
 from matplotlib import patheffects
-from matplotlib.axes import Axes
 from matplotlib.colors import BoundaryNorm
 from matplotlib.figure import Figure
+from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
 from .. import _files
@@ -26,8 +27,8 @@ _LOGARITHMIC_RATIO = 5
 _MARKERS_MAX = 60
 #: With more cells per side, the outlines of a surface would cover it.
 _SURFACE_CELLS_MAX = 75
-_LEGEND_ROWS_MAX = 3
-_LEGEND_ROW_CHARACTERS = 96
+_LEGEND_ROWS_MAX = 8
+_LEGEND_ROW_CHARACTERS = 88
 _NAME_CHARACTERS_MAX = 60
 
 
@@ -118,7 +119,8 @@ def contour_figure(landscape: Landscape) -> Figure:
     """Draw filled contours of the loss, and the trajectories from a hollow to a filled marker."""
     scale = LossScale(landscape.loss)
     grid = (landscape.alpha, landscape.beta, scale.height(landscape.loss))
-    figure = style.new_figure(6.6, 6)
+    figure, bottom = _titled_figure(landscape)
+    figure.set_layout_engine("constrained", rect=(0, bottom, 1, 1 - bottom))
     axes = figure.subplots()
     filled = axes.contourf(*grid, levels=scale.bands, **scale.colors())
     if scale.levels.size:
@@ -128,13 +130,12 @@ def contour_figure(landscape: Landscape) -> Figure:
     axes.autoscale(False)  # trajectories may leave the grid
     for index, points in enumerate(landscape.trajectories.values()):
         marker = "." if len(points) <= _MARKERS_MAX else ""
-        (line,) = axes.plot(*points.T, marker=marker, **_line_style(index))
+        (line,) = axes.plot(*points.T, marker=marker, markersize=4, **_line_style(index))
         color = line.get_color()
         axes.scatter(*points[0], color=style.PAPER, edgecolors=color, linewidths=1.4, zorder=3)
         axes.scatter(*points[-1], color=color, zorder=3)
     axes.set(xlabel=landscape.axis_label(0), ylabel=landscape.axis_label(1))
     axes.grid(False)
-    _add_title_and_legend(axes, landscape, legend_top=-0.1)
     return figure
 
 
@@ -143,9 +144,10 @@ def surface_figure(landscape: Landscape) -> Figure:
     """Draw the loss as a surface, with the trajectories on it."""
     scale = LossScale(landscape.loss)
     heights = scale.height(landscape.loss)
-    figure = style.new_figure(6.6, 6.4)
+    figure, bottom = _titled_figure(landscape)
     figure.set_layout_engine("none")  # it cannot measure 3D axes
-    axes = figure.add_axes((0, 0.11, 0.94, 0.8), projection="3d", computed_zorder=False)
+    area = (0, bottom + 0.05, 0.94, 0.86 - bottom)
+    axes = figure.add_axes(area, projection="3d", computed_zorder=False)
     axes.plot_surface(
         *np.meshgrid(landscape.alpha, landscape.beta),
         heights,
@@ -169,7 +171,6 @@ def surface_figure(landscape: Landscape) -> Figure:
         axis.set_major_locator(MaxNLocator(5, steps=[1, 2, 5, 10]))
     for axis in (axes.xaxis, axes.yaxis, axes.zaxis):
         axis.pane.set_visible(False)
-    _add_title_and_legend(axes, landscape, legend_top=-0.03)
     return figure
 
 
@@ -231,11 +232,15 @@ def _label(text: str) -> str:
     return style.literal(text)
 
 
-def _add_title_and_legend(axes: Axes, landscape: Landscape, legend_top: float) -> None:
-    """The legend lists as many trajectories as fit. `legend_top` is in axes coordinates."""
-    axes.figure.suptitle(_label(landscape.title), fontsize=10.5, fontweight="bold")
-    if names := [_label(name) for name in landscape.trajectories]:
-        columns = max(1, _LEGEND_ROW_CHARACTERS // (max(map(len, names)) + 10))
-        shown = min(len(names), columns * _LEGEND_ROWS_MAX)
-        position = {"loc": "upper center", "bbox_to_anchor": (0.5, legend_top)}
-        axes.legend(axes.lines[:shown], names[:shown], ncol=columns, **position)
+def _titled_figure(landscape: Landscape) -> tuple[Figure, float]:
+    """Return a figure with title and legend, and the share of its height that the legend takes."""
+    names = [_label(name) for name in landscape.trajectories]
+    columns = max(1, _LEGEND_ROW_CHARACTERS // (max(map(len, names), default=0) + 8))
+    names = names[: columns * _LEGEND_ROWS_MAX]
+    legend_height = 0.1 + 0.19 * math.ceil(len(names) / columns)  # in inches
+    figure = style.new_figure(6.6, 5.8 + legend_height)
+    figure.suptitle(_label(landscape.title), fontsize=10.5, fontweight="bold")
+    if names:
+        lines = [Line2D([], [], **_line_style(index)) for index in range(len(names))]
+        figure.legend(lines, names, loc="lower center", ncol=columns)
+    return figure, legend_height / figure.get_figheight()
