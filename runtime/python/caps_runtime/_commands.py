@@ -46,13 +46,20 @@ class ArgumentParser(argparse.ArgumentParser):
 def main(arguments: Sequence[str]) -> int:
     """Run the command `arguments[0]`, and return its exit code."""
     try:
-        return _run(arguments[0], list(arguments[1:])) or 0
+        exit_code = _run(arguments[0], list(arguments[1:])) or 0
+        _flush_standard_output()
+        return exit_code
     except KeyboardInterrupt:
         return _fail("interrupted", _INTERRUPTED)
     except RunError as error:
         return _fail(str(error), max(error.exit_code, 1))
     except OSError as error:
         return _fail(f"{error.filename}: {error.strerror}" if error.filename else str(error))
+    except ImportError as error:
+        return _fail(
+            f"{sys.executable}: {error}; install or upgrade the library, "
+            "or set CAPS_PYTHON to another interpreter"
+        )
     except MemoryError:
         return _fail("out of memory")
 
@@ -60,6 +67,7 @@ def main(arguments: Sequence[str]) -> int:
 def _run(command: str, arguments: list[str]) -> int | None:
     if command == "check-libraries":  # the program chooses an interpreter with it
         return _check_libraries(*arguments)
+    sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
     _import_matplotlib()
     module, _ = _COMMANDS[command]
     return import_module(module, "caps_runtime").main(arguments)
@@ -86,6 +94,15 @@ def _import_matplotlib() -> None:
     finally:
         os.fchdir(current)
         os.close(current)
+
+
+def _flush_standard_output() -> None:
+    try:
+        sys.stdout.flush()
+    except OSError as error:
+        # Otherwise, Python tries again at exit, and changes the exit code.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        raise RunError(f"cannot write to standard output: {error.strerror}") from None
 
 
 def _fail(message: str, exit_code: int = 1) -> int:
