@@ -2,7 +2,7 @@
 
 On each network, `calibrate` fits the model to one short run. The fit then predicts the cases of
 cases.py, which also run in network namespaces. Needs root, an idle machine, about ten minutes,
-and the Debian packages nftables, vde-switch, vde-wirefilter, gnuplot-nox and python3-psutil.
+and the Debian packages nftables, vde-switch, vde-wirefilter, python3-{matplotlib,psutil}.
 """
 
 import argparse
@@ -13,11 +13,11 @@ import json
 import os
 import sqlite3
 import statistics
-import subprocess
 import tempfile
 from pathlib import Path
 
 from cases import BEYOND_THE_MODEL, GROUPS, MODELS
+from matplotlib.figure import Figure
 from testbed import Testbed, caps_runtime
 
 HERE = Path(__file__).resolve().parent
@@ -95,13 +95,37 @@ def print_summary(rows):
     print(f"right order: {sum(ordered)} of {len(ordered)} pairs that differ by over 20 %")
 
 
+def plot(rows, file):
+    figure = Figure(figsize=(5.6, 5.2), layout="constrained")
+    axes = figure.subplots()
+    ticks = [1, 2, 3, 5, 10, 20, 30]
+    band = ([factor * x for x in ticks] for factor in (0.85, 1.15))
+    axes.fill_between(ticks, *band, color="#e8e8e8", label="within 15 %")
+    axes.loglog(ticks, ticks, color="gray", linewidth=1)
+    styles = [
+        {"marker": ".", "color": "#0072b2", "label": KINDS[0]},
+        {"marker": "^", "color": "#d55e00", "label": KINDS[1]},
+        {"marker": "x", "color": "black", "label": "shallow buffers (not modeled)"},
+    ]
+    for kind, style in zip(KINDS, styles):
+        runs = [x for x in rows if x["kind"] == kind]
+        times = ([x[column] for x in runs] for column in ("measured_s", "predicted_s"))
+        axes.plot(*times, linestyle="none", **style)
+    axes.set(xlim=(1, 30), xlabel="measured run time (s)", aspect="equal")
+    axes.set(ylim=(1, 30), ylabel="predicted run time (s)")
+    axes.set_xticks(ticks, ticks)
+    axes.set_yticks(ticks, ticks)
+    axes.legend(loc="upper left")
+    figure.savefig(file)
+
+
 def write_results(rows, out):
     out.mkdir(parents=True, exist_ok=True)
     with open(out / "validation.csv", "w", newline="") as file:
         writer = csv.DictWriter(file, list(rows[0]), lineterminator="\n")
         writer.writeheader()
         writer.writerows(rows)
-    subprocess.run(["gnuplot", HERE / "validation.gp"], cwd=out, check=True)
+    plot(rows, out / "validation.svg")
 
 
 def main():

@@ -221,7 +221,7 @@ def _line_style(index: int) -> dict[str, Any]:
     return {
         # The first color is that of the surface.
         "color": style.PALETTE[(index + 1) % len(style.PALETTE)],
-        "linestyle": style.DASHES[index % len(style.DASHES)],
+        "linestyle": style.DASHES[(index + index // len(style.PALETTE)) % len(style.DASHES)],
         "path_effects": [patheffects.withStroke(linewidth=2.6, foreground=style.PAPER)],
     }
 
