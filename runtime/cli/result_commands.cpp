@@ -2,6 +2,8 @@
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 #include "runtime/reporting/landscape/export_landscape.hpp"
+#include "runtime/reporting/report/report_data.hpp"
+#include "runtime/reporting/report/tensorboard_export.hpp"
 #include "runtime/reporting/viewer/viewer.hpp"
 
 namespace caps {
@@ -34,6 +36,23 @@ void declare_view(CLI::App& app, viewer_options& options) {
     .add_option("--threads", options.threads,
                 "Compute threads for re-execution in the viewer [one per core]")
     ->check(CLI::Range(1, 1024));
+}
+
+void declare_report_data(CLI::App& app, report_data_options& options) {
+  app.add_option("run", options.run)->required();
+  app.add_flag("--metrics-only", options.metrics_only);
+  app.add_option("--classify", options.classify)
+    ->check(CLI::IsMember({"all", "mean", "none"}));
+  app.add_flag("--quiet", options.quiet);
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+}
+
+void declare_report_tensorboard(CLI::App& app,
+                                tensorboard_export_options& options) {
+  app.add_option("runs", options.input_runs)->required();
+  app.add_option("--out", options.out)->required();
+  add_force_option(app, options.force);
 }
 
 void declare_evaluate(CLI::App& app, evaluate_options& options) {
@@ -121,6 +140,12 @@ void add_result_commands(command_line& cli) {
   cli.add("landscape",
           "Plot the loss landscape and the trajectories of one or more runs.",
           declare_landscape, export_landscape);
+
+  cli.begin_group(""); // hidden: only the Python package starts these
+  cli.add("report-data", "Print the contents of a run's report as JSON.",
+          declare_report_data, print_report_data);
+  cli.add("report-tensorboard", "Export runs as TensorBoard event files.",
+          declare_report_tensorboard, export_tensorboard);
 }
 
 } // namespace caps

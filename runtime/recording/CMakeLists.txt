@@ -5,6 +5,7 @@ caps_library(recording OPTIMIZE -O1 PRECOMPILE
 caps_sources(recording GROUP store
   format/delta_codec.cpp
   format/lock_probe.cpp
+  format/metric_reader.cpp
   format/node_states.cpp
   format/printable.cpp
   format/quantiles.cpp

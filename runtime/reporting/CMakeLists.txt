@@ -31,7 +31,6 @@ caps_sources(reporting GROUP outputs
   tensorboard/tensorboard_session.cpp)
 
 caps_sources(reporting GROUP timing
-  report/time_section.cpp
   timing/event_index.cpp
   timing/link_load.cpp
   timing/node_time.cpp
@@ -44,34 +43,16 @@ caps_sources(reporting GROUP report
   landscape/landscape.cpp
   landscape/landscape_inputs.cpp
   landscape/trajectory.cpp
-  report/chart.cpp
-  report/chart_axis.cpp
-  report/classification_report.cpp
-  report/confusion_figure.cpp
+  report/classified_models.cpp
   report/csv_reader.cpp
-  report/dot_chart.cpp
   report/event_statistics.cpp
-  report/export_report.cpp
-  report/figure_style.cpp
   report/final_metrics.cpp
   report/final_models.cpp
-  report/gnuplot_figure.cpp
-  report/graph_figure.cpp
-  report/markup.cpp
-  report/node_lines.cpp
-  report/page_sections.cpp
-  report/page_template.cpp
-  report/png.cpp
-  report/protocol_curves.cpp
-  report/report_builder.cpp
-  report/report_page.cpp
-  report/report_table.cpp
-  report/run_curves.cpp
+  report/metrics_json.cpp
+  report/report_data.cpp
   report/run_graph.cpp
   report/run_reader.cpp
-  report/run_report.cpp
   report/run_summary.cpp
-  report/scenario_differences.cpp
   report/snapshot_vector.cpp
   report/tensorboard_export.cpp)
 

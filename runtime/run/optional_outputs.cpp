@@ -1,11 +1,9 @@
 #include "runtime/run/optional_outputs.hpp"
 
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/os/version.hpp"
-#include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/report/report_builder.hpp"
-#include "runtime/reporting/report/report_page.hpp"
+#include "runtime/reporting/report/report_data.hpp"
 #include "runtime/reporting/report/tensorboard_export.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -17,17 +15,15 @@ void write_report(const run_plan& plan, const run_settings& settings,
                   const report_options& options, spdlog::logger& log) {
   try {
     setup_phase progress{{nullptr, !options.quiet && !options.json}};
-    report_settings how;
-    how.threads = settings.threads;
-    how.setup = &progress;
-    auto report = make_report(options.out, plan, how);
-    write_file(options.out / "report.html",
-               report_page({report}, version_text()));
-    if (!report.classified.empty())
-      write_file(options.out / "confusion.csv",
-                 confusion_table(report.classified).csv());
-    for (const auto& x : report.remarks)
-      log.warn("report: {}", x);
+    report_data_options request;
+    request.run = options.out;
+    request.threads = settings.threads;
+    auto data = report_data(request, plan, progress);
+    for (const auto& x : data["analysis"]["remarks"])
+      log.warn("report: {}", x.get<std::string>());
+    progress.begin("writing the report");
+    run_python_command("render-report", {options.out.string()},
+                       json_line(data));
   } catch (const std::exception& e) {
     log.error("cannot write the report: {}", e.what());
     print_diagnostic("error: cannot write the report: {}\n", e.what());

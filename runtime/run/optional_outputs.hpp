@@ -12,8 +12,8 @@ class logger;
 
 namespace caps {
 
-/// Writes the HTML report of a finished run. Errors are logged and do not fail
-/// the run.
+/// Writes the HTML report of a finished run, which needs Python. Errors are
+/// logged and do not fail the run.
 void write_report(const run_plan& plan, const run_settings& settings,
                   const report_options& options, spdlog::logger& log);
 

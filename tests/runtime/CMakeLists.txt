@@ -58,17 +58,10 @@ target_sources(tests_runtime PRIVATE
   support/event_checks.cpp
   support/event_reader.cpp
   support/program.cpp
-  support/report.cpp
-  support/xml.cpp)
+  support/report.cpp)
 target_sources(tests_runtime PRIVATE ../support/script_maker.cpp)
 caps_test(PROGRAM tests_runtime FILE run/custom_model_test.cpp)
-caps_test(PROGRAM tests_runtime FILE reporting/report/chart_test.cpp)
-caps_test(PROGRAM tests_runtime FILE reporting/report/classification_report_test.cpp
-  TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE reporting/report/report_table_test.cpp)
-caps_test(PROGRAM tests_runtime FILE reporting/report/report_command_test.cpp
-  TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE reporting/report/report_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_runtime FILE reporting/report/csv_reader_test.cpp)
 caps_test(PROGRAM tests_runtime FILE run/cpu_kernels_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cli/bad_input_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_runtime FILE cli/explicit_settings_test.cpp TIMEOUT 120)

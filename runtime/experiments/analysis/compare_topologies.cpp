@@ -1,10 +1,11 @@
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 
 #include "models/mixing/fastest_mixing.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
-#include "runtime/reporting/report/graph_figure.hpp"
+#include "runtime/reporting/report/run_graph.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/topology/degrees.hpp"
@@ -112,32 +113,20 @@ void print_row(const examined_graph& x) {
         shown(x.fastest_gap, 5), shown(rounds_of(x.fastest_gap), 0));
 }
 
-void draw(const examined_graph& x, const std::filesystem::path& folder) {
-  auto ends = static_cast<size_t>(x.edges.edges()) * (x.edges.directed ? 1 : 2);
-  if (x.edges.out.size() > graph_figure::nodes_max
-      || ends > 2 * graph_figure::edges_max)
+/// Returns the input of the Python command `draw-topologies` for one graph.
+json_object drawing_of(const examined_graph& x) {
+  auto ends = x.edges.edges() * (x.edges.directed ? 1 : 2);
+  if (!is_drawable(x.edges.nodes(), ends))
     throw input_error(
       fmt::format("{}: too many nodes or edges to plot", x.kind));
-  graph_figure diagram;
-  diagram.title = fmt::format("{} of {} nodes", x.kind, x.edges.nodes());
-  for (size_t i = 0; i < x.edges.out.size(); ++i) {
-    auto& node = diagram.nodes.emplace_back();
-    node.label = std::to_string(i);
-    for (auto to : x.edges.out[i]) {
-      auto j = static_cast<size_t>(to);
-      if (!x.edges.directed && j < i)
-        continue;
-      auto& edge = diagram.edges.emplace_back();
-      edge.from = i;
-      edge.to = j;
-      edge.bidirectional = !x.edges.directed;
-      edge.about = fmt::format("{} to {}: weight {:.6g}", i, j,
-                               weight_between(x.weights, j, i));
-      edge.strength = 0.35;
-    }
-  }
-  ensure_directory(folder);
-  write_file(folder / (x.kind + ".svg"), diagram.svg(figure_target::file));
+  auto edges = json_object::array();
+  for (size_t from = 0; from < x.edges.out.size(); ++from)
+    for (auto to : x.edges.out[from])
+      edges.push_back(
+        {{"from", from},
+         {"to", to},
+         {"weight", weight_between(x.weights, static_cast<size_t>(to), from)}});
+  return {{"kind", x.kind}, {"nodes", x.edges.nodes()}, {"edges", edges}};
 }
 
 void check_graph_settings(const std::vector<std::string>& settings) {
@@ -173,6 +162,7 @@ exit_code compare_topologies(const topology_options& options,
                              const components& known) {
   check_graph_settings(options.settings);
   auto graphs = json_object::array();
+  auto drawings = json_object::array();
   if (!options.json)
     print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n"
           "{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n",
@@ -196,7 +186,12 @@ exit_code compare_topologies(const topology_options& options,
     else
       print_row(*x);
     if (!options.charts.empty())
-      draw(*x, options.charts);
+      drawings.push_back(drawing_of(*x));
+  }
+  if (!drawings.empty()) {
+    ensure_directory(options.charts);
+    run_python_command("draw-topologies", {options.charts.string()},
+                       json_line(drawings));
   }
   if (options.json)
     print_json({{"nodes", options.nodes}, {"graphs", graphs}});

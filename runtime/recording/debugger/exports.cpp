@@ -4,6 +4,7 @@
 #include "messages/base/options.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
+#include "runtime/recording/format/metric_reader.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -152,14 +153,13 @@ void add_flow_or_compute_slice(trace_writer& out, const event_row& x) {
 }
 
 void add_counters(trace_writer& out, recording_file& recording) {
-  query q{recording, "SELECT time, node, name, value FROM metric WHERE node >= "
-                     "0 AND value IS NOT NULL ORDER BY id"};
-  while (q.next())
-    out.add({{"ph", "C"},
-             {"pid", q.integer(1).value_or(0)},
-             {"ts", microseconds(q.integer(0).value_or(0))},
-             {"name", q.text(2)},
-             {"args", {{"value", q.real(3).value_or(0)}}}});
+  for (metric_reader metrics{recording}; auto x = metrics.next();)
+    if (x->node >= 0 && x->value)
+      out.add({{"ph", "C"},
+               {"pid", x->node},
+               {"ts", microseconds(x->time)},
+               {"name", x->name},
+               {"args", {{"value", *x->value}}}});
 }
 
 } // namespace
@@ -185,20 +185,15 @@ int64_t export_metrics(recording_file& recording,
   export_file out{file};
   out.write(fmt::format("sequence,time,node,{},step,name,value\n",
                         position_key(recording.unit())));
-  query q{recording, "SELECT sequence, time, node, epoch, step, name, value "
-                     "FROM metric ORDER BY id"};
-  auto integer = [&](int column) {
-    auto x = q.integer(column);
+  auto integer = [](const std::optional<int64_t>& x) {
     return x ? std::to_string(*x) : std::string{};
   };
   int64_t count = 0;
-  for (; q.next(); ++count) {
-    auto value = q.real(6);
-    out.write(fmt::format("{},{},{},{},{},{},{}\n", integer(0), integer(1),
-                          integer(2), integer(3), integer(4),
-                          csv_text(q.text(5)),
-                          value ? to_text(*value) : std::string{}));
-  }
+  for (metric_reader metrics{recording}; auto x = metrics.next(); ++count)
+    out.write(fmt::format("{},{},{},{},{},{},{}\n", x->sequence, x->time,
+                          x->node, integer(x->position), integer(x->step),
+                          csv_text(x->name),
+                          x->value ? to_text(*x->value) : std::string{}));
   out.commit();
   return count;
 }

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/registry.hpp"
+#include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/recording/format/query.hpp"
 
 #include <fmt/format.h>
@@ -70,29 +71,31 @@ bool holds(const auto& names, const std::string& name) {
   return std::ranges::find(names, name) != names.end();
 }
 
-/// A query for node, x and y.
-query points_of(recording_file& file, const std::string& name, plot_axis axis) {
-  if (axis == plot_axis::epoch && file.unit() != progress_unit::epoch)
-    throw input_error(
-      fmt::format("this run counts {} instead of epochs; use --x step",
-                  unit_plural(file.unit())));
-  if (holds(file.metrics(), name)) {
-    auto x = axis == plot_axis::time   ? "time / 1e9"
-             : axis == plot_axis::step ? "step"
-                                       : "epoch";
-    query q{file, fmt::format("SELECT node, {}, value FROM metric WHERE name = "
-                              "? ORDER BY id",
-                              x)};
-    q.bind(name);
-    return q;
+/// Calls `add(node, x, y)` for each value of a metric.
+void read_metric_points(recording_file& file, const std::string& name,
+                        plot_axis axis, const auto& add) {
+  for (metric_reader metrics{file, name}; auto x = metrics.next();) {
+    auto count = axis == plot_axis::step ? x->step : x->position;
+    if (axis == plot_axis::time)
+      add(x->node, x->seconds(), x->value);
+    else if (count)
+      add(x->node, static_cast<double>(*count), x->value);
   }
+}
+
+/// Calls `add(node, x, y)` for each value in a column of the events.
+void read_event_points(recording_file& file, const std::string& column,
+                       plot_axis axis, const auto& add) {
   if (axis == plot_axis::epoch)
     throw input_error(
-      fmt::format("events have no epoch: plot {} over time or step", name));
-  return {file, fmt::format(
-                  "SELECT destination, {}, {} FROM event ORDER BY "
-                  "sequence",
-                  axis == plot_axis::time ? "time / 1e9" : "node_step", name)};
+      fmt::format("events have no epoch: plot {} over time or step", column));
+  query q{file,
+          fmt::format("SELECT destination, {}, {} FROM event ORDER BY sequence",
+                      axis == plot_axis::time ? "time / 1e9" : "node_step",
+                      column)};
+  while (q.next())
+    if (auto x = q.real(1))
+      add(q.integer(0).value_or(-1), *x, q.real(2));
 }
 
 } // namespace
@@ -131,17 +134,21 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
                                                               close),
                                   join(known)));
   }
+  if (axis == plot_axis::epoch && file.unit() != progress_unit::epoch)
+    throw input_error(
+      fmt::format("this run counts {} instead of epochs; use --x step",
+                  unit_plural(file.unit())));
   std::map<int64_t, series_downsampler> by_node;
-  auto q = points_of(file, name, axis);
-  while (q.next()) {
-    auto node = q.integer(0).value_or(-1);
-    auto x = q.real(1);
-    auto y = q.real(2);
+  auto add = [&](int64_t node, double x, const std::optional<double>& y) {
     auto wanted
       = nodes.empty() || std::ranges::find(nodes, node) != nodes.end();
-    if (wanted && x && y && std::isfinite(*x) && std::isfinite(*y))
-      by_node[node].add({*x, *y});
-  }
+    if (wanted && y && std::isfinite(x) && std::isfinite(*y))
+      by_node[node].add({x, *y});
+  };
+  if (holds(file.metrics(), name))
+    read_metric_points(file, name, axis, add);
+  else
+    read_event_points(file, name, axis, add);
   std::vector<series> result;
   for (auto& [node, points] : by_node)
     result.push_back({node, std::move(points).points()});

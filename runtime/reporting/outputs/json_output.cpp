@@ -19,6 +19,10 @@ json_object json_sample(const sample& x) {
           {"deviation", json_number(deviation)}};
 }
 
+std::string json_line(const json_object& x) {
+  return x.dump(-1, ' ', false, json_object::error_handler_t::replace);
+}
+
 void print_json(const json_object& x) {
   // File names may contain invalid UTF-8.
   print_text(x.dump(2, ' ', false, json_object::error_handler_t::replace)

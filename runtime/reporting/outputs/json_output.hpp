@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include <optional>
+#include <string>
 
 namespace caps {
 
@@ -17,6 +18,9 @@ json_object json_number(const std::optional<double>& x);
 /// Returns `runs`, `mean` and `deviation` (standard deviation). A statistic is
 /// null if there are too few runs to compute it.
 json_object json_sample(const sample& x);
+
+/// Serializes `x` on one line. Invalid UTF-8 becomes U+FFFD.
+std::string json_line(const json_object& x);
 
 /// Prints a command's result to standard output.
 /// @throws error if the write fails

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cmath>
 #include <utility>
 
@@ -55,17 +54,6 @@ std::string metric_text_columns::row(const metric_set& values) const {
     result += fmt::format(" {:>{}}", format.text(values.get(name)),
                           std::max(min_width, format.title(prefix).size()));
   }
-  return result;
-}
-
-std::string metric_file_stem(const std::string& name) {
-  std::string result;
-  for (auto c : name)
-    if (auto byte = static_cast<unsigned char>(c);
-        std::isalnum(byte) != 0 || c == '_' || c == '-')
-      result += c;
-    else
-      result += fmt::format("%{:02X}", byte);
   return result;
 }
 

@@ -44,7 +44,4 @@ struct metric_text_columns {
   std::string row(const metric_set& values) const;
 };
 
-/// Percent-encodes a metric name for use in a file name.
-std::string metric_file_stem(const std::string& name);
-
 } // namespace caps

@@ -4,52 +4,92 @@
 
 #include <algorithm>
 #include <cmath>
+#include <string>
+#include <utility>
 
 namespace caps {
 
 namespace {
 
-/// Number of points in the staleness curve.
 constexpr int64_t staleness_time_bins = 80;
+
+/// Larger values can come only from a corrupt file.
+constexpr int64_t staleness_max = int64_t{1} << 48;
 
 double in_seconds(int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1e9;
 }
 
-void read_staleness(recording_file& file, event_statistics& to) {
-  to.staleness = read_staleness_counts(file);
-  query last{file, "SELECT max(time) FROM event"};
-  auto end = last.next() ? last.integer(0).value_or(0) : 0;
-  if (to.staleness.empty() || to.staleness.rbegin()->first == 0)
-    return;
-  auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
-  query means{file, "SELECT time / ?, avg(staleness), min(staleness), "
-                    "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
-                    "source >= 0 GROUP BY 1 ORDER BY 1"};
-  means.bind(width);
-  while (means.next()) {
-    auto middle = in_seconds(means.integer(0).value_or(0) * width + width / 2);
-    to.mean_staleness.push_back({middle, means.real(1).value_or(0)});
-    to.staleness_range.push_back(
-      {middle, means.real(2).value_or(0), means.real(3).value_or(0)});
-  }
+std::map<int64_t, int64_t> staleness_of_events(recording_file& file) {
+  std::map<int64_t, int64_t> result;
+  query counts{file, "SELECT staleness, count(*) FROM event WHERE staleness IS "
+                     "NOT NULL AND source >= 0 GROUP BY staleness"};
+  while (counts.next())
+    result[counts.integer(0).value_or(0)] = counts.integer(1).value_or(0);
+  return result;
+}
+
+std::map<int64_t, int64_t> staleness_of_metrics(const finished_run& run) {
+  // The counts are cumulative, so use only the last position.
+  std::map<std::pair<node_id, std::string>, int64_t> last;
+  for (const auto& x : run.numbers)
+    if (x.name == "staleness")
+      last[{x.node, x.of}] = std::max(last[{x.node, x.of}], x.position);
+  std::map<int64_t, int64_t> result;
+  for (const auto& x : run.numbers)
+    if (x.name == "staleness" && x.position == last[{x.node, x.of}])
+      result[x.at] += static_cast<int64_t>(x.value);
+  return result;
 }
 
 /// The end time and compute time of an evaluation interval. Integer nanoseconds
 /// sum exactly, so a node that never waits has zero idle time.
 struct interval_end {
-  double position = 0;
+  int64_t position = 0;
   int64_t time = 0;
   int64_t computed = 0;
 };
 
-void read_idle(recording_file& file, const finished_run& run,
-               event_statistics& to) {
+} // namespace
+
+std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
+                                            recording_file* file) {
+  std::map<int64_t, int64_t> result;
+  if (file != nullptr)
+    result = staleness_of_events(*file);
+  if (result.empty())
+    result = staleness_of_metrics(run);
+  std::erase_if(result, [](const auto& x) {
+    return x.first < 0 || x.first > staleness_max;
+  });
+  return result;
+}
+
+std::vector<staleness_interval> staleness_by_time(recording_file& file) {
+  query last{file, "SELECT max(time) FROM event"};
+  auto end = last.next() ? last.integer(0).value_or(0) : 0;
+  auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
+  query bins{file, "SELECT time / ?, avg(staleness), min(staleness), "
+                   "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
+                   "source >= 0 GROUP BY 1 ORDER BY 1"};
+  bins.bind(width);
+  std::vector<staleness_interval> result;
+  while (bins.next())
+    result.push_back(
+      {in_seconds(bins.integer(0).value_or(0) * width + width / 2),
+       bins.real(1).value_or(0), bins.real(2).value_or(0),
+       bins.real(3).value_or(0)});
+  if (std::ranges::all_of(result, [](const auto& x) { return x.max == 0; }))
+    result.clear();
+  return result;
+}
+
+std::vector<idle_time> idle_times(recording_file& file,
+                                  const finished_run& run) {
   std::map<node_id, std::vector<interval_end>> ends;
   for (const auto& x : run.rows)
     if (!run.is_server(x.node))
-      ends[x.node].push_back(
-        {static_cast<double>(x.position), std::llround(x.time * 1e9), 0});
+      ends[x.node].push_back({x.position, std::llround(x.time * 1e9), 0});
   query computed{file, "SELECT destination, time, time - sent FROM event WHERE "
                        "kind = 'gradient_ready' AND sent IS NOT NULL"};
   auto any = false;
@@ -64,36 +104,17 @@ void read_idle(recording_file& file, const finished_run& run,
     if (first != i->second.end())
       first->computed += computed.integer(2).value_or(0);
   }
+  std::vector<idle_time> result;
   if (!any)
-    return;
-  for (auto& [node, positions] : ends) {
+    return result;
+  for (const auto& [node, intervals] : ends) {
     int64_t sum = 0;
-    for (const auto& x : positions) {
+    for (const auto& x : intervals) {
       sum += x.computed;
-      to.idle[node].push_back(
-        {x.position, in_seconds(std::max<int64_t>(0, x.time - sum))});
+      result.push_back(
+        {node, x.position, in_seconds(std::max<int64_t>(0, x.time - sum))});
     }
   }
-}
-
-} // namespace
-
-std::map<int64_t, int64_t> read_staleness_counts(recording_file& file) {
-  std::map<int64_t, int64_t> result;
-  query counts{file, "SELECT staleness, count(*) FROM event WHERE staleness IS "
-                     "NOT NULL AND source >= 0 GROUP BY staleness"};
-  while (counts.next())
-    result[counts.integer(0).value_or(0)] = counts.integer(1).value_or(0);
-  return result;
-}
-
-event_statistics read_event_statistics(recording_file& file,
-                                       const finished_run& run) {
-  event_statistics result;
-  if (file.events() == 0)
-    return result;
-  read_staleness(file, result);
-  read_idle(file, run, result);
   return result;
 }
 

@@ -1,31 +1,44 @@
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"
-#include "runtime/reporting/report/chart.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 
 #include <cstdint>
 #include <map>
 #include <vector>
 
+// Staleness and idle time, computed from the events of a recording. Staleness
+// is counted in updates, and time in seconds.
+
 namespace caps {
 
-/// Staleness and idle time, computed from the events of a recording.
-struct event_statistics {
-  /// Message count by staleness (in updates).
-  std::map<int64_t, int64_t> staleness;
-  /// Mean staleness over time (in seconds), and its minimum and maximum.
-  std::vector<chart_point> mean_staleness;
-  std::vector<chart_range> staleness_range;
-  /// Cumulative seconds spent not computing gradients, by node and evaluation.
-  std::map<node_id, std::vector<chart_point>> idle;
+/// The staleness of the messages received in an interval around `time`.
+struct staleness_interval {
+  double time = 0;
+  double mean = 0;
+  double min = 0;
+  double max = 0;
 };
 
-/// Returns the message count by staleness (in updates).
-std::map<int64_t, int64_t> read_staleness_counts(recording_file& file);
+/// The time that a node spent not computing gradients, up to an evaluation.
+struct idle_time {
+  node_id node = no_node;
+  int64_t position = 0;
+  double seconds = 0;
+};
 
-/// Computes the statistics; empty if the recording has no events.
-event_statistics read_event_statistics(recording_file& file,
-                                       const finished_run& run);
+/// Returns the message count by staleness, from the recorded events if there
+/// are any and otherwise from the protocol's metrics.
+/// @param file the run's recording; may be null
+std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
+                                            recording_file* file);
+
+/// Returns up to 80 intervals; none if no message was stale.
+std::vector<staleness_interval> staleness_by_time(recording_file& file);
+
+/// Returns one entry per training node and evaluation; none if the recording
+/// has no events.
+std::vector<idle_time> idle_times(recording_file& file,
+                                  const finished_run& run);
 
 } // namespace caps

@@ -18,7 +18,7 @@ namespace caps {
 namespace {
 
 at::TensorOptions options_of(const run_plan& plan) {
-  return plan.environment->options.device(at::kCPU);
+  return plan.training.options.device(at::kCPU);
 }
 
 final_model empty_model(const run_plan& plan, node_id node) {
@@ -73,7 +73,7 @@ models_from_checkpoints(const run_plan& plan,
 std::vector<final_model> models_from_snapshots(const run_plan& plan,
                                                recording_file& file) {
   std::vector<final_model> result;
-  const auto& servers = plan.environment->servers;
+  const auto& servers = plan.training.servers;
   std::vector<at::Tensor> parts;
   for (const auto& node : plan.nodes) {
     if (!servers.empty() && node.id < servers.front().server)
@@ -120,7 +120,7 @@ std::optional<final_model> mean_model(const run_plan& plan,
     }
   if (weights.size() < 2)
     return std::nullopt;
-  auto type = plan.environment->options.dtype();
+  auto type = plan.training.options.dtype();
   return final_model{no_node, mean_of(weights).to(type),
                      mean_of(buffers).to(type)};
 }

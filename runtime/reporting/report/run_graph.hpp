@@ -3,33 +3,42 @@
 #include "runtime/engine/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
-#include "runtime/reporting/report/graph_figure.hpp"
-#include "runtime/reporting/report/report_table.hpp"
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caps {
 
 /// The communication graph of a run, as shown in its report.
 struct run_graph {
-  /// `nullopt` if the graph is too large to plot.
-  std::optional<graph_figure> diagram;
+  /// Including parameter servers.
+  int64_t nodes = 0;
+  /// By sender and receiver: the receiver's mixing weight for the sender;
+  /// `nullopt` if it is unknown or unused.
+  std::map<std::pair<int64_t, int64_t>, std::optional<double>> edges;
   /// One-line descriptions of properties such as degree and spectral gap.
   std::vector<std::string> facts;
-  /// One row per directed edge: mixing weight, traffic, and the final distance
-  /// between its nodes' parameters.
-  report_table edges;
 };
 
 /// Builds the graph from the plan, with mixing weights.
 run_graph graph_of(const run_plan& plan, const finished_run& run);
 
-/// Builds the graph from a recording, without weights.
-run_graph graph_of(const recording_file& file, const finished_run& run);
+/// Builds the graph without weights, from the recording or, if `file` is null,
+/// from the edge metrics.
+run_graph graph_without_weights(const recording_file* file,
+                                const finished_run& run);
 
-/// Builds the graph from the edge metrics alone.
-run_graph graph_of(const finished_run& run);
+/// Whether a drawing of a graph of this size is legible.
+/// @param edges counting each direction
+constexpr bool is_drawable(int64_t nodes, int64_t edges) {
+  return nodes <= 500 && edges <= 6000;
+}
+
+/// Returns the number of columns of a grid or torus; 0 for other graphs.
+int64_t grid_columns(const run_graph& x, const finished_run& run);
 
 } // namespace caps

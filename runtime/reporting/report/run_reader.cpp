@@ -5,7 +5,7 @@
 #include "messages/base/file_text.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
-#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/table_reader.hpp"
@@ -237,15 +237,9 @@ finished_run read_run_folder(const fs::path& folder) {
   return result;
 }
 
-/// A row of the table `metric`.
-struct recorded_metric {
-  node_id node = no_node;
-  std::optional<int64_t> position;
-  std::optional<int64_t> step;
-  double time = 0;
-  std::string name;
-  std::optional<double> value;
-};
+node_id node_of(const recorded_metric& x) {
+  return static_cast<node_id>(x.node);
+}
 
 uint64_t rounded_count(const std::optional<double>& x) {
   return static_cast<uint64_t>(std::llround(std::max(0., x.value_or(0))));
@@ -257,7 +251,7 @@ public:
   explicit row_collector(finished_run& to) : to_(to) {}
 
   void take(const recorded_metric& x) {
-    if (x.node == no_node)
+    if (node_of(x) == no_node)
       take_global_metric(x);
     else if (x.name.starts_with("edge."))
       take_edge(x);
@@ -268,7 +262,8 @@ public:
 private:
   void take_global_metric(const recorded_metric& x) {
     if (x.name == "consensus_distance")
-      to_.rounds.push_back({x.step.value_or(0), x.time, x.value.value_or(0)});
+      to_.rounds.push_back(
+        {x.step.value_or(0), x.seconds(), x.value.value_or(0)});
   }
 
   /// Parses "edge.<metric>.<neighbor>".
@@ -280,9 +275,9 @@ private:
                     other);
     auto position = x.position.value_or(0);
     auto [place, is_new]
-      = edges_.try_emplace({position, x.node, other}, to_.edges.size());
+      = edges_.try_emplace({position, node_of(x), other}, to_.edges.size());
     if (is_new)
-      to_.edges.push_back({position, x.node, other, std::nullopt, 0, 0, 0});
+      to_.edges.push_back({position, node_of(x), other, std::nullopt, 0, 0, 0});
     auto& edge = to_.edges[place->second];
     if (what == "distance")
       edge.distance = x.value;
@@ -302,14 +297,14 @@ private:
                  || x.name == "train_samples";
     if (!known)
       return false;
-    auto [place, is_new]
-      = rows_.try_emplace({x.node, x.position.value_or(0)}, to_.rows.size());
+    auto [place, is_new] = rows_.try_emplace(
+      {node_of(x), x.position.value_or(0)}, to_.rows.size());
     if (is_new) {
       metrics_row row;
-      row.node = x.node;
+      row.node = node_of(x);
       row.position = x.position.value_or(0);
       row.step = x.step.value_or(0);
-      row.time = x.time;
+      row.time = x.seconds();
       to_.rows.push_back(row);
     }
     auto& row = to_.rows[place->second];
@@ -331,9 +326,14 @@ private:
   /// Parses "<metric>[.<subject>][.<histogram bin>]". Only staleness and
   /// steps_ahead have bins.
   void take_protocol_metric(const recorded_metric& x) {
-    protocol_metric_row result{
-      x.node, x.position.value_or(0), x.step.value_or(0), x.time, x.name, "",
-      0,      x.value.value_or(0)};
+    protocol_metric_row result{node_of(x),
+                               x.position.value_or(0),
+                               x.step.value_or(0),
+                               x.seconds(),
+                               x.name,
+                               "",
+                               0,
+                               x.value.value_or(0)};
     if (auto end = x.name.find('.'); end != std::string::npos) {
       result.name = x.name.substr(0, end);
       result.of = x.name.substr(end + 1);
@@ -370,18 +370,8 @@ finished_run read_recorded_run(recording_file& file) {
     result.problem
       = "the run is in progress or was killed: its recording is incomplete";
   row_collector rows{result};
-  query q{file, "SELECT node, epoch, step, time, name, value FROM metric ORDER "
-                "BY id"};
-  while (q.next()) {
-    recorded_metric x;
-    x.node = static_cast<node_id>(q.integer(0).value_or(no_node));
-    x.position = q.integer(1);
-    x.step = q.integer(2);
-    x.time = static_cast<double>(q.integer(3).value_or(0)) / 1e9;
-    x.name = q.text(4);
-    x.value = q.real(5);
-    rows.take(x);
-  }
+  for (metric_reader metrics{file}; auto x = metrics.next();)
+    rows.take(*x);
   return result;
 }
 
@@ -430,8 +420,8 @@ run_plan run_reader::rebuild_plan(const components& known,
     setup->begin(""); // loading plugins may prompt the user
   auto loaded = load_recorded(run_.scenario, run_.source.string(), known);
   if (recording_ != nullptr)
-    check_nodes(loaded.content, *recording_);
-  loaded.content.compute_on_cpu();
+    check_nodes(loaded.scenario, *recording_);
+  loaded.scenario.compute_on_cpu();
   auto plan = make_plan(std::move(loaded), setup);
   if (recording_ != nullptr)
     check_data_digest(plan, recording_->meta(data_digest_key).value_or(""),

@@ -1,9 +1,9 @@
 #include "runtime/reporting/report/tensorboard_export.hpp"
 
 #include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/event_statistics.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
-#include "runtime/reporting/report/protocol_curves.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
@@ -22,6 +22,27 @@ namespace caps {
 namespace {
 
 namespace fs = std::filesystem;
+
+struct exported_run {
+  finished_run run;
+  /// Message count by staleness.
+  std::map<int64_t, int64_t> staleness;
+};
+
+exported_run with_staleness(const run_reader& reader) {
+  return {reader.run(), staleness_counts(reader.run(), reader.recording())};
+}
+
+exported_run read_exported_run(const fs::path& source) {
+  try {
+    return with_staleness(run_reader{source});
+  } catch (const error&) {
+    if (!fs::is_directory(source))
+      throw;
+    // As in the report, which remarks on the unreadable recording.
+    return with_staleness(run_reader::without_recording(source));
+  }
+}
 
 /// Returns the start of a run in Unix seconds, from its recording or else from
 /// the scenario's modification time.
@@ -75,9 +96,9 @@ std::vector<protocol_metrics_row> numbers_of(const finished_run& run) {
   return result;
 }
 
-void export_run(const run_report& report, tensorboard_run_info about,
+void export_run(const exported_run& exported, tensorboard_run_info about,
                 const fs::path& folder) {
-  const auto& run = report.run;
+  const auto& run = exported.run;
   auto last = about.started + final_metrics_of(run).seconds;
   auto ended = run.wall_seconds ? about.started + *run.wall_seconds : last;
   tensorboard_session to{folder, std::move(about)};
@@ -88,15 +109,18 @@ void export_run(const run_report& report, tensorboard_run_info about,
   for (const auto& x : numbers_of(run))
     to.add(x);
   to.write_means();
-  to.add_staleness(report.staleness_counts);
+  to.add_staleness(exported.staleness);
   if (run.ended)
     to.end(run.problem.empty(), ended);
 }
 
 } // namespace
 
-void export_tensorboard(const std::vector<run_report>& all,
-                        output_directory& to) {
+exit_code export_tensorboard(const tensorboard_export_options& options) {
+  std::vector<exported_run> all;
+  for (const auto& source : options.input_runs)
+    all.push_back(read_exported_run(source));
+  output_directory to{options.out, options.force, "--tensorboard"};
   std::vector<tensorboard_run_info> runs;
   std::vector<hyperparameters> sessions;
   metric_names test_metrics;
@@ -119,14 +143,12 @@ void export_tensorboard(const std::vector<run_report>& all,
     to.claim({name});
     export_run(all[i], std::move(runs[i]), to.path() / name);
   }
+  to.keep();
+  return exit_code::success;
 }
 
 std::map<int64_t, int64_t> staleness_in(const fs::path& folder) {
-  run_reader reader{folder};
-  event_statistics times;
-  if (auto recording = reader.recording())
-    times.staleness = read_staleness_counts(*recording);
-  return staleness_counts(reader.run(), times);
+  return with_staleness(run_reader{folder}).staleness;
 }
 
 } // namespace caps

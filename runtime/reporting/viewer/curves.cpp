@@ -3,7 +3,7 @@
 #include "actors/observation/metric_columns.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/series.hpp"
-#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
 #include <fmt/format.h>
@@ -56,18 +56,18 @@ std::vector<metric_point> read_metric(recording_file& file,
     places.emplace(node.id, static_cast<uint32_t>(places.size()));
   auto all = static_cast<uint32_t>(places.size());
   std::vector<metric_point> result;
-  query q{file, "SELECT time, sequence, node, value FROM metric WHERE name = ? "
-                "ORDER BY time, id"};
-  q.bind(name);
-  int64_t latest = 0; // rows with equal times may be out of sequence
-  while (q.next()) {
-    auto node = places.find(q.integer(2).value_or(-1));
-    auto value = q.real(3);
-    latest = std::max(latest, q.integer(1).value_or(0));
-    if (value && std::isfinite(*value))
-      result.push_back({q.integer(0).value_or(0), latest,
+  for (metric_reader metrics{file, name}; auto x = metrics.next();) {
+    auto node = places.find(x->node);
+    if (x->value && std::isfinite(*x->value))
+      result.push_back({x->time, x->sequence,
                         node == places.end() ? all : node->second,
-                        static_cast<float>(*value)});
+                        static_cast<float>(*x->value)});
+  }
+  std::ranges::stable_sort(result, {}, &metric_point::time);
+  int64_t latest = 0; // rows with equal times may be out of sequence
+  for (auto& x : result) {
+    latest = std::max(latest, x.sequence);
+    x.sequence = latest;
   }
   return result;
 }

@@ -58,6 +58,7 @@ set(names
   intra_op_threads
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
+  report report_figures
   time_breakdown
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)

@@ -21,7 +21,4 @@ nlohmann::json report(const cli_sandbox& sandbox,
 nlohmann::json summary_of(const cli_sandbox& sandbox,
                           const std::string& folder = "out");
 
-/// Checks that a page has no scripts and no external styles, images or links.
-void check_self_contained(const std::string& page);
-
 } // namespace caps::test

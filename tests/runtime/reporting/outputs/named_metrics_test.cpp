@@ -10,7 +10,7 @@
 #include "models/io/state_archive.hpp"
 #include "runtime/reporting/outputs/metric_aggregate.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"
-#include "runtime/reporting/report/run_curves.hpp"
+#include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "tests/support/files.hpp"
 
@@ -125,8 +125,7 @@ TEST_CASE("node snapshots from before custom metrics can be restored",
   CHECK(restored.train_samples == 7);
 }
 
-TEST_CASE("metrics that appear late get columns and charts",
-          "[named_metrics]") {
+TEST_CASE("metrics that appear late get columns and means", "[named_metrics]") {
   test::temporary_folder folder;
   folder.write_text("scenario.toml", "nodes.count = 3");
   auto directory = folder / ".";
@@ -141,10 +140,11 @@ TEST_CASE("metrics that appear late get columns and charts",
   for (size_t i = 0; i < rows.size(); ++i)
     CHECK(metric_columns(run.rows.at(i)) == metric_columns(rows[i]));
 
-  auto charts = curves_of(run, {});
-  CHECK(charts.at(0).file == "test_perplexity");
-  CHECK(charts[0].lines.back().points.at(0).y == Approx(20.085537));
-  CHECK(charts.at(4).file == "test_a%2Fb%2C%20%22c%22%0A");
+  auto data = metrics_json(run);
+  CHECK(data["primary_metric"] == "perplexity");
+  CHECK(data["means"][0]["test_perplexity"].get<double>() == Approx(20.085537));
+  CHECK(data["means"][0][std::string{"test_"} + odd_name] == 0.25);
+  CHECK(data["rows"][2]["train_f1"]["$real"] == "-inf");
 }
 
 } // namespace named_metrics_test

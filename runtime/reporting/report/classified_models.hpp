@@ -4,7 +4,6 @@
 #include "runtime/engine/plan.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
-#include "runtime/reporting/report/report_table.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -39,17 +38,5 @@ std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
                                        const classification_settings& how);
-
-/// Tabulates precision, recall, F1 and support per class, followed by their
-/// macro and weighted averages.
-/// @param names class names; may be empty
-report_table classification_table(const confusion_matrix& counts,
-                                  const std::vector<std::string>& names);
-
-/// One row per model: accuracy and macro-averaged precision, recall and F1.
-report_table model_table(const std::vector<classified_model>& models);
-
-/// One row per nonzero (model, actual class, predicted class) count.
-report_table confusion_table(const std::vector<classified_model>& models);
 
 } // namespace caps

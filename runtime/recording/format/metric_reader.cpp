@@ -1,0 +1,34 @@
+#include "runtime/recording/format/metric_reader.hpp"
+
+namespace caps {
+
+namespace {
+
+std::string select_metrics(const std::string& filter) {
+  return "SELECT sequence, time, node, epoch, step, name, value FROM metric "
+         + filter + " ORDER BY id";
+}
+
+} // namespace
+
+metric_reader::metric_reader(recording_file& file)
+  : rows_(file, select_metrics("")) {}
+
+metric_reader::metric_reader(recording_file& file, const std::string& name)
+  : rows_(file, select_metrics("WHERE name = ?")) {
+  rows_.bind(name);
+}
+
+std::optional<recorded_metric> metric_reader::next() {
+  if (!rows_.next())
+    return std::nullopt;
+  return recorded_metric{.sequence = rows_.integer(0).value_or(0),
+                         .time = rows_.integer(1).value_or(0),
+                         .node = rows_.integer(2).value_or(-1),
+                         .position = rows_.integer(3),
+                         .step = rows_.integer(4),
+                         .name = rows_.text(5),
+                         .value = rows_.real(6)};
+}
+
+} // namespace caps

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "runtime/recording/format/query.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace caps {
+
+/// One value of a metric series: a row of the table `metric`.
+struct recorded_metric {
+  /// The last event that started before the measurement.
+  int64_t sequence = 0;
+  /// Simulated or elapsed time in nanoseconds.
+  int64_t time = 0;
+  /// -1 for a metric of the whole run.
+  int64_t node = -1;
+  /// In the recording's `progress_unit`.
+  std::optional<int64_t> position;
+  std::optional<int64_t> step;
+  std::string name;
+  /// `nullopt` for NaN, which SQLite stores as NULL.
+  std::optional<double> value;
+
+  double seconds() const { return static_cast<double>(time) / 1e9; }
+};
+
+/// Reads the metric series of a recording, in the order of measurement, for the
+/// debugger, the viewer and reports. Throws like `query`.
+class metric_reader {
+public:
+  /// Reads all metrics. `file` must outlive the reader.
+  explicit metric_reader(recording_file& file);
+
+  /// Reads only the metric `name`.
+  metric_reader(recording_file& file, const std::string& name);
+
+  /// Returns `nullopt` after the last value.
+  std::optional<recorded_metric> next();
+
+private:
+  query rows_;
+};
+
+} // namespace caps

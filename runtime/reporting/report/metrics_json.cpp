@@ -1,0 +1,214 @@
+#include "runtime/reporting/report/metrics_json.hpp"
+
+#include "actors/observation/metric_columns.hpp"
+#include "runtime/os/version.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/report/final_metrics.hpp"
+#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cmath>
+#include <sstream>
+
+namespace caps {
+
+namespace {
+
+/// Formats a value as `to_toml` does.
+std::string scenario_value_text(const toml::node& value) {
+  if (auto text = value.as_string())
+    return toml_string(text->get());
+  if (auto real = value.as_floating_point())
+    return toml_real(real->get());
+  if (auto array = value.as_array()) {
+    std::vector<std::string> items;
+    for (const auto& item : *array)
+      items.push_back(scenario_value_text(item));
+    return fmt::format("[{}]", fmt::join(items, ", "));
+  }
+  std::ostringstream out;
+  out << toml::node_view<const toml::node>{value};
+  return out.str();
+}
+
+/// Appends all values as pairs with their full key, such as "optimizer.lr" or
+/// "edge[0].message_loss".
+void flatten_scenario(const toml::table& table, const std::string& prefix,
+                      json_object& pairs) {
+  for (const auto& [key, value] : table) {
+    auto path = prefix + std::string{key.str()};
+    if (value.is_table()) {
+      flatten_scenario(*value.as_table(), path + ".", pairs);
+    } else if (value.is_array_of_tables()) {
+      size_t index = 0;
+      for (const auto& entry : *value.as_array())
+        flatten_scenario(*entry.as_table(),
+                         fmt::format("{}[{}].", path, index++), pairs);
+    } else {
+      pairs.push_back(json_object::array({path, scenario_value_text(value)}));
+    }
+  }
+}
+
+json_object settings_json(const finished_run& run) {
+  auto result = json_object::array();
+  flatten_scenario(parse_toml(run.scenario, run.source.string()), "", result);
+  return result;
+}
+
+json_object final_json(const finished_run& run, const final_metrics& x) {
+  json_object result{{"consensus_distance", json_real(x.consensus_distance)},
+                     {"bytes_sent", x.bytes_sent},
+                     {unit_plural(run.unit), x.length},
+                     {"virtual_seconds", json_real(x.seconds)}};
+  for (const auto& [key, value] : x.metrics.fields(run.selection))
+    result[key] = json_real(value);
+  return result;
+}
+
+void add_metric_columns(const metrics_row& row, json_object& to) {
+  for (const auto& [column, value] : metric_columns(row))
+    to[column] = json_real(value);
+}
+
+json_object rows_json(const finished_run& run) {
+  auto result = json_object::array();
+  for (const auto& x : run.rows) {
+    json_object row{{"node", x.node},
+                    {"position", x.position},
+                    {"step", x.step},
+                    {"time", json_real(x.time)},
+                    {"bytes_sent", x.bytes_sent},
+                    {"lr", json_real(x.learning_rate)},
+                    {"consensus_distance", json_real(x.consensus_distance)}};
+    add_metric_columns(x, row);
+    result.push_back(std::move(row));
+  }
+  return result;
+}
+
+/// Returns the means over nodes and the total traffic at each position.
+json_object means_json(const finished_run& run) {
+  std::map<int64_t, metric_aggregate> aggregates;
+  for (const auto& x : run.rows)
+    aggregates[x.position].add(x, !run.is_server(x.node));
+  std::map<int64_t, uint64_t> traffic;
+  for (const auto& x : cost_rows(run))
+    traffic[x.position] += x.bytes_sent;
+  auto result = json_object::array();
+  for (const auto& [position, x] : aggregates) {
+    metrics_row means;
+    means.train = x.train.mean();
+    means.validation = x.validation.mean();
+    means.test = x.test.mean();
+    json_object row{{"position", position}, {"total_bytes", traffic[position]}};
+    add_metric_columns(means, row);
+    result.push_back(std::move(row));
+  }
+  return result;
+}
+
+json_object metric_names_json(const finished_run& run) {
+  metric_aggregate all;
+  for (const auto& x : run.rows)
+    all.add(x);
+  return std::vector(all.names.begin(), all.names.end());
+}
+
+json_object rounds_json(const finished_run& run) {
+  auto result = json_object::array();
+  for (const auto& x : run.rounds)
+    result.push_back({{"step", x.step},
+                      {"consensus_distance", json_real(x.consensus_distance)}});
+  return result;
+}
+
+json_object protocol_metrics_json(const finished_run& run) {
+  auto result = json_object::array();
+  for (const auto& x : run.numbers)
+    if (x.name != "staleness" && x.name != "steps_ahead") // histograms
+      result.push_back({{"node", x.node},
+                        {"position", x.position},
+                        {"name", x.name},
+                        {"subject", x.of},
+                        {"value", json_real(x.value)}});
+  return result;
+}
+
+json_object views_json(const finished_run& run) {
+  auto result = json_object::array();
+  for (const auto& x : run.views)
+    result.push_back({{"view", x.number},
+                      {"time", std::chrono::duration<double>(x.time).count()},
+                      {"from_step", x.from_step},
+                      {"members", x.live_nodes},
+                      {"cause", x.cause}});
+  return result;
+}
+
+/// Empty if membership was static or the initial members are unknown.
+std::string availability_text(const finished_run& run) {
+  if (run.views.empty() || !run.joining)
+    return "";
+  availability all{run.nodes, *run.joining, has_servers(run)};
+  for (const auto& x : run.views)
+    all.notify(x);
+  for (const auto& x : run.rows)
+    all.notify(x);
+  for (const auto& x : run.numbers)
+    all.notify(node_metrics{
+      {x.node, x.step, 0, 0}, x.position, 0, {{x.name, x.of, x.at, x.value}}});
+  return to_text(all.conclude());
+}
+
+} // namespace
+
+json_object json_real(const std::optional<double>& x) {
+  if (!x || std::isfinite(*x))
+    return json_number(x);
+  return {{"$real", fmt::format("{}", *x)}};
+}
+
+json_object metrics_json(const finished_run& run) {
+  auto results = final_metrics_of(run);
+  // Python finds the start of the JSON by its first key.
+  return {{"program_version", version_text()},
+          {"source", run.source.string()},
+          {"recording", run.recording.string()},
+          {"scenario", run.scenario},
+          {"settings", settings_json(run)},
+          {"name", run.name},
+          {"protocol", run.protocol},
+          {"model", run.model},
+          {"dataset", run.data},
+          {"topology", run.topology},
+          {"clock", run.clock},
+          {"seed", run.seed},
+          {"nodes", run.nodes},
+          {"unit", unit_name(run.unit)},
+          {"planned_length", run.length},
+          {"status", run.status},
+          {"problem", run.problem},
+          {"warnings", run.warnings},
+          {"version", run.version},
+          {"kernels", run.arithmetic},
+          {"started", run.started},
+          {"wall_seconds", json_real(run.wall_seconds)},
+          {"processes", run.processes.value_or(1)},
+          {"has_scenario_changes", run.has_scenario_changes},
+          {"excluded_nodes", run.excluded_nodes},
+          {"metrics", metric_names_json(run)},
+          {"primary_metric", results.primary.name},
+          {"final", final_json(run, results)},
+          {"rows", rows_json(run)},
+          {"means", means_json(run)},
+          {"rounds", rounds_json(run)},
+          {"protocol_metrics", protocol_metrics_json(run)},
+          {"views", views_json(run)},
+          {"availability", availability_text(run)}};
+}
+
+} // namespace caps

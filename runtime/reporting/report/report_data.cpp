@@ -1,0 +1,223 @@
+#include "runtime/reporting/report/report_data.hpp"
+
+#include "runtime/os/interrupt.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/kernel_selection.hpp"
+#include "runtime/reporting/report/classified_models.hpp"
+#include "runtime/reporting/report/event_statistics.hpp"
+#include "runtime/reporting/report/metrics_json.hpp"
+#include "runtime/reporting/report/run_graph.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
+#include "runtime/reporting/timing/time_breakdown.hpp"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// With more nodes, only the averaged model is evaluated by default.
+constexpr int64_t classified_nodes_max = 16;
+
+/// @param file the run's recording; may be null
+json_object event_statistics_json(const finished_run& run,
+                                  recording_file* file) {
+  auto staleness = json_object::array();
+  auto idle = json_object::array();
+  auto capacities = json_object::array();
+  time_breakdown times;
+  if (file != nullptr) {
+    for (const auto& x : staleness_by_time(*file))
+      staleness.push_back(
+        {{"time", x.time}, {"mean", x.mean}, {"min", x.min}, {"max", x.max}});
+    for (const auto& x : idle_times(*file, run))
+      idle.push_back(
+        {{"node", x.node}, {"position", x.position}, {"value", x.seconds}});
+    times = read_time_breakdown(*file);
+  }
+  for (const auto& x : times.links)
+    capacities.push_back(bandwidth_text(x.capacity));
+  auto counts = json_object::array();
+  for (auto [updates, messages] : staleness_counts(run, file))
+    counts.push_back(json_object::array({updates, messages}));
+  return {{"staleness_counts", std::move(counts)},
+          {"staleness_by_time", std::move(staleness)},
+          {"idle_times", std::move(idle)},
+          {"time_breakdown", breakdown_json(times)},
+          {"link_capacities", std::move(capacities)}};
+}
+
+/// Each edge comes with its last metrics.
+json_object run_graph_json(const run_graph& x, const finished_run& run) {
+  std::map<std::pair<int64_t, int64_t>, edge_row> last;
+  for (const auto& row : run.edges)
+    last[{row.from, row.to}] = row;
+  auto edges = json_object::array();
+  for (const auto& [ends, weight] : x.edges) {
+    const auto& row = last[ends];
+    edges.push_back({{"from", ends.first},
+                     {"to", ends.second},
+                     {"weight", json_real(weight)},
+                     {"distance", json_real(row.distance)},
+                     {"bytes_sent", row.bytes_sent},
+                     {"messages_sent", row.messages_sent},
+                     {"missed", row.missed}});
+  }
+  return {{"nodes", x.nodes},
+          {"columns", grid_columns(x, run)},
+          {"drawable", is_drawable(x.nodes, std::ssize(x.edges))},
+          {"facts", x.facts},
+          {"edges", std::move(edges)}};
+}
+
+json_object class_metrics_json(const class_metrics& x) {
+  return {{"precision", json_number(x.precision)},
+          {"recall", json_number(x.recall)},
+          {"f1", json_number(x.f1)},
+          {"samples", x.samples}};
+}
+
+json_object classified_model_json(const classified_model& x) {
+  auto classes = json_object::array();
+  auto confusion = json_object::array();
+  for (int64_t actual = 0; actual < x.counts.classes(); ++actual) {
+    classes.push_back(class_metrics_json(class_metrics_of(x.counts, actual)));
+    for (int64_t predicted = 0; predicted < x.counts.classes(); ++predicted)
+      if (auto count = x.counts.count(actual, predicted); count > 0)
+        confusion.push_back(json_object::array({actual, predicted, count}));
+  }
+  return {{"name", x.name},
+          {"node", x.node ? json_object(*x.node) : json_object(nullptr)},
+          {"samples", x.counts.total()},
+          {"correct", x.counts.correct()},
+          {"class_names", x.class_names},
+          {"classes", std::move(classes)},
+          {"macro", class_metrics_json(mean_class_metrics(x.counts, false))},
+          {"weighted", class_metrics_json(mean_class_metrics(x.counts, true))},
+          {"confusion", std::move(confusion)}};
+}
+
+/// Analyzes one run, and collects remarks on the parts that are unavailable.
+class run_analyzer {
+public:
+  /// Reads the run and its events.
+  run_analyzer(const report_data_options& options, setup_phase& progress)
+    : options_(options), progress_(progress) {
+    progress_.begin("reading the run");
+    try {
+      read_events(reader_.emplace(options_.run));
+    } catch (const error& e) {
+      if (!std::filesystem::is_directory(options_.run))
+        throw;
+      // The other files suffice for most of the report. If one of them caused
+      // the error, this throws it again.
+      read_events(reader_.emplace(run_reader::without_recording(options_.run)));
+      remark("Statistics from the recording", e);
+    }
+  }
+
+  /// Fails on this machine if the dataset is missing or a plugin is not
+  /// trusted.
+  std::optional<run_plan> rebuild_plan(const components& known) {
+    try {
+      return reader_->rebuild_plan(known, &progress_);
+    } catch (const error& e) {
+      remark("Mixing weights and classification metrics", e);
+      return std::nullopt;
+    }
+  }
+
+  /// @param plan null if it cannot be rebuilt
+  json_object finish(const run_plan* plan) {
+    const auto& run = reader_->run();
+    analysis_["graph"] = run_graph_json(
+      plan != nullptr ? graph_of(*plan, run)
+                      : graph_without_weights(reader_->recording(), run),
+      run);
+    auto models = json_object::array();
+    if (plan != nullptr)
+      for (const auto& x : classify_test_set(*plan))
+        models.push_back(classified_model_json(x));
+    analysis_["models"] = std::move(models);
+    analysis_["remarks"] = remarks_;
+    auto result = metrics_json(run);
+    result["analysis"] = std::move(analysis_);
+    return result;
+  }
+
+private:
+  void read_events(const run_reader& reader) {
+    analysis_ = event_statistics_json(reader.run(), reader.recording());
+  }
+
+  std::vector<classified_model> classify_test_set(const run_plan& plan) {
+    const auto& run = reader_->run();
+    if (options_.classify == "none" || plan.data.test == nullptr
+        || plan.data.test->shape().classes == 0)
+      return {};
+    auto each_node = options_.classify.empty()
+                       ? run.nodes <= classified_nodes_max
+                       : options_.classify == "all";
+    try {
+      progress_.begin("reading the parameters");
+      auto models = read_final_models(plan, *reader_);
+      if (models.empty())
+        throw input_error("the run saved no final parameters");
+      progress_.begin("classifying the test samples");
+      return classify(plan, run, models, {each_node, options_.thread_count()});
+    } catch (const error& e) {
+      remark("Classification metrics", e);
+      return {};
+    }
+  }
+
+  void remark(const char* omitted, const error& cause) {
+    remarks_.push_back(
+      fmt::format("{} are unavailable: {}", omitted, cause.what()));
+  }
+
+  const report_data_options& options_;
+  setup_phase& progress_;
+  std::optional<run_reader> reader_;
+  json_object analysis_;
+  std::vector<std::string> remarks_;
+};
+
+finished_run read_metrics(const std::filesystem::path& source) {
+  return std::filesystem::is_directory(source)
+           ? run_reader::without_recording(source).run()
+           : run_reader{source}.run();
+}
+
+json_object analyze_run(const report_data_options& options,
+                        const components& known) {
+  // The CPU kernels affect the predicted class of borderline samples.
+  select_kernels_for_run(options.run);
+  setup_phase progress{{&watch_interrupts(), !options.quiet}};
+  run_analyzer analyzer{options, progress};
+  auto plan = analyzer.rebuild_plan(known);
+  auto result = analyzer.finish(plan ? &*plan : nullptr);
+  progress.end();
+  return result;
+}
+
+} // namespace
+
+exit_code print_report_data(const report_data_options& options,
+                            const components& known) {
+  auto data = options.metrics_only ? metrics_json(read_metrics(options.run))
+                                   : analyze_run(options, known);
+  print_text(json_line(data) + "\n");
+  flush_standard_output();
+  return exit_code::success;
+}
+
+json_object report_data(const report_data_options& options,
+                        const run_plan& plan, setup_phase& progress) {
+  return run_analyzer{options, progress}.finish(&plan);
+}
+
+} // namespace caps
