@@ -3,6 +3,7 @@
 # Every worker process imports this package, so its modules import third-party
 # libraries only where they use them.
 from ._errors import RunError
+from .comparison import compare
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
 from .protocol import FederatedProtocol, NodeSetting, PeerProtocol, State, option
 from .runs import Run, load, run
@@ -24,6 +25,7 @@ __all__ = [
     "State",
     "Task",
     "Viewer",
+    "compare",
     "load",
     "option",
     "run",

@@ -24,9 +24,11 @@ from ._errors import InputError, RunError
 #: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
 _COMMANDS = {
     "report": (".report.cli", ["pandas", "matplotlib", "jinja2"]),
+    "render-report": (".report.after_run", ["pandas", "matplotlib", "jinja2"]),
     "study": (".studies.cli", ["pandas", "matplotlib", "jinja2", "optuna"]),
     "draw-landscape": (".figures.landscape", ["pandas", "matplotlib"]),
     "draw-series": (".figures.series", ["matplotlib"]),
+    "draw-topologies": (".figures.graph", ["matplotlib"]),
 }
 _INTERRUPTED = 130
 

@@ -18,6 +18,8 @@ from pathlib import Path
 from typing import Any, NamedTuple, TextIO
 from urllib.parse import unquote, urlparse
 
+from ._errors import RunError
+
 _BUFFER_SIZE = 1 << 16
 _POLL_SECONDS = 0.05
 
@@ -44,17 +46,52 @@ def find() -> str:
     )
 
 
-def start(arguments: Sequence[str], **streams: Any) -> subprocess.Popen[bytes]:
-    """Start the executable. It receives SIGTERM if the calling thread ends or is killed."""
+def flags(**options: Any) -> list[str]:
+    """Return `--name=value` for each option, `--name` for True, and nothing for False or None."""
+    return [
+        f"--{name}" if value is True else f"--{name}={value}"
+        for name, value in options.items()
+        if value is not None and value is not False
+    ]
+
+
+def start(
+    arguments: Sequence[str], *, foreground: bool = False, **streams: Any
+) -> subprocess.Popen[bytes]:
+    """Start the executable. It receives SIGTERM if the calling thread ends or is killed.
+
+    Args:
+        foreground: Whether it shares the terminal, where it can ask before it executes code.
+    """
     launcher = ["setpriv", "--pdeathsig", "TERM"] if shutil.which("setpriv") else []
     return subprocess.Popen(
         [*launcher, find(), *arguments],
         env={**os.environ, "CAPS_PYTHON": os.environ.get("CAPS_PYTHON") or sys.executable},
-        stdin=subprocess.DEVNULL,
+        stdin=None if foreground else subprocess.DEVNULL,
         # Ctrl-C must arrive only once, from `call`: a second signal exits without saving.
-        start_new_session=True,
+        start_new_session=not foreground,
         **streams,
     )
+
+
+def output(arguments: Sequence[str], *, foreground: bool = False) -> bytes:
+    """Run a command that has no results to save when interrupted, and return its output.
+
+    Raises:
+        RunError: The command failed.
+        SystemExit: It failed in the `foreground` (see `start`), and has printed its error there.
+    """
+    streams = {"stdout": subprocess.PIPE, "stderr": None if foreground else subprocess.PIPE}
+    with start(arguments, foreground=foreground, **streams) as process:
+        try:
+            out, err = process.communicate()
+        finally:
+            process.kill()
+    if (code := process.returncode) > 0 and foreground:
+        raise SystemExit(code)
+    if code != 0:
+        raise RunError(error_message(code, (err or b"").decode(errors="replace")), code)
+    return out
 
 
 def call(arguments: Sequence[str]) -> Outcome:

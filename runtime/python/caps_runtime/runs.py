@@ -22,6 +22,7 @@ from .viewer import Viewer
 
 if TYPE_CHECKING:
     import pandas as pd
+    from matplotlib.axes import Axes
 
 
 class Run:
@@ -60,6 +61,33 @@ class Run:
         """One row per recorded event, indexed by event number. Times are in nanoseconds."""
         return _read_events(self._recording())
 
+    def plot(
+        self,
+        metric: str | None = None,
+        *,
+        x: str | None = None,
+        label: str | None = None,
+        ax: Axes | None = None,
+    ) -> Axes:
+        """Plot a metric for each node and their mean, as the report does, and return the axes.
+
+        Args:
+            metric: A column of `metrics`, such as "train_loss", "lr" or "consensus_distance", or
+                a name in protocol.csv. By default the primary test metric.
+            x: "time" (seconds), "bytes" (sent by all nodes), "step", or by default the unit in
+                which the run counts, such as "epoch".
+            label: Plot only the mean, under this name and in a band from the minimum to the
+                maximum over nodes. Use it to overlay runs in the same `ax`.
+            ax: The axes to draw into; by default those of a new pyplot figure.
+
+        Raises:
+            ValueError: The run has no such metric; the message lists those it has.
+            RunError: The run's files are missing or corrupt.
+        """
+        from .report import data, plot
+
+        return plot.plot(data.read_metrics(self.folder), metric, x, label, ax)
+
     def state_dict(self, node: int | None = None) -> dict[str, Any]:
         """Return a node's final weights, on the CPU, for `Module.load_state_dict`.
 
@@ -95,8 +123,8 @@ class Run:
         """
         command = ["fork", str(self._recording()), *_set_flags(overrides)]
         with _output_folder(out, f"{self.folder.name}-fork", force) as folder:
-            command += _flags(at=at, out=folder, force=force, threads=threads, quiet=quiet)
-            return _train(command + _flags(trust=self.trust), Run(folder, trust=self.trust))
+            command += _program.flags(at=at, out=folder, force=force, threads=threads, quiet=quiet)
+            return _train(command + _program.flags(trust=self.trust), Run(folder, trust=self.trust))
 
     def resume(
         self,
@@ -111,12 +139,12 @@ class Run:
         """
         for cached in ("summary", "metrics", "events"):
             vars(self).pop(cached, None)
-        flags = _flags(trust=self.trust, threads=threads, quiet=quiet)
+        flags = _program.flags(trust=self.trust, threads=threads, quiet=quiet)
         return _train(["resume", str(self.folder), *flags, *_set_flags(overrides)], self)
 
     def view(self, *, port: int | None = None, open_browser: bool = True) -> Viewer:
         """Serve the browser viewer in the background, by default on a free port."""
-        flags = _flags(trust=self.trust, port=port, open=open_browser)
+        flags = _program.flags(trust=self.trust, port=port, open=open_browser)
         return Viewer([str(self._recording()), *flags])
 
     def _recording(self) -> Path:
@@ -198,22 +226,14 @@ def run(
                 "to train a task with the default settings, call run({}, task)"
             )
         folder = stack.enter_context(_output_folder(out, name, force))
-        command = _flags(scenario=file, threads=threads, processes=processes, quiet=quiet)
+        command = _program.flags(scenario=file, threads=threads, processes=processes, quiet=quiet)
         # The directory was checked above, before the task was added to it.
-        command += _flags(out=folder, force=True) + _set_flags(overrides)
+        command += _program.flags(out=folder, force=True) + _set_flags(overrides)
         if isinstance(task, str):
             command += _set_flags({"task.python": task})
         elif task is not None:
             command += _set_flags({"task.python": f"{_pickled_task.save(task, folder)}:make_task"})
         return _train([*command, *args], Run(folder, trust=True))
-
-
-def _flags(**options: Any) -> list[str]:
-    return [
-        f"--{name}" if value is True else f"--{name}={value}"
-        for name, value in options.items()
-        if value is not None and value is not False
-    ]
 
 
 def _set_flags(settings: Mapping[str, Any] | None) -> list[str]:

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import matplotlib.style
+from matplotlib.artist import Artist
 from matplotlib.colors import LinearSegmentedColormap, to_hex
 from matplotlib.figure import Figure
 
@@ -89,6 +90,11 @@ def literal(text: str) -> str:
     return f" {text}" if text.startswith("_") else text  # legends skip such labels
 
 
+def add_tooltip(artist: Artist, text: str) -> None:
+    """Show untrusted `text` while the pointer is over `artist` in the result of `to_svg`."""
+    artist.set_gid(f"tooltip-{_CONTROL_CHARACTERS.sub(' ', text).encode().hex()}")
+
+
 def to_svg(figure: Figure, description: str = "", *, dark_mode: bool = True) -> str:
     """Return an `<svg>` element, valid both inside an HTML page and as a file.
 
@@ -100,6 +106,7 @@ def to_svg(figure: Figure, description: str = "", *, dark_mode: bool = True) -> 
     metadata = dict.fromkeys(["Creator", "Date", "Format", "Type"])
     content = _render(figure, "svg", metadata).decode().partition("<svg ")[2]
     attributes, _, body = content.partition(">")
+    body = re.sub('<g id="tooltip-([0-9a-f]*)">', _tooltip_element, body)
     label = html.escape(_CONTROL_CHARACTERS.sub(" ", description))
     classes, css = ("picture adaptive", _dark_mode_css()) if dark_mode else ("picture", "")
     return f'<svg {attributes} class="{classes}" role="img" aria-label="{label}">{css}{body}'
@@ -125,6 +132,10 @@ def _render(figure: Figure, file_format: str, metadata: dict[str, None]) -> byte
         warnings.filterwarnings("ignore", "Glyph .* missing from")
         figure.savefig(content, format=file_format, metadata=metadata)
     return content.getvalue()
+
+
+def _tooltip_element(group: re.Match[str]) -> str:
+    return f"<g><title>{html.escape(bytes.fromhex(group[1]).decode())}</title>"
 
 
 def _dark_mode_css() -> str:

@@ -1,0 +1,166 @@
+"""Node-link diagrams of communication graphs, and the command `draw-topologies`."""
+
+from __future__ import annotations
+
+import cmath
+import json
+import math
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path as FilePath
+from typing import Any, Optional
+
+from matplotlib.axes import Axes
+from matplotlib.patches import Circle, PathPatch, Polygon
+from matplotlib.path import Path
+
+from .. import _files
+from . import style
+from .picture import Picture, titled_axes
+
+#: By sender and receiver: the mixing weight, or None if it is unknown.
+Weights = Mapping[tuple[int, int], Optional[float]]
+
+# Positions are complex numbers, in hundredths of an inch from the center.
+_HALF_WIDTH, _HALF_HEIGHT = 320, 190
+#: More edge labels would overlap.
+_EDGE_LABELS_MAX = 36
+_TOLERANCE = 1e-12
+
+
+@dataclass
+class Node:
+    """The appearance of a node. Servers are drawn at the center, and former members faded."""
+
+    tooltip: str
+    is_server: bool = False
+    is_member: bool = True
+
+
+def weights_of(edges: Sequence[Mapping[str, Any]]) -> Weights:
+    """Index the program's edge records, which have the fields from, to and weight."""
+    return {(edge["from"], edge["to"]): edge["weight"] for edge in edges}
+
+
+def common_weight(weights: Weights) -> float | None:
+    """Return the weight if all edges have the same."""
+    values = list(weights.values())
+    if not values or None in values or max(values) - min(values) > _TOLERANCE:
+        return None
+    return values[0]
+
+
+@style.context()
+def diagram(
+    name: str, title: str, nodes: Sequence[Node], weights: Weights, columns: int = 0
+) -> Picture:
+    """Draw a graph. Edges without a reverse get an arrowhead, and unequal weights a label.
+
+    Args:
+        columns: Of a grid layout; 0 for a circular layout.
+    """
+    axes = titled_axes(title, height=_HALF_HEIGHT / 50, left=0, right=0, bottom=0)
+    axes.set(xlim=(-_HALF_WIDTH, _HALF_WIDTH), ylim=(_HALF_HEIGHT, -_HALF_HEIGHT))
+    axes.set_axis_off()
+    places = _grid_layout(len(nodes), columns) if columns else _circular_layout(nodes)
+    radius = next((r for most, r in [(16, 17), (30, 12), (64, 8)] if len(nodes) <= most), 4)
+    edges = [(a, b) for a, b in weights if a < b or (b, a) not in weights]
+    are_unequal = common_weight(weights) is None
+    heaviest = max((weight or 0 for weight in weights.values()), default=0)
+    for a, b in edges:
+        there, back = weights[a, b], weights.get((b, a))
+        is_directed = (b, a) not in weights
+        strength = there / heaviest if there and are_unequal else 0.35
+        bend = 0.3 if columns and _passes_through_nodes(a, b, columns) else 0
+        control = (places[a] + places[b]) / 2 + 1j * bend * (places[b] - places[a])
+        _draw_edge(axes, [places[a], control, places[b]], strength, _edge_tooltip(a, b, weights))
+        if is_directed:
+            _draw_arrowhead(axes, control, places[b], radius)
+        if there is not None and are_unequal and len(edges) <= _EDGE_LABELS_MAX:
+            text = f"{there:.3g}"
+            if back is not None and abs(there - back) > _TOLERANCE:
+                text += f" | {back:.3g}"
+            # In a dense graph, many edges cross at their midpoints.
+            t = 0.62 if is_directed else 0.3 if len(edges) > len(nodes) else 0.5
+            place = (1 - t) ** 2 * places[a] + 2 * t * (1 - t) * control + t**2 * places[b]
+            background = {"facecolor": style.PAPER, "edgecolor": "none", "pad": 1}
+            axes.text(*_xy(place), text, size=7.5, ha="center", va="center", bbox=background)
+    for number, (node, place) in enumerate(zip(nodes, places)):
+        _draw_node(axes, node, number, place, radius)
+    return Picture(name, title, axes.figure)
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Draw the graphs of `caps_runtime topology`, from standard input, into `arguments[0]`."""
+    for graph in json.load(sys.stdin.buffer):
+        kind, count = graph["kind"], graph["nodes"]
+        nodes = [Node(f"node {number}") for number in range(count)]
+        picture = diagram(kind, f"{kind} of {count} nodes", nodes, weights_of(graph["edges"]))
+        _files.write(FilePath(arguments[0], f"{kind}.svg"), picture.svg)
+
+
+def _grid_layout(count: int, columns: int) -> list[complex]:
+    rows = math.ceil(count / columns)
+    # The margins hold the arcs of a torus.
+    dx, dy = min(110, 480 / max(1, columns - 1)), min(110, 230 / max(1, rows - 1))
+    return [
+        complex((i % columns - (columns - 1) / 2) * dx, (i // columns - (rows - 1) / 2) * dy)
+        for i in range(count)
+    ]
+
+
+def _circular_layout(nodes: Sequence[Node]) -> list[complex]:
+    """Place the nodes on an ellipse, from the top, and the servers, which come last, inside it."""
+
+    def ellipse(count: int, width: float, height: float) -> list[complex]:
+        turns = [cmath.rect(1, 2 * math.pi * i / count - math.pi / 2) for i in range(count)]
+        return [complex(width * turn.real, height * turn.imag) for turn in turns]
+
+    servers = sum(node.is_server for node in nodes)
+    others, inner = len(nodes) - servers, 46 if servers > 1 else 0
+    return ellipse(others, 270 if others > 12 else 190, 158) + ellipse(servers, inner, inner)
+
+
+def _passes_through_nodes(a: int, b: int, columns: int) -> bool:
+    """Return whether other nodes of a grid lie between `a` and `b`, as in a torus."""
+    rows_apart, columns_apart = abs(a // columns - b // columns), abs(a % columns - b % columns)
+    return min(rows_apart, columns_apart) == 0 and max(rows_apart, columns_apart) > 1
+
+
+def _edge_tooltip(a: int, b: int, weights: Weights) -> str:
+    return "; ".join(
+        f"{edge[0]} to {edge[1]}"
+        + ("" if weights[edge] is None else f": weight {weights[edge]:.6g}")
+        for edge in [(a, b), (b, a)]
+        if edge in weights
+    )
+
+
+def _draw_edge(axes: Axes, bezier: Sequence[complex], strength: float, tooltip: str) -> None:
+    path = Path([_xy(point) for point in bezier], [Path.MOVETO, Path.CURVE3, Path.CURVE3])
+    edge = PathPatch(path, fill=False, edgecolor=style.FRAME, linewidth=0.6 + 2.2 * strength)
+    style.add_tooltip(axes.add_artist(edge), tooltip)
+
+
+def _draw_arrowhead(axes: Axes, origin: complex, target: complex, radius: float) -> None:
+    direction = cmath.rect(1, cmath.phase(target - origin))
+    tip, back = target - direction * (radius + 1), direction * min(10, radius + 2)
+    corners = [tip, tip - back * (1 + 0.5j), tip - back * (1 - 0.5j)]
+    axes.add_artist(Polygon([_xy(corner) for corner in corners], color=style.FRAME, linewidth=0))
+
+
+def _draw_node(axes: Axes, node: Node, number: int, place: complex, radius: float) -> None:
+    paint = {"facecolor": style.PALETTE[node.is_server], "edgecolor": style.PAPER}
+    if not node.is_member:
+        paint = {"facecolor": style.GRID, "edgecolor": style.FRAME, "linestyle": "--"}
+    style.add_tooltip(axes.add_artist(Circle(_xy(place), radius, zorder=4, **paint)), node.tooltip)
+    if radius >= 8:
+        color = style.PAPER if node.is_member else style.INK
+        text = axes.text(*_xy(place), str(number), color=color, ha="center", va="center_baseline")
+        text.set(fontsize=min(9, 0.8 * radius), zorder=5)
+        style.add_tooltip(text, node.tooltip)
+
+
+def _xy(point: complex) -> tuple[float, float]:
+    return point.real, point.imag

@@ -1,0 +1,150 @@
+"""Line charts, optionally with a band around each line."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Literal
+
+import matplotlib.axis
+import numpy as np
+from matplotlib.artist import Artist
+from matplotlib.axes import Axes
+from matplotlib.ticker import EngFormatter, FuncFormatter, MaxNLocator
+
+from . import style
+from .picture import Picture, add_legend, label, titled_axes
+
+#: Lines with at most this many points get markers.
+_MARKERS_MAX = 30
+#: Longer lines are downsampled by averaging.
+_POINTS_MAX = 800
+#: Larger values, as in a diverged run, would overflow the arithmetic of matplotlib's axes.
+_MAGNITUDE_MAX = 1e200
+#: The least ratio of the largest to the smallest value on a logarithmic axis.
+_LOG_RATIO_MIN = 50
+
+_WIDTHS = {"thin": 0.8, "plain": 1.4, "bold": 2.0}
+
+
+@dataclass(frozen=True)
+class Axis:
+    """An axis label, and how to show the values.
+
+    Attributes:
+        scale: "percent" shows fractions as percentages. "log" is linear unless the values are
+            positive and span a wide range.
+    """
+
+    label: str
+    scale: Literal["linear", "integer", "percent", "bytes", "log"] = "linear"
+
+    def format(self, axis: matplotlib.axis.Axis) -> None:
+        """Set the label and, unless the axis is logarithmic, the ticks."""
+        axis.set_label_text(label(self.label, 44) + (" (%)" if self.scale == "percent" else ""))
+        if axis.get_scale() == "log":
+            return
+        integer = self.scale == "integer"
+        axis.set_major_locator(
+            MaxNLocator(7, steps=[1, 2, 5, 10], integer=integer, min_n_ticks=1 if integer else 2)
+        )
+        if self.scale == "percent":
+            axis.set_major_formatter(FuncFormatter(lambda value, _: f"{round(100 * value, 9):g}"))
+        elif self.scale == "bytes":
+            axis.set_major_formatter(EngFormatter("B"))
+
+
+@dataclass
+class Line:
+    """A series of points. Those that are not finite leave a gap.
+
+    Attributes:
+        name: The legend entry, listed once per name; empty for none.
+        band: The lower and upper bound at each `x`, such as the range over nodes or seeds.
+        color: An index into the palette, which repeats with other dashes; None for the text color.
+    """
+
+    name: str
+    x: Sequence[float]
+    y: Sequence[float]
+    band: tuple[Sequence[float], Sequence[float]] | None = None
+    color: int | None = 0
+    weight: Literal["thin", "plain", "bold"] = "plain"
+
+
+@dataclass
+class LineChart:
+    """Lines on common axes. `name` is the file name, without a suffix."""
+
+    name: str
+    title: str
+    x: Axis
+    y: Axis
+    lines: list[Line] = field(default_factory=list)
+
+    def is_empty(self) -> bool:
+        """Return whether there is no point to draw."""
+        return not any(
+            np.isfinite(_drawable(line.x) + _drawable(line.y)).any() for line in self.lines
+        )
+
+    def draw(self, axes: Axes) -> dict[str, Artist]:
+        """Draw the lines and format both axes. Return the legend entries."""
+        entries = {line.name: _draw_line(axes, line) for line in self.lines}
+        entries.pop("", None)
+        low, high = map(float, axes.dataLim.intervaly)
+        if self.y.scale == "log":
+            axes.set_yscale("log" if 0 < low * _LOG_RATIO_MIN <= high else "linear")
+        elif 0 < low and (low < 0.35 * high or self.y.scale == "bytes"):
+            axes.update_datalim([(0, 0)], updatex=False)
+            axes.lines[-1].sticky_edges.y.append(0)
+        axes.autoscale_view()
+        self.x.format(axes.xaxis)
+        self.y.format(axes.yaxis)
+        return entries
+
+    @style.context()
+    def picture(self) -> Picture:
+        axes = titled_axes(self.title)
+        axes.grid(False, axis="x")
+        axes.margins(x=0.02)
+        add_legend(axes, self.draw(axes), handlelength=2.6)
+        return Picture(self.name, self.title, axes.figure)
+
+
+def _draw_line(axes: Axes, line: Line) -> Artist:
+    color, dashes = style.INK, style.DASHES[0]
+    if line.color is not None:
+        repetition, index = divmod(line.color, len(style.PALETTE))
+        color, dashes = style.PALETTE[index], style.DASHES[(index + repetition) % len(style.DASHES)]
+    x, y = _downsampled(line.x), _downsampled(line.y)
+    if line.band is not None:
+        axes.fill_between(x, *map(_downsampled, line.band), color=color, alpha=0.16, linewidth=0)
+    width, is_thin = _WIDTHS[line.weight], line.weight == "thin"
+    (artist,) = axes.plot(
+        x,
+        y,
+        label=style.literal(line.name),
+        color=color,
+        linestyle=dashes,
+        linewidth=width,
+        alpha=0.7 if is_thin else None,
+        marker="o" if len(x) <= _MARKERS_MAX and not is_thin else None,
+        markersize=2 * width,
+    )
+    if len(y):
+        last = f"{np.asarray(line.y, float)[-1]:.6g} at the end"
+        style.add_tooltip(artist, f"{line.name}: {last}" if line.name else last)
+    return artist
+
+
+def _drawable(values: Sequence[float]) -> np.ndarray:
+    array = np.asarray(values, float)
+    return np.where(np.abs(array) <= _MAGNITUDE_MAX, array, np.nan)
+
+
+def _downsampled(values: Sequence[float]) -> np.ndarray:
+    array = _drawable(values)
+    if len(array) <= _POINTS_MAX:
+        return array
+    return np.array([part.mean() for part in np.array_split(array, _POINTS_MAX)])

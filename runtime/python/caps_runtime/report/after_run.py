@@ -1,0 +1,20 @@
+"""The command `render-report`, with which a run writes its report if `report.html` is set."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from .. import _files
+from . import data
+from .contents import Report
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Read the run's data from standard input, and write to the directory `arguments[0]`."""
+    folder = Path(arguments[0])
+    report = Report([data.parse(sys.stdin.buffer.read())])
+    _files.write(folder / "report.html", report.html())
+    if confusion := report.tables().get("confusion"):
+        _files.write(folder / "confusion.csv", confusion.csv())

@@ -1,0 +1,182 @@
+"""What the program knows about a run: the output of its internal command `report-data`.
+
+The program reads the files and aggregates the metrics (runtime/reporting/report), so that a report
+agrees with summary.json. Times are in seconds. A missing value is None; a measured one may be NaN.
+A position counts the run's `unit`.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+import pandas as pd
+
+from .. import _program
+from .formats import Metric
+
+Record = dict[str, Any]
+
+
+@dataclass
+class Analysis:
+    """The results that need the recorded events, the model or the dataset.
+
+    Attributes:
+        remarks: Why parts are missing.
+        staleness_counts: Pairs of a staleness, in updates, and its message count.
+        staleness_by_time: time, mean, min, max.
+        idle_times: node, position, and as value the time so far without a gradient computation.
+        time_breakdown: As in the output of `report --json`.
+        link_capacities: The capacity of each of its links, as text.
+        graph: nodes (a count), columns (of a grid, else 0), drawable, facts (sentences) and edges,
+            each with from, to, weight and its last row of edges.csv.
+        models: name, node (None for the averaged model), samples, correct, class_names, confusion
+            (actual class, predicted class, count), and the precision, recall, f1 and samples of
+            each of the classes and of their macro and weighted average.
+    """
+
+    remarks: list[str]
+    staleness_counts: list[list[int]]
+    staleness_by_time: list[Record]
+    idle_times: list[Record]
+    time_breakdown: Record
+    link_capacities: list[str]
+    graph: Record
+    models: list[Record]
+
+
+@dataclass
+class RunData:
+    """The settings, outcome and metrics of a finished or partial run."""
+
+    #: Of the program that read the run.
+    program_version: str
+    #: The directory or recording that was read, and the recording, which may be empty.
+    source: str
+    recording: str
+    #: The resolved scenario as TOML, and as pairs of a full key and a value in TOML syntax.
+    scenario: str
+    settings: list[list[str]]
+    name: str
+    protocol: str
+    model: str
+    dataset: str
+    topology: str
+    clock: str
+    seed: int
+    #: The number of training nodes. Parameter servers have higher IDs.
+    nodes: int
+    #: "epoch", "step" or "round".
+    unit: str
+    #: In `unit`; 0 if the scenario gives it in another unit.
+    planned_length: int
+    #: As in summary.json; empty until the run has ended.
+    status: str
+    #: Why the run is incomplete; empty if it succeeded.
+    problem: str
+    warnings: list[str]
+    #: Of the program that made the run. These three may be empty.
+    version: str
+    kernels: str
+    started: str
+    wall_seconds: float | None
+    processes: int
+    #: Whether settings changed during the run, as in a fork.
+    has_scenario_changes: bool
+    #: The nodes that the final metrics leave out.
+    excluded_nodes: list[int]
+    #: The names of all metrics, such as "acc".
+    metrics: list[str]
+    primary_metric: str
+    #: The final metrics, named as in summary.json.
+    final: Record
+    #: node, position, step, time, bytes_sent, lr, consensus_distance, and the columns of
+    #: metrics.csv that were measured, such as test_acc.
+    rows: list[Record]
+    #: position, total_bytes of all nodes, and the mean over nodes of each measured column.
+    means: list[Record]
+    #: step, consensus_distance.
+    rounds: list[Record]
+    #: node, position, name, subject (such as a layer; may be empty), value.
+    protocol_metrics: list[Record]
+    #: view, time, from_step (negative for immediately), members, cause.
+    views: list[Record]
+    #: The cost of membership changes, as a sentence; may be empty.
+    availability: str
+    analysis: Analysis | None = None
+
+    @cached_property
+    def last_rows(self) -> dict[int, Record]:
+        """The last row of each node, by ascending ID."""
+        return dict(sorted({row["node"]: row for row in self.rows}.items()))
+
+    @cached_property
+    def has_servers(self) -> bool:
+        return any(node >= self.nodes for node in self.last_rows)
+
+    @property
+    def length(self) -> int:
+        """The last position that the run completed."""
+        return self.final[f"{self.unit}s"]
+
+    def node_name(self, node: int) -> str:
+        """Return "node 3" or, in a run with servers, "worker 3" or "server 5"."""
+        role = "node" if not self.has_servers else "worker" if node < self.nodes else "server"
+        return f"{role} {node}"
+
+    def values(self, column: str) -> pd.DataFrame:
+        """Return the node, position, time and value of each measurement of a column."""
+        measured = [
+            (row["node"], row["position"], row["time"], row[column])
+            for row in self.rows
+            if row.get(column) is not None
+        ]
+        frame = pd.DataFrame(measured, columns=["node", "position", "time", "value"])
+        return frame.astype({"node": int, "position": float, "time": float, "value": float})
+
+    def position_scale(self, unit: str) -> int:
+        """Return the factor that converts positions to `unit`: the run's own, or "step"."""
+        if unit == self.unit:
+            return 1
+        rows = [row for row in self.rows if row["node"] < self.nodes and row["position"] > 0]
+        return max([1, *(row["step"] // row["position"] for row in rows)])
+
+
+def parse(output: bytes) -> RunData:
+    """Parse the program's output, ignoring what plugins print around it."""
+    text = output.decode(errors="replace")
+    decoder = json.JSONDecoder(object_hook=lambda x: float(x["$real"]) if "$real" in x else x)
+    fields, _ = decoder.raw_decode(text, text.rindex('{"program_version":'))
+    if "analysis" in fields:
+        fields["analysis"] = Analysis(**fields["analysis"])
+    return RunData(**fields)
+
+
+def read_metrics(source: str | os.PathLike[str]) -> RunData:
+    """Read a run directory or a recording without its `analysis`, which executes no code.
+
+    Raises:
+        RunError: `source` is not a run, or is corrupt.
+    """
+    return parse(_program.output(["report-data", "--metrics-only", "--", os.fspath(source)]))
+
+
+def display_names(runs: Sequence[RunData]) -> list[str]:
+    """Return the name of each run, with its path if the name is ambiguous."""
+    counts = Counter(run.name for run in runs)
+    return [run.name if counts[run.name] == 1 else f"{run.name} ({run.source})" for run in runs]
+
+
+def common_unit(runs: Sequence[RunData]) -> str:
+    """Return the unit in which to compare runs: their own if they agree, or else "step"."""
+    return runs[0].unit if len({run.unit for run in runs}) == 1 else "step"
+
+
+def in_display_order(names: Iterable[str]) -> list[Metric]:
+    return sorted(map(Metric, set(names)), key=Metric.sort_key)

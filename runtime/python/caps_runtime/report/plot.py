@@ -1,0 +1,50 @@
+"""Draws one of a report's charts into axes that the user can go on editing; see `Run.plot`."""
+
+from __future__ import annotations
+
+from matplotlib import pyplot
+from matplotlib.axes import Axes
+
+from ..figures import style
+from ..figures.lines import LineChart
+from .curves import node_chart, overlay_chart, quantities
+from .data import RunData
+from .protocol_curves import metric_chart
+
+
+def plot(
+    run: RunData, metric: str | None, x: str | None, label: str | None, axes: Axes | None
+) -> Axes:
+    chart = _chart(run, metric or f"test_{run.primary_metric}", x or run.unit, label)
+    if axes is None:
+        with pyplot.rc_context(style.RC):
+            _, axes = pyplot.subplots(layout="constrained")
+    elif label is not None:
+        chart.lines[0].color = len(axes.lines)
+    chart.draw(axes)
+    axes.set_title(style.literal(chart.title))
+    handles, labels = axes.get_legend_handles_labels()
+    if entries := dict(zip(labels, handles)):
+        axes.legend(entries.values(), entries.keys())
+    return axes
+
+
+def _chart(run: RunData, metric: str, x: str, label: str | None) -> LineChart:
+    columns = {
+        quantity.column: quantity
+        for quantity in quantities([run])
+        if any(row.get(quantity.column) is not None for row in run.rows)
+    }
+    protocol_metrics = sorted({row["name"] for row in run.protocol_metrics})
+    if metric in columns:
+        if x not in (choices := list(dict.fromkeys([run.unit, "step", "time", "bytes"]))):
+            raise ValueError(f"x: expected one of {', '.join(choices)}, found {x!r}")
+        if label is None:
+            return node_chart(run, columns[metric], x)
+        return overlay_chart([run], [label], columns[metric], x)
+    if metric not in protocol_metrics:
+        known = ", ".join([*columns, *protocol_metrics]) or "none"
+        raise ValueError(f"the run has no metric {metric!r}; it has: {known}")
+    if x != run.unit or label is not None:
+        raise ValueError(f"{metric} is a protocol metric, which takes neither `x` nor `label`")
+    return metric_chart(run.protocol_metrics, metric, run.unit)

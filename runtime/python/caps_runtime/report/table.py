@@ -1,0 +1,96 @@
+"""A table of results, as CSV, Markdown or LaTeX. The macro `table` renders it as HTML."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from .formats import Format
+
+_LATEX_ESCAPES = str.maketrans(
+    {
+        "\\": r"\textbackslash{}",
+        "~": r"\textasciitilde{}",
+        "^": r"\textasciicircum{}",
+        **{character: f"\\{character}" for character in "&%$#_{}"},
+    }
+)
+
+
+class Column(NamedTuple):
+    """A column of a table.
+
+    Attributes:
+        key: The name in CSV, and of the field in each row.
+        format: Displays a number; None for a column of text.
+    """
+
+    title: str
+    key: str
+    format: Format | None = None
+
+
+@dataclass
+class Table:
+    """Rows of values by column key. A missing value is absent or None, and shows as "-".
+
+    Attributes:
+        name: The file name, without a suffix.
+    """
+
+    name: str
+    title: str
+    columns: Sequence[Column]
+    rows: Sequence[Mapping[str, Any]]
+
+    def cells(self) -> list[list[str]]:
+        """Return the rows as they are displayed."""
+        return [
+            [_display(column, row.get(column.key)) for column in self.columns] for row in self.rows
+        ]
+
+    def csv(self) -> str:
+        """Return the column keys and the values at full precision."""
+        text = io.StringIO()
+        writer = csv.writer(text, lineterminator="\n")
+        writer.writerow(column.key for column in self.columns)
+        writer.writerows(
+            [_exact(row.get(column.key)) for column in self.columns] for row in self.rows
+        )
+        return text.getvalue()
+
+    def markdown(self) -> str:
+        def line(cells: Sequence[str]) -> str:
+            escaped = (re.sub(r"[|\\`*_<[]", r"\\\g<0>", cell).replace("\n", " ") for cell in cells)
+            return f"| {' | '.join(escaped)} |\n"
+
+        rule = "".join("---:|" if column.format else "---|" for column in self.columns)
+        header = line([column.title for column in self.columns])
+        return f"{header}|{rule}\n" + "".join(map(line, self.cells()))
+
+    def latex(self) -> str:
+        """Return a `tabular` environment."""
+
+        def line(cells: Sequence[str]) -> str:
+            return " & ".join(cell.translate(_LATEX_ESCAPES) for cell in cells) + " \\\\\n"
+
+        alignment = "".join("r" if column.format else "l" for column in self.columns)
+        parts = [
+            f"\\begin{{tabular}}{{{alignment}}}\n",
+            line([column.title for column in self.columns]),
+            "".join(map(line, self.cells())),
+            "\\end{tabular}\n",
+        ]
+        return "\\hline\n".join(parts)
+
+
+def _display(column: Column, value: Any) -> str:
+    return "-" if value is None else (column.format or str)(value)
+
+
+def _exact(value: Any) -> Any:
+    return repr(float(value)).removesuffix(".0") if isinstance(value, float) else value

@@ -1,0 +1,206 @@
+"""The tables of a report."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ..figures.bars import TIME_PARTS
+from .data import Analysis, Record, RunData, common_unit, display_names, in_display_order
+from .formats import Metric, duration, fixed, significant, size
+from .table import Column, Table
+
+_SENT = Column("sent", "bytes_sent", size)
+_TRAINING_TIME = Column("training time", "virtual_seconds", duration)
+
+
+def _count(key: str) -> Column:
+    return Column(key, key, str)
+
+
+def _metric(metric: Metric, split: str) -> Column:
+    return Column(metric.title(split), f"{split}_{metric.name}", metric.text)
+
+
+def tested_metrics(runs: Sequence[RunData]) -> list[Metric]:
+    """Return the metrics that have a final test value."""
+    return in_display_order(
+        name
+        for run in runs
+        for name in run.metrics
+        if run.final.get(f"mean_test_{name}") is not None
+    )
+
+
+def final_table(runs: Sequence[RunData]) -> Table:
+    """Tabulate the final metrics of each run."""
+    primary = in_display_order(run.primary_metric for run in runs)
+    others = [metric for metric in tested_metrics(runs) if metric not in primary]
+    unit = common_unit(runs)
+    columns = [Column("run", "run"), Column("protocol", "protocol")]
+    columns += map(_count, ["nodes", "seed", f"{unit}s"])
+    for metric in primary:
+        suffix = (f" {metric.name}" if len(primary) > 1 else "") + metric.unit
+        columns += [
+            Column(metric.title("mean test"), f"mean_test_{metric.name}", metric.text),
+            Column(f"worst node{suffix}", f"worst_test_{metric.name}", metric.text),
+            Column(f"mean model{suffix}", f"mean_model_test_{metric.name}", metric.text),
+        ]
+    columns += [
+        *(_metric(metric, "test") for metric in others),
+        _metric(Metric("loss"), "train"),
+        Column("consensus distance", "consensus_distance", significant),
+        _SENT,
+        _TRAINING_TIME,
+        Column("wall", "wall_seconds", duration),
+        Column("status", "status"),
+    ]
+    rows = [
+        {
+            **run.final,
+            **{f"test_{x.name}": run.final.get(f"mean_test_{x.name}") for x in others},
+            "run": name,
+            "protocol": run.protocol,
+            "nodes": run.nodes,
+            "seed": run.seed,
+            f"{unit}s": run.length * run.position_scale(unit),
+            "train_loss": run.final["mean_train_loss"],
+            "wall_seconds": run.wall_seconds,
+            "status": run.status,
+        }
+        for run, name in zip(runs, display_names(runs))
+    ]
+    return Table("final", "Final metrics", columns, rows)
+
+
+def differing_settings(runs: Sequence[RunData]) -> dict[str, list[str | None]]:
+    """Return, for each scenario key other than `name` in which runs differ, their TOML values."""
+    settings = [dict(run.settings) for run in runs]
+    keys = sorted({key for own in settings for key in own} - {"name"})
+    values = {key: [own.get(key) for own in settings] for key in keys}
+    return {key: row for key, row in values.items() if len(set(row)) > 1}
+
+
+def difference_table(runs: Sequence[RunData]) -> Table:
+    """Tabulate `differing_settings`, with one column per run."""
+    # The name of a run must not hide the first column.
+    names = [f"{name} " if name == "key" else name for name in display_names(runs)]
+    rows = [
+        {"key": key, **{name: value or "-" for name, value in zip(names, values)}}
+        for key, values in differing_settings(runs).items()
+    ]
+    columns = [Column(name, name) for name in ["key", *names]]
+    return Table("differences", "Scenario differences", columns, rows)
+
+
+def node_table(run: RunData) -> Table:
+    rows = [
+        {
+            **row,
+            "node": run.node_name(node) + (" (excluded)" if node in run.excluded_nodes else ""),
+            "epochs": row["position"],
+            "steps": row["step"],
+            "virtual_seconds": row["time"],
+        }
+        for node, row in run.last_rows.items()
+    ]
+    metrics = [_metric(Metric(name), split) for split in ("train", "test") for name in run.metrics]
+    columns = [
+        Column("node", "node"),
+        *map(_count, ["epochs", "steps"] if run.unit == "epoch" else ["steps"]),
+        *(column for column in metrics if any(column.key in row for row in rows)),
+        Column("learning rate", "lr", significant),
+        _SENT,
+        _TRAINING_TIME,
+    ]
+    return Table("nodes", "Final metrics by node", columns, rows)
+
+
+def view_table(run: RunData) -> Table:
+    columns = [
+        _count("view"),
+        Column("at", "time", duration),
+        Column("from step", "from_step", lambda step: "immediately" if step < 0 else str(step)),
+        Column("nodes", "members", str),
+        Column("why", "cause"),
+    ]
+    rows = [{**view, "members": len(view["members"])} for view in run.views]
+    return Table("views", "Membership views", columns, rows)
+
+
+def time_table(analysis: Analysis) -> Table:
+    columns = [Column("node", "node"), *(Column(x, x, fixed(3)) for x in ["total", *TIME_PARTS])]
+    rows = [{**node, "node": node["name"]} for node in analysis.time_breakdown["nodes"]]
+    return Table("time", "Seconds per node", columns, rows)
+
+
+def link_table(analysis: Analysis) -> Table:
+    """Tabulate the links with a limited capacity, the busiest first."""
+    links = analysis.time_breakdown["links"]
+    capacities = {link["capacity"]: text for link, text in zip(links, analysis.link_capacities)}
+    columns = [
+        Column("link", "link"),
+        Column("capacity", "bytes_per_second", capacities.__getitem__),
+        Column("traffic", "bytes", size),
+        Column("utilization (%)", "utilization", fixed(1, 100)),
+        Column("while transferring (%)", "active_utilization", fixed(1, 100)),
+    ]
+    rows = [{**link, "link": link["name"], "bytes_per_second": link["capacity"]} for link in links]
+    return Table("links", "Link utilization", columns, rows)
+
+
+def edge_table(analysis: Analysis) -> Table:
+    columns = [
+        _count("from"),
+        _count("to"),
+        Column("weight", "weight", fixed(4)),
+        Column("parameter distance", "distance", significant),
+        _SENT,
+        Column("messages", "messages_sent", str),
+        _count("missed"),
+    ]
+    return Table("edges", "Final metrics by edge", columns, analysis.graph["edges"])
+
+
+def _scores(prefix: str = "") -> list[Column]:
+    return [Column(prefix + name, name.lower(), fixed(4)) for name in ("precision", "recall", "F1")]
+
+
+def model_table(analysis: Analysis) -> Table:
+    columns = [
+        Column("parameters", "parameters"),
+        _count("samples"),
+        _count("correct"),
+        Column("accuracy %", "accuracy", fixed(2, 100)),
+        *_scores("macro "),
+    ]
+    rows = [
+        {
+            **model["macro"],
+            **model,
+            "parameters": model["name"],
+            "accuracy": model["correct"] / model["samples"] if model["samples"] else None,
+        }
+        for model in analysis.models
+    ]
+    return Table("models", "Classification by model", columns, rows)
+
+
+def confusion_table(analysis: Analysis) -> Table:
+    """Tabulate each nonzero cell of each model's confusion matrix."""
+    keys = ["actual", "predicted", "samples"]
+    rows = [
+        {"parameters": model["name"], **dict(zip(keys, cell))}
+        for model in analysis.models
+        for cell in model["confusion"]
+    ]
+    columns = [Column("parameters", "parameters"), *map(_count, keys)]
+    return Table("confusion", "Confusion counts", columns, rows)
+
+
+def class_table(name: str, model: Record, labels: Sequence[str]) -> Table:
+    """Tabulate the scores of each class, followed by their macro and weighted averages."""
+    names = [*labels, "mean of the classes", "mean of the samples"]
+    scores = [*model["classes"], model["macro"], model["weighted"]]
+    rows = [{"class": label, **own} for label, own in zip(names, scores)]
+    columns = [Column("class", "class"), *_scores(), _count("samples")]
+    return Table(name, "Classification report", columns, rows)
