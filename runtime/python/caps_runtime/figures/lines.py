@@ -46,7 +46,7 @@ class Axis:
             return
         integer = self.scale == "integer"
         axis.set_major_locator(
-            MaxNLocator(7, steps=[1, 2, 5, 10], integer=integer, min_n_ticks=1 if integer else 2)
+            MaxNLocator(8, steps=[1, 2, 5, 10], integer=integer, min_n_ticks=1 if integer else 2)
         )
         if self.scale == "percent":
             axis.set_major_formatter(FuncFormatter(lambda value, _: f"{round(100 * value, 9):g}"))
@@ -95,7 +95,7 @@ class LineChart:
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
             axes.set_yscale("log" if 0 < low * _LOG_RATIO_MIN <= high else "linear")
-        elif 0 < low and (low < 0.35 * high or self.y.scale == "bytes"):
+        elif low > 0 and (low < 0.35 * high or self.y.scale == "bytes"):
             axes.update_datalim([(0, 0)], updatex=False)
             axes.lines[-1].sticky_edges.y.append(0)
         axes.autoscale_view()

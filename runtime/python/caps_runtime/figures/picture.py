@@ -10,6 +10,7 @@ from typing import Any
 from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
+from matplotlib.transforms import ScaledTranslation
 
 from . import style
 
@@ -48,15 +49,15 @@ def titled_axes(
     title: str,
     *,
     height: float = 2.5,
-    left: float = 0.8,
+    left: float = 0.85,
     right: float = _RIGHT,
     bottom: float = _BOTTOM,
 ) -> Axes:
     """Return axes of the given height and margins in a new figure. Call it in `style.context()`."""
     total = _TOP + height + bottom
     figure = Figure(figsize=(WIDTH, total))
-    title = label(title, _TITLE_CHARACTERS)
-    figure.text(0.12 / WIDTH, 1 - 0.24 / total, title, size=10.5, weight="bold")
+    inset = figure.transFigure + ScaledTranslation(0.12, -0.24, figure.dpi_scale_trans)
+    figure.text(0, 1, label(title, _TITLE_CHARACTERS), size=10.5, weight="bold", transform=inset)
     axes = figure.add_axes(
         (left / WIDTH, bottom / total, 1 - (left + right) / WIDTH, height / total)
     )

@@ -70,7 +70,8 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
         "--out",
         type=Path,
         metavar="PATH",
-        help="Output file [report.html in the run directory, or in the current one for several runs]",
+        help="Output file [report.html in the run directory, or in the current one for several "
+        "runs]",
     )
     add("--force", action="store_true", help="Overwrite existing files")
     add("--charts", type=Path, metavar="PATH", help="Export all figures to this directory as SVG")

@@ -134,7 +134,7 @@ def overlay_chart(
 
 
 def node_lines(run: RunData, values: pd.DataFrame, mean: Line) -> list[Line]:
-    """Return a line for each node in `values` (node, x, value), unless there are many, and `mean`."""
+    """Return a line per node in `values` (node, x, value), unless there are many, and `mean`."""
     nodes = values.groupby("node")
     if len(nodes) > _DRAWN_NODES_MAX:
         name = "mean of all nodes (shaded: min to max)"
