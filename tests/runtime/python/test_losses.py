@@ -126,8 +126,8 @@ def assert_final_means(sandbox, output, excluded):
         "mean_train_loss": (last.train_loss * last.train_samples).sum() / last.train_samples.sum(),
     }
     assert summary(sandbox)["excluded_nodes"] == excluded
-    reports = [sandbox.command("report", x, "--json", "--force") for x in ["out", "out/run.caps"]]
-    reports = [json.loads(x[x.index("{") : x.rindex("}") + 1])["runs"][0] for x in reports]
+    reports = [sandbox.command("report-data", x, "--metrics-only") for x in ["out", "out/run.caps"]]
+    reports = [json.loads(x)["final"] for x in reports]
     for figures in summary(sandbox), *reports:
         assert {key: figures[key] for key in expected} == pytest.approx(expected)
     (line,) = [x for x in output.splitlines() if x.startswith("final mean")]

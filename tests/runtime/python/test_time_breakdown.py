@@ -31,8 +31,9 @@ PARTS = ["compute", "transfer", "latency", "waiting", "offline"]
 
 
 def report(sandbox, out="out", flags=()):
-    output = sandbox.command("report", out, "--json", "--force", "--classify=none", *flags)
-    return json.loads(output[output.index("{") :])["runs"][0]["time_breakdown"]
+    """Returns the data of the report, without the time to draw it."""
+    output = sandbox.command("report-data", out, "--quiet", "--classify=none", *flags)
+    return json.loads(output[output.index("{") :])["analysis"]["time_breakdown"]
 
 
 def breakdown(sandbox, *settings, flags=()):

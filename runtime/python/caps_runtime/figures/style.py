@@ -55,6 +55,7 @@ RC: dict[str, Any] = {
     "axes.prop_cycle": matplotlib.cycler(color=PALETTE),
     "axes.titlesize": 10.5,
     "axes.titleweight": "bold",
+    "font.sans-serif": ["DejaVu Sans", "Arial"],  # repeated in each text of an SVG file
     "font.size": 9,
     "grid.color": GRID,
     "legend.frameon": False,

@@ -10,6 +10,7 @@ from typing import Any
 import jinja2
 
 _TEMPLATES = Path(__file__).with_name("templates")
+_ID_START = re.compile(r' id="|href="#|url\(#')
 _INVALID_IN_XML = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 
 
@@ -33,10 +34,9 @@ def render(template: Path, **context: Any) -> str:
 def _with_unique_ids(page: str) -> str:
     """Prefix the identifiers in each figure, because matplotlib uses the same ones in all."""
     numbers = itertools.count(1)
-    # Matches only within tags, since "<" is escaped everywhere else.
-    identifier = re.compile(r'(<[^<>]*?(?: id="|href="#|url\(#))')
 
     def prefixed(figure: re.Match[str]) -> str:
-        return identifier.sub(rf"\1f{next(numbers)}-", figure[0])
+        replacement = rf"\g<0>f{next(numbers)}-"
+        return re.sub("<[^>]*>", lambda tag: _ID_START.sub(replacement, tag[0]), figure[0])
 
     return re.sub(r"<svg .*?</svg>", prefixed, page, flags=re.DOTALL)

@@ -77,8 +77,9 @@ TEST_CASE("a recording alone makes the same event files",
           == 0);
   fs::create_directory(sandbox / "mailed");
   fs::copy_file(sandbox / "out" / "run.caps", sandbox / "mailed" / "run.caps");
-  report(sandbox, {"out", "mailed/run.caps", "--tensorboard", "events", "--out",
-                   "page.html"});
+  auto exported = sandbox.caps(
+    {"report-tensorboard", "out", "mailed/run.caps", "--out", "events"});
+  REQUIRE(exported.code == 0);
   for (auto name : {"mean", "worker-0", "worker-1", "worker-2", "server-3"})
     CHECK(read_text(event_file_in(sandbox / "events" / "out" / name))
           == read_text(event_file_in(sandbox / "events" / "mailed" / name)));
