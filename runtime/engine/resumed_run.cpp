@@ -58,17 +58,11 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
   auto run = reader_of_run(state);
   visit_value(run, "now", now_);
   visit_due(run, system, due_);
-  visit_nested(run, "coordinator", *coordinator_);
-  coordinator_->started = virtual_start - now_;
-  run.enter("evaluator");
-  evaluator_->visit_state(run, system);
-  run.leave();
-  if (plan.membership != nullptr) {
+  if (plan.membership != nullptr)
     membership_ = std::make_shared<membership_record>();
-    run.enter("membership");
-    membership_->visit_state(run, system, plan.nodes.size());
-    run.leave();
-  }
+  visit_head(run, system, *coordinator_, *evaluator_, membership_.get(),
+             plan.nodes.size());
+  coordinator_->started = virtual_start - now_;
   for (const auto& x : plan.nodes)
     if (!coordinator_->running.contains(x.id)) {
       coordinator_->gate.leave(x.id);

@@ -1,5 +1,8 @@
 #include "runtime/engine/run_archive.hpp"
 
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/membership/membership_record.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
@@ -111,6 +114,20 @@ void visit_due(state_visitor& visitor, caf::actor_system& system,
                  visit_value(visitor, "ticket", x.ticket);
                visitor.leave();
              });
+}
+
+void visit_head(state_visitor& visitor, caf::actor_system& system,
+                coordinator_state& coordinator, evaluator_state& evaluator,
+                membership_record* membership, size_t nodes) {
+  visit_nested(visitor, "coordinator", coordinator);
+  visitor.enter("evaluator");
+  evaluator.visit_state(visitor, system);
+  visitor.leave();
+  if (membership == nullptr)
+    return;
+  visitor.enter("membership");
+  membership->visit_state(visitor, system, nodes);
+  visitor.leave();
 }
 
 state_reader reader_of_run(const run_snapshot& state) {

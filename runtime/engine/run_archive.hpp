@@ -16,6 +16,10 @@
 
 namespace caps {
 
+struct coordinator_state;
+struct evaluator_state;
+struct membership_record;
+
 // Serialization of run snapshots. Both clocks use the same format, with times
 // on the virtual clock's base, where a run starts at `virtual_start`.
 
@@ -64,6 +68,13 @@ struct due_delivery {
 /// Saves or restores pending deliveries. `system` provides the message types.
 void visit_due(state_visitor& visitor, caf::actor_system& system,
                std::vector<due_delivery>& due);
+
+/// Saves or restores the actors of the head, on either clock.
+/// @param membership null if membership is fixed
+/// @param nodes number of nodes in the run
+void visit_head(state_visitor& visitor, caf::actor_system& system,
+                coordinator_state& coordinator, evaluator_state& evaluator,
+                membership_record* membership, size_t nodes);
 
 /// Returns a snapshot's pending deliveries.
 /// @throws input_error if the snapshot is corrupt

@@ -191,15 +191,9 @@ void sim_snapshotter::visit(state_visitor& visitor,
   visitor.leave();
   // Snapshots of real-clock runs lack the network.
   visit_added(visitor, "network", [&] { network().visit_state(visitor); });
-  visit_nested(visitor, "coordinator", coordinator_of(actors_));
-  visitor.enter("evaluator");
-  evaluator_of(actors_).visit_state(visitor, system_);
-  visitor.leave();
-  if (!actors_.membership)
-    return;
-  visitor.enter("membership");
-  membership_of(actors_).visit_state(visitor, system_, actors_.nodes.size());
-  visitor.leave();
+  visit_head(visitor, system_, coordinator_of(actors_), evaluator_of(actors_),
+             actors_.membership ? &membership_of(actors_) : nullptr,
+             actors_.nodes.size());
 }
 
 void sim_snapshotter::resume_from(const run_snapshot& state,
