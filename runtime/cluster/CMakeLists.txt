@@ -64,7 +64,6 @@ caps_sources(cluster GROUP control
   control/link_config.cpp
   control/peer_connections.cpp
   control/placement.cpp
-  control/retained_states.cpp
   control/process_admission.cpp
   control/worker_process.cpp
   control/process_group.cpp

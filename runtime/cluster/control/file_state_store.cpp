@@ -27,8 +27,8 @@ file_state_store::~file_state_store() {
   }
 }
 
-fs::path file_state_store::file_of(node_id id) const {
-  return fmt::format("{}{}.safetensors", prefix_, id);
+fs::path file_state_store::file_of(node_id id, const char* extension) const {
+  return fmt::format("{}{}.{}", prefix_, id, extension);
 }
 
 void file_state_store::keep(node_id id, std::string state) {
@@ -56,6 +56,24 @@ std::optional<std::string> file_state_store::find(node_id id) const {
   }
   auto result = text_of_file(file_of(id));
   return result.empty() ? std::nullopt : std::optional{std::move(result)};
+}
+
+void file_state_store::keep_retained(node_id id,
+                                     const std::string& state) const {
+  try {
+    if (!state.empty())
+      write_file(file_of(id, "retained"), state, fsync_mode::later);
+  } catch (const error& e) {
+    print_diagnostic("warning: {}\n", e.what());
+  }
+}
+
+std::string file_state_store::take_retained(node_id id) const {
+  auto file = file_of(id, "retained");
+  auto result = text_of_file(file);
+  std::error_code ignored;
+  fs::remove(file, ignored);
+  return result;
 }
 
 } // namespace caps

@@ -9,7 +9,7 @@
 namespace caps {
 
 /// Saves each node's state in a file, so that it survives a process restart.
-/// The files are deleted on a clean exit.
+/// A clean exit deletes the files written by `keep`.
 class file_state_store final : public state_store {
 public:
   /// @param prefix path prefix, to which the node ID is appended
@@ -23,8 +23,16 @@ public:
 
   std::optional<std::string> find(node_id id) const override;
 
+  /// Leaves the result of `node::withdraw` to the next incarnation of this
+  /// process. A state that cannot be written is lost, as in a crash.
+  void keep_retained(node_id id, const std::string& state) const;
+
+  /// Returns and deletes what `keep_retained` left; empty if there is nothing.
+  std::string take_retained(node_id id) const;
+
 private:
-  std::filesystem::path file_of(node_id id) const;
+  std::filesystem::path file_of(node_id id,
+                                const char* extension = "safetensors") const;
 
   std::string prefix_;
   mutable std::mutex mutex_;

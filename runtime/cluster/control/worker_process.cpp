@@ -8,7 +8,6 @@
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
-#include "runtime/cluster/control/retained_states.hpp"
 #include "runtime/cluster/transport/data_plane.hpp"
 #include "runtime/engine/real_process.hpp"
 #include "runtime/engine/snapshot_share.hpp"
@@ -247,6 +246,39 @@ private:
   std::optional<resumed_run> resumed_;
 };
 
+/// Withdraws the nodes of a process that is cut off from the head, and saves
+/// their `protocol::visit_retained_state`. Blocks for up to a second.
+void withdraw_nodes(const std::vector<node_handle>& nodes,
+                    const file_state_store& store) {
+  std::vector<std::future<std::string>> states;
+  for (const auto& x : nodes) {
+    auto state = std::make_shared<std::promise<std::string>>();
+    states.push_back(state->get_future());
+    caf::anon_send(x.handle, node_visit{[state](node& y) {
+                     state->set_value(y.withdraw());
+                   }});
+  }
+  auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+  for (size_t i = 0; i < nodes.size(); ++i)
+    if (states[i].wait_until(deadline) == std::future_status::ready)
+      store.keep_retained(nodes[i].id, states[i].get());
+}
+
+/// Passes what `withdraw_nodes` saved to nodes that have not started.
+void inherit_states(const std::vector<node_handle>& nodes,
+                    const file_state_store& store) {
+  for (const auto& x : nodes) {
+    auto inherit = [bytes = store.take_retained(x.id)](node& y) {
+      try {
+        y.inherit(bytes);
+      } catch (const error& e) {
+        print_diagnostic("warning: {}\n", e.what());
+      }
+    };
+    caf::anon_send(x.handle, node_visit{inherit});
+  }
+}
+
 } // namespace
 
 run_end run_worker_process(const run_plan& plan, const run_settings& settings,
@@ -263,13 +295,10 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
                      order.incarnation > 0};
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
-  real_process here{plan,
-                    config,
-                    settings.threads,
-                    std::move(local),
-                    events,
-                    nullptr,
-                    std::make_unique<file_state_store>(order.states)};
+  auto store = std::make_unique<file_state_store>(order.states);
+  const auto& states = *store;
+  real_process here{plan,   config,  settings.threads, std::move(local),
+                    events, nullptr, std::move(store)};
   auto& system = here.system();
   return leaving.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
@@ -283,7 +312,7 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
     auto actors = here.spawn(peers_of(system, plan, order, plane));
     const auto& nodes = actors.local_nodes();
     if (order.incarnation > 0)
-      load_retained_states(nodes, order.states);
+      inherit_states(nodes, states);
     std::map<node_id, caf::actor> receivers;
     for (const auto& [id, handle] : nodes)
       receivers[id] = handle;
@@ -318,7 +347,7 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
     // The head gives no reason when it ends the run. A local process that loses
     // the head is never restarted.
     if (!end.text.empty() && plan.membership != nullptr && order.network)
-      save_retained_states(nodes, order.states);
+      withdraw_nodes(nodes, states);
     return run_end{static_cast<exit_code>(end.code), end.text};
   });
 }

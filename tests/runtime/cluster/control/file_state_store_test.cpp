@@ -26,6 +26,20 @@ TEST_CASE("a saved state survives a killed process", "[file_state_store]") {
   CHECK(std::filesystem::is_empty(folder.path()));
 }
 
+TEST_CASE("only retained state survives a clean exit", "[file_state_store]") {
+  caps::test::temporary_folder folder;
+  auto prefix = (folder / "state-").string();
+  {
+    file_state_store first{prefix};
+    first.keep(3, "weights");
+    first.keep_retained(3, "mass");
+  }
+  file_state_store second{prefix};
+  CHECK(!second.find(3));
+  CHECK(second.take_retained(3) == "mass");
+  CHECK(std::filesystem::is_empty(folder.path()));
+}
+
 TEST_CASE("a state that cannot be written is not found", "[file_state_store]") {
   caps::test::temporary_folder folder;
   file_state_store states{(folder / "missing" / "state-").string()};
