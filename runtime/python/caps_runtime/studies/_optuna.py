@@ -1,0 +1,17 @@
+"""Creates Optuna studies. Importing Optuna takes a second, so only searches import this."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import optuna
+
+
+def create_study(**options: Any) -> optuna.Study:
+    """Return a study in memory, without the log message that announces it."""
+    verbosity = optuna.logging.get_verbosity()
+    optuna.logging.set_verbosity(optuna.logging.WARNING)
+    try:
+        return optuna.create_study(direction="maximize", **options)
+    finally:
+        optuna.logging.set_verbosity(verbosity)

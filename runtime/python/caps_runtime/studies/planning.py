@@ -1,0 +1,135 @@
+"""Expands a study into trials, and validates all of them before the first one runs."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import json
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from .. import _files
+from .._errors import InputError, RunError
+from .definition import Cell, Study, Table
+from .program import Queries
+from .source import assigned_values
+from .trial import Trial, TrialFiles
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options of `caps_runtime study`; None stands for the default in its `--help`."""
+
+    settings: tuple[str, ...] = ()
+    out: Path | None = None
+    only: tuple[str, ...] = ()
+    seeds: int | None = None
+    jobs: int = 1
+    threads: int | None = None
+    plugins: tuple[str, ...] = ()
+
+    def selects(self, cell: Cell) -> bool:
+        return not self.only or any(map(cell.matches, self.only))
+
+
+def check_options(study: Study, options: Options) -> None:
+    """Raise InputError for options that the study would ignore, or that would falsify it."""
+    overrides = assigned_values(options.settings)
+    if "seed" in overrides:
+        raise InputError("--set seed: a study sets the seed of each run; edit its 'seeds' list")
+    if options.seeds and options.seeds > len(study.seeds):
+        raise InputError(
+            f"--seeds {options.seeds}: the study lists only {len(study.seeds)}; "
+            "extend its 'seeds' list"
+        )
+    for table in study.tables:
+        _check_overrides(table, list(filter(options.selects, table.cells)), overrides)
+    cells = [cell for table in study.tables for cell in table.cells]
+    if unmatched := [text for text in options.only if not any(x.matches(text) for x in cells)]:
+        raise InputError(f"--only {', '.join(unmatched)}: matches no cell name in {study.name}")
+
+
+def _check_overrides(table: Table, cells: list[Cell], overrides: dict[str, str]) -> None:
+    for key in ("data.fold", "data.folds"):
+        if cells and table.folds and key in overrides:
+            raise InputError(f"--set {key}: the study sets the folds; edit its 'folds' key")
+    first_by_values: dict[frozenset[tuple[str, str]], Cell] = {}
+    for cell in cells:
+        own = assigned_values(cell.settings)
+        if "seed" in own:
+            raise InputError(f"{cell.name}: a cell cannot set the seed; use the study's 'seeds' list")
+        first = first_by_values.setdefault(frozenset((own | overrides).items()), cell)
+        if assigned_values(first.settings) != own:
+            raise InputError(
+                f"--set overrides the keys that distinguish {first.name} from {cell.name}; "
+                "remove it, or select one cell with --only"
+            )
+
+
+def plan_trials(
+    study: Study, table: Table, options: Options, folder: Path, queries: Queries
+) -> list[Trial]:
+    """Return the trials of a table in row order, with the results that `folder` already holds.
+
+    Raises:
+        RunError: A scenario is invalid, or a trial's directory is a link.
+    """
+    files = TrialFiles(study, queries)
+    trials: list[Trial] = []
+    for cell, seed, fold in itertools.product(table.cells, study.seeds, range(table.folds or 1)):
+        name = f"seed-{seed}-fold-{fold}" if table.folds else f"seed-{seed}"
+        trial = Trial(table, cell, seed, fold, _files.beneath(folder, f"{cell.name}/{name}"))
+        trial.is_selected = options.selects(cell)
+        trial.settings = (
+            *cell.settings,
+            "name=" + json.dumps(f"{study.name} {cell.name}", ensure_ascii=False),
+            *([f"data.folds={table.folds}", f"data.fold={fold}"] if table.folds else []),
+            *options.settings,
+            f"seed={seed}",
+        )
+        trials.append(trial)
+        try:
+            scenario = queries.scenario(study.base, trial.settings)
+            trial.unit = scenario["unit"]
+            if table.stopping:
+                _require_same_unit(trial, trials[0])
+                _set_compared_range(trial, scenario, study.base, queries)
+        except RunError as error:
+            raise RunError(f"{cell.name}: {error}", error.exit_code) from None
+        files.restore(trial, scenario["toml"])
+    return trials
+
+
+def _require_same_unit(trial: Trial, first: Trial) -> None:
+    if trial.unit != first.unit:
+        raise InputError(
+            "stopping: cannot compare runs that count "
+            + (
+                "rounds with others; use federated protocols in all or none"
+                if "round" in (trial.unit, first.unit)
+                else "epochs and steps; set training.steps for all or none"
+            )
+        )
+
+
+def _set_compared_range(
+    trial: Trial, scenario: dict[str, Any], base: Path, queries: Queries
+) -> None:
+    rule = trial.table.stopping
+    planned = functools.cache(lambda: queries.length(base, trial.settings))  # only where needed
+    if trial.unit == "round":  # min_epochs and min_steps count rounds
+        trial.length = scenario["rounds"] or planned()["length"]
+        trial.first_compared = rule.min_steps or rule.min_epochs
+    elif trial.unit == "epoch":
+        if rule.min_steps:
+            raise InputError("min_steps: the run counts epochs; set training.steps or use min_epochs")
+        trial.length = scenario["epochs"]
+        trial.first_compared = rule.min_epochs
+    else:
+        trial.length = scenario["steps"] or scenario["epochs"] * planned()["steps_per_epoch"]
+        trial.first_compared = (
+            rule.min_steps
+            or (scenario["evaluation_every_steps"] if rule.min_epochs == 1 else 0)
+            or rule.min_epochs * planned()["steps_per_epoch"]
+        )

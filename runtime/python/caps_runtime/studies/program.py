@@ -1,0 +1,124 @@
+"""Talks to the program, which resolves the scenarios of a study and executes its runs.
+
+scenario_queries.hpp and run_trial.hpp in runtime/experiments/study define the messages.
+"""
+
+from __future__ import annotations
+
+import json
+import selectors
+import socket
+import subprocess
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from .. import _program
+from .._errors import RunError
+from .definition import Cell, Objective
+
+POLL_SECONDS = 0.05
+_GRACE_SECONDS = 30
+
+
+class Child:
+    """A process of the program, with a socket that carries one JSON value per line."""
+
+    def __init__(self, arguments: Sequence[str]) -> None:
+        self._socket, theirs = socket.socketpair()
+        with theirs:
+            channel = theirs.fileno()
+            self.process = _program.start([*arguments, f"--channel={channel}"], pass_fds=[channel])
+        self._received = b""
+
+    def send(self, message: Any) -> None:
+        """Send a message, unless the process has ended."""
+        line = json.dumps(message, ensure_ascii=False) + "\n"
+        with suppress(ConnectionError):
+            self._socket.sendall(line.encode(errors="replace"))
+
+    def receive(self, timeout: float = 0) -> str | None:
+        """Return the next line, or None if it is not complete after `timeout` seconds."""
+        with selectors.DefaultSelector() as selector, suppress(ConnectionError):
+            selector.register(self._socket, selectors.EVENT_READ)
+            while b"\n" not in self._received and selector.select(timeout):
+                if not (part := self._socket.recv(1 << 20)):
+                    break
+                self._received += part
+        line, newline, rest = self._received.partition(b"\n")
+        if not newline:
+            return None
+        self._received = rest
+        return line.decode()
+
+    def close(self) -> None:
+        """End the process. If it is training, it gets some time to save its results."""
+        self._socket.close()
+        self.process.terminate()
+        try:
+            self.process.wait(_GRACE_SECONDS)
+        except subprocess.TimeoutExpired:
+            pass
+        finally:
+            self.process.kill()
+            self.process.wait()
+
+
+class Queries:
+    """Answers questions about scenarios and finished runs, from one process of the program.
+
+    All methods raise RunError if the program rejects the query.
+    """
+
+    def __init__(self, plugins: Sequence[str]) -> None:
+        self._plugins = plugins
+        self._child: Child | None = None
+
+    def scenario(self, base: Path, settings: Sequence[str]) -> dict[str, Any]:
+        """Return the resolved `toml`, the progress `unit`, and the keys that set the length."""
+        return self._ask(kind="scenario", scenario=str(base), settings=settings)
+
+    def length(self, base: Path, settings: Sequence[str]) -> dict[str, int]:
+        """Return `length` and `steps_per_epoch`. This loads the dataset."""
+        return self._ask(kind="length", scenario=str(base), settings=settings)
+
+    def objective(
+        self, base: Path, cells: list[Cell], metric: str | None, *, overrides: Sequence[str]
+    ) -> Objective:
+        """Look up a metric, or the primary one for None, in the first cell that is valid."""
+        for cell in cells:
+            settings = [*cell.settings, *overrides]
+            # The study reports an invalid cell when it loads or runs it.
+            with suppress(_Rejected):
+                return Objective(
+                    **self._ask(kind="objective", scenario=str(base), settings=settings, metric=metric)
+                )
+        return Objective()
+
+    def metrics(self, folder: Path) -> RunData:
+        """Return the metrics of a run, without opening its recording."""
+        return RunData(self._ask(kind="metrics", folder=str(folder)))
+
+    def close(self) -> None:
+        if self._child:
+            self._child.close()
+
+    def _ask(self, **query: Any) -> Any:
+        if self._child is None:
+            self._child = Child(["study-queries", *(f"--plugin={file}" for file in self._plugins)])
+        self._child.send(query)
+        while True:
+            code = self._child.process.poll()
+            if line := self._child.receive(POLL_SECONDS):
+                break
+            if code is not None:
+                raise RunError(_program.error_message(code, ""), code)
+        answer = parse_json(line)
+        if "error" in answer:
+            raise _Rejected(answer["error"], answer["exit_code"])
+        return answer
+
+
+class _Rejected(RunError):
+    """The program answered a query with an error, and awaits the next one."""

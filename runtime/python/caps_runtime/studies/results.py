@@ -1,0 +1,238 @@
+"""Aggregates trials by cell, and compares the cells with published values."""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import replace
+
+import pandas as pd
+
+from .definition import Cell, Metric, Study, Table
+from .text import mean_and_deviation
+from .trial import Outcome, Trial
+
+
+class CellResult:
+    """The trials of a cell that are over.
+
+    Attributes:
+        trials: All trials of the cell, also unfinished ones.
+        stopped: The position and value of each trial that was stopped early.
+    """
+
+    def __init__(self, study: Study, cell: Cell, trials: list[Trial]) -> None:
+        self._study = study
+        self.cell = cell
+        self.trials = trials
+        outcomes = [trial.result for trial in trials if trial.result]
+        self._completed = [outcome for outcome in outcomes if outcome.value is not None]
+        self.completed = len(self._completed)
+        self.diverged = sum(outcome.diverged for outcome in outcomes)
+        self.failed = sum(not outcome.is_final for outcome in outcomes)
+        self.degraded = sum(outcome.degraded for outcome in outcomes)
+        self.warnings = list(dict.fromkeys(text for x in outcomes for text in x.warnings))
+        self.stopped = [
+            (trial.stopped_at, trial.value_at(trial.stopped_at))
+            for trial in trials
+            if trial.is_over and not trial.result
+        ]
+        self.is_empty = not outcomes and not self.stopped
+
+    def values(self, metric: Metric) -> list[float]:
+        """Return the unscaled values of the completed trials that have `metric`."""
+        if metric is self._study.metric:
+            return [outcome.value for outcome in self._completed]
+        return [x.secondary[metric.name] for x in self._completed if metric.name in x.secondary]
+
+    def scaled(self, metric: Metric) -> pd.Series:
+        return metric.scale * _series(self.values(metric))
+
+    @property
+    def published(self) -> pd.Series:
+        return _series(self.cell.published.values)
+
+    @property
+    def mean(self) -> float | None:
+        """The unscaled mean of the study's metric; None if a trial diverged or was stopped."""
+        if not self.completed or self.diverged or self.stopped:
+            return None
+        return _series(self.values(self._study.metric)).mean()
+
+    @property
+    def rank(self) -> tuple[float, float]:
+        """Larger is better: complete cells by value, then stopped ones by position and value."""
+        if (mean := self.mean) is not None:
+            return math.inf, -mean if self._study.smallest else mean
+        if not self.stopped:
+            return -math.inf, 0
+        positions, values = map(_series, zip(*self.stopped))
+        return positions.mean(), self._study.objective.score(values.mean())
+
+    @property
+    def differs(self) -> bool:
+        """Whether the published mean is at least the tolerance and two standard errors away."""
+        if not self.cell.published or not (self.completed or self.diverged):
+            return False
+        ours, theirs = self.scaled(self._study.metric), self.published
+        if ours.empty or theirs.empty:
+            return ours.empty != theirs.empty
+        difference = abs(ours.mean() - theirs.mean())
+        return bool(
+            difference >= self._study.tolerance
+            and difference > 2 * _pooled_standard_error(ours, theirs)
+        )
+
+    def text(self, metric: Metric) -> str:
+        """Return the entry for a table, such as "81.20 ± 0.31, 1 NC (80.10) *"."""
+        if metric is not self._study.metric:
+            return self._secondary_text(metric)
+        text = _text_of_runs(self.values(metric), self.diverged, metric)
+        counts = {"degraded": self.degraded, "failed": self.failed, "stopped": len(self.stopped)}
+        text += "".join(f", {count} {kind}" for kind, count in counts.items() if count)
+        if self.stopped and not self.completed:
+            positions, values = zip(*self.stopped)
+            when = " to ".join(map(str, sorted({min(positions), max(positions)})))
+            text = f"stopped after {self.trials[0].unit} {when}: {mean_and_deviation(values, metric)}"
+        if published := self.cell.published:
+            unscaled = replace(metric, scale=1.0)
+            text += f" ({_text_of_runs(published.values, published.diverged, unscaled)})"
+        return f"{text} *" if self.differs else text
+
+    def _secondary_text(self, metric: Metric) -> str:
+        values = self.values(metric)
+        lacking = "never" if metric.needs_target and self.completed else "-"
+        if not values:
+            return lacking
+        text, missing = mean_and_deviation(values, metric), self.completed - len(values)
+        return f"{text}, {missing} {lacking}" if missing else text
+
+
+class TableResult:
+    """The results of a table.
+
+    Attributes:
+        rows: By row and column, as in the study file.
+        ranked: As displayed: a search lists the rows best first, by their first column.
+    """
+
+    def __init__(self, study: Study, table: Table, trials: list[Trial]) -> None:
+        self._study = study
+        self.table = table
+        by_cell = defaultdict(list)
+        for trial in trials:
+            by_cell[trial.cell.name].append(trial)
+        self.rows = [[CellResult(study, x, by_cell[x.name]) for x in row] for row in table.rows]
+        self.ranked = self.rows
+        if table.is_search:
+            self.ranked = sorted(self.rows, key=lambda row: row[0].rank, reverse=True)
+
+    @property
+    def best(self) -> Cell | None:
+        """The best cell of a search, if any is complete."""
+        first = self.ranked[0][0]
+        return first.cell if self.table.is_search and first.mean is not None else None
+
+    def texts(self, metric: Metric) -> pd.DataFrame:
+        return self._frame([[cell.text(metric) for cell in row] for row in self.ranked])
+
+    def means(self) -> pd.DataFrame:
+        """Return the scaled means of the study's metric; NaN where `CellResult.mean` is None."""
+        means = self._frame([[cell.mean for cell in row] for row in self.ranked])
+        return self._study.metric.scale * means.astype(float)
+
+    def statistics(self) -> pd.DataFrame:
+        """Return one row per cell and metric, scaled as displayed (results.csv)."""
+        primary = self._study.metric
+        records = []
+        for result in (cell for row in self.ranked for cell in row if not cell.is_empty):
+            for metric in (primary, *self._study.secondary):
+                values = result.scaled(metric)
+                published = result.published.mean() if metric is primary else math.nan
+                names = (result.cell.row, result.cell.column, metric.name)
+                counts = (result.diverged, result.failed, result.degraded, len(result.stopped))
+                records.append((*names, values.mean(), values.std(), published, len(values), *counts))
+        columns = "row column metric mean std published runs diverged failed degraded stopped"
+        return pd.DataFrame(records, columns=columns.split())
+
+    def warnings(self) -> list[str]:
+        """Return one line for each cell whose trials have warnings."""
+        lines = []
+        for result in (cell for row in self.ranked for cell in row if cell.warnings):
+            first, *others = result.warnings
+            more = f" (and {len(others)} more)" if others else ""
+            lines.append(f"Warning in {result.cell.name}: {first}{more}")
+        return lines
+
+    def findings(self) -> list[str]:
+        """Return for each column the range of its means, and the rows that need attention."""
+        labels = [f"{name}: " for name in self.table.columns] if len(self.rows[0]) > 1 else [""]
+        return [label + self._finding(cells) for label, cells in zip(labels, zip(*self.ranked))]
+
+    def _finding(self, column: Sequence[CellResult]) -> str:
+        metric = self._study.metric
+        complete = sorted((x for x in column if x.mean is not None), key=lambda x: x.mean)
+        means = [f"{mean_and_deviation(x.values(metric), metric)} ({x.cell.row})" for x in complete]
+        if len(means) > 1:
+            text = f"{metric.name} ranges from {means[0]} to {means[-1]}."
+        else:
+            text = f"{metric.name} is {means[0]}." if means else "No complete results."
+        remarks = {
+            "Differs from the published value": [x.cell.row for x in column if x.differs],
+            "Diverged": [x.cell.row for x in column if x.diverged],
+            "Failed": [x.cell.row for x in column if x.failed],
+        }
+        return text + "".join(f" {kind}: {'; '.join(rows)}." for kind, rows in remarks.items() if rows)
+
+    def _frame(self, entries: list[list[object]]) -> pd.DataFrame:
+        labels = [row[0].cell.row for row in self.ranked]
+        return pd.DataFrame(entries, index=labels, columns=self.table.columns)
+
+
+def runs_frame(study: Study, trials: list[Trial]) -> pd.DataFrame:
+    """Return one row per trial, with its scaled metrics."""
+    records = []
+    for trial in trials:
+        outcome = trial.result or Outcome()
+        values = {study.metric.name: outcome.value, **outcome.secondary}
+        records.append(
+            {
+                "table": trial.table.title,
+                "row": trial.cell.row,
+                "column": trial.cell.column,
+                "seed": trial.seed,
+                "fold": trial.fold,
+                "status": _status(trial),
+                **{
+                    x.name: math.nan if values.get(x.name) is None else x.scale * values[x.name]
+                    for x in (study.metric, *study.secondary)
+                },
+                "folder": trial.folder.absolute(),
+            }
+        )
+    return pd.DataFrame(records)
+
+
+def _status(trial: Trial) -> str:
+    if trial.result is None:
+        return "stopped" if trial.is_over else "pending"
+    if trial.result.is_final:
+        return "diverged" if trial.result.diverged else "completed"
+    return "failed"
+
+
+def _series(values: Sequence[float]) -> pd.Series:
+    return pd.Series(values, dtype=float)
+
+
+def _text_of_runs(values: Sequence[float], diverged: int, metric: Metric) -> str:
+    if not diverged:
+        return mean_and_deviation(values, metric)
+    return f"{mean_and_deviation(values, metric)}, {diverged} NC" if values else "NC"
+
+
+def _pooled_standard_error(a: pd.Series, b: pd.Series) -> float:
+    """Return the standard error of the difference of two means; 0 for two single values."""
+    squares = len(a) * a.var(ddof=0) + len(b) * b.var(ddof=0)
+    return math.sqrt(squares / max(1, len(a) + len(b) - 2) * (1 / len(a) + 1 / len(b)))

@@ -1,0 +1,150 @@
+"""Runs a study from its file to its output files."""
+
+from __future__ import annotations
+
+import fcntl
+import functools
+import os
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from .. import _files, _program
+from .._errors import InputError
+from . import page, study_file, summary
+from .definition import Study
+from .execution import Executor
+from .planning import Options, check_options, plan_trials
+from .program import Queries
+from .results import TableResult
+from .source import Document
+from .stopping import schedules_of
+from .text import shortest
+from .trial import DIVERGED, INTERRUPTED, Trial, TrialFiles
+
+
+@dataclass
+class Finished:
+    """A study whose output files are written.
+
+    Attributes:
+        markdown: The content of study.md.
+        best: The best scenario file of each search, by table title.
+        runs_before, runs_made: The selected trials that were over at the start, and the
+            executions since.
+    """
+
+    study: Study
+    folder: Path
+    trials: list[Trial]
+    tables: list[TableResult]
+    markdown: str
+    best: dict[str, Path]
+    runs_before: int
+    runs_made: int
+    is_interrupted: bool
+
+    def failure(self) -> tuple[int, str]:
+        """Return the exit code and its reason. Divergence counts only if no trial completed."""
+        if self.is_interrupted:
+            return INTERRUPTED, "interrupted"
+        ended = [trial for trial in self.trials if trial.is_selected and trial.result]
+        for trial in ended:
+            if not trial.result.is_final:
+                return trial.result.exit_code, summary.progress(self.study, trial)
+        if ended and all(trial.result.diverged for trial in ended):
+            return DIVERGED, "all runs diverged"
+        return 0, ""
+
+
+def read_file(file: Path) -> tuple[Document, str]:
+    """Return a study file, or the installed example at that path, and the name of the study."""
+    installed = Path(_program.find()).resolve().parents[1] / "share/caps" / file
+    document = Document.read(installed if not file.exists() and installed.is_file() else file)
+    return document, Path(file.stem).stem  # delays.study.toml is called "delays"
+
+
+def run_study(
+    document: Document, name: str, options: Options, log: Callable[[str], None]
+) -> Finished:
+    """Execute the trials that the output directory lacks, and write the tables and figures.
+
+    Args:
+        log: Receives the progress lines.
+
+    Raises:
+        RunError: Before any training, if the study, an option or a scenario is invalid.
+    """
+    with closing(Queries(options.plugins)) as queries:
+        find_objective = functools.partial(queries.objective, overrides=options.settings)
+        study = study_file.parse(document, name, find_objective)
+        check_options(study, options)
+        study = replace(study, seeds=study.seeds[: options.seeds])
+        folder = options.out or _default_folder(name)
+        with _locked(folder):
+            return _run_in(folder, study, options, queries, log)
+
+
+def _run_in(
+    folder: Path, study: Study, options: Options, queries: Queries, log: Callable[[str], None]
+) -> Finished:
+    planned = {table: plan_trials(study, table, options, folder, queries) for table in study.tables}
+    trials = [trial for own in planned.values() for trial in own]
+    schedules = [x for table in planned for x in schedules_of(table, planned[table], study.objective)]
+    for schedule in schedules:
+        schedule.due()  # applies the rungs that earlier invocations completed
+    selected = sum(trial.is_selected for trial in trials)
+    done = sum(trial.is_selected and trial.is_over for trial in trials)
+    log(
+        f"{study.name}: {done} of {selected} runs done, {selected - done} remaining, "
+        f"{options.jobs} at a time; output in {folder}"
+    )
+    executor = Executor(study, options, TrialFiles(study, queries))
+    executor.run(
+        schedules,
+        lambda trial: log(f"[{executor.made}/{executor.due}] {summary.progress(study, trial)}"),
+    )
+
+    tables = [TableResult(study, table, own) for table, own in planned.items()]
+    markdown = summary.markdown(study, tables, trials)
+    best = {}
+    for result in tables:
+        title, directory = result.table.title, _files.make_directory(folder, result.table.folder)
+        statistics = result.statistics().to_csv(index=False, float_format=shortest)
+        _files.write(directory / "results.csv", statistics)
+        if cell := result.best:
+            best[title] = directory / "best.toml"
+            scenario = queries.scenario(study.base, cell.settings + options.settings)
+            _files.write(best[title], scenario["toml"])
+            markdown += f"Best configuration of {title}: {best[title]}.\n"
+    _files.write(folder / "study.md", markdown)
+    page.write(folder, study, tables, queries)
+    is_interrupted = executor.interrupts > 0
+    return Finished(study, folder, trials, tables, markdown, best, done, executor.made, is_interrupted)
+
+
+def _default_folder(name: str) -> Path:
+    try:
+        return _files.beneath(Path(), f"runs/{name}")
+    except InputError as error:
+        raise InputError(f"{error}; to write to runs/{name} anyway, name it with --out") from None
+
+
+@contextmanager
+def _locked(folder: Path) -> Iterator[None]:
+    """Create a directory, and keep other studies out of it."""
+    folder.mkdir(parents=True, exist_ok=True)
+    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise InputError(
+                f"{folder}: in use by another study; choose another directory with --out"
+            ) from None
+        except OSError:
+            pass  # not every file system supports locks
+        yield
+    finally:
+        os.close(descriptor)

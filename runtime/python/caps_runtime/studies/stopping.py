@@ -1,0 +1,169 @@
+"""Decides which trials of a search train on.
+
+Optuna's pruners judge a trial by those that happen to have finished. A study shows them a fixed
+set of rivals instead, so that its tables depend neither on `--jobs` nor on interruptions.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from .definition import Objective, Table
+from .trial import Trial
+
+_MEDIAN_RIVALS_MIN = 3
+
+
+class Schedule:
+    """Trains the selected trials to completion. Subclasses stop some of them early."""
+
+    def __init__(self, trials: list[Trial]) -> None:
+        self.trials = trials
+
+    def due(self) -> list[Trial]:
+        """Return the trials to train next; none once the schedule is complete."""
+        return [trial for trial in self.trials if trial.is_selected and not trial.is_over]
+
+    def update(self) -> None:
+        """Set `stopped_at` and `awaits_verdict`, after a trial's values or outcome changed."""
+
+    def continues(self, trial: Trial) -> bool:
+        """Return whether a trial trains beyond its last value. It must not await a verdict."""
+        return trial.stopped_at is None
+
+
+class MedianStopping(Schedule):
+    """Stops a trial whose best value so far is worse than the median of the earlier rows' best.
+
+    Golovin et al., "Google Vizier", 2017. `trials` are those of one column, seed and fold.
+    """
+
+    def __init__(self, trials: list[Trial], objective: Objective) -> None:
+        super().__init__(trials)
+        self._objective = objective
+        self._passed: dict[Trial, set[int]] = defaultdict(set)
+        self.update()
+
+    def update(self) -> None:
+        for index, trial in enumerate(self.trials):
+            trial.awaits_verdict = False
+            while trial.stopped_at is None and (position := self._next_position(trial)) is not None:
+                is_behind = self._is_behind(trial, position, self.trials[:index])
+                if is_behind is None:
+                    trial.awaits_verdict = True
+                    break
+                if is_behind:
+                    trial.stopped_at = position
+                else:
+                    self._passed[trial].add(position)
+
+    def _next_position(self, trial: Trial) -> int | None:
+        return min(trial.values.keys() - self._passed[trial], default=None)
+
+    def _is_behind(self, trial: Trial, position: int, earlier: list[Trial]) -> bool | None:
+        """Return None while an earlier trial may still reach `position`."""
+        if not trial.first_compared <= position < trial.length:
+            return False
+        rivals = []
+        for other in earlier:
+            # An earlier invocation may have left values beyond the position at which it stops.
+            if (self._next_position(other) or other.position) >= position:
+                rivals.append(self._best_score(other, position))
+            elif other.is_selected and not other.is_over:
+                return None
+        rivals = [score for score in rivals if score is not None]
+        if len(rivals) < _MEDIAN_RIVALS_MIN:
+            return False
+        return _are_pruned([self._best_score(trial, position)], rivals, top_percent=50)[0]
+
+    def _best_score(self, trial: Trial, position: int) -> float | None:
+        values = (value for at, value in trial.values.items() if at <= position)
+        return max(map(self._objective.score, values), default=None)
+
+
+class SuccessiveHalving(Schedule):
+    """Trains all configurations to a rung, and the best 1/eta of them eta times as far.
+
+    Jamieson and Talwalkar, "Non-stochastic best arm identification", 2016. `trials` are those of
+    one column. A configuration is ranked by the mean over its seeds and folds. Configurations that
+    tie with the last promoted one are also promoted.
+    """
+
+    def __init__(self, trials: list[Trial], objective: Objective, eta: int) -> None:
+        super().__init__(trials)
+        self._objective = objective
+        self._eta = eta
+        by_cell = defaultdict(list)
+        for trial in trials:
+            by_cell[trial.cell.name].append(trial)
+        self._configurations: list[list[Trial]] = list(by_cell.values())
+        self._rung = max(trial.first_compared for trial in trials)
+        self._length = max(trial.length for trial in trials)
+
+    def due(self) -> list[Trial]:
+        while True:
+            trials = [trial for runs in self._configurations for trial in runs if not trial.is_over]
+            if self._rung >= self._length:
+                return trials
+            if behind := [trial for trial in trials if trial.position < self._rung]:
+                return behind
+            self._promote()
+            self._rung *= self._eta
+
+    def continues(self, trial: Trial) -> bool:
+        return not self._rung <= trial.position < trial.length
+
+    def _promote(self) -> None:
+        ranked = [runs for runs in self._configurations if all(map(_is_rankable, runs))]
+        scores = [
+            self._objective.score(sum(trial.value_at(self._rung) for trial in runs) / len(runs))
+            for runs in ranked
+        ]
+        kept = max(1, len(self._configurations) // self._eta)
+        promoted = ranked
+        if len(ranked) > kept:
+            # This percentile lies halfway between the last promoted score and the next one.
+            pruned = _are_pruned(scores, scores, 100 * (kept - 0.5) / (len(ranked) - 1))
+            promoted = [runs for runs, is_pruned in zip(ranked, pruned) if not is_pruned]
+        for runs in self._configurations:
+            if runs not in promoted:
+                for trial in filter(_is_rankable, runs):
+                    trial.stopped_at = self._rung
+        self._configurations = promoted
+
+
+def schedules_of(table: Table, trials: list[Trial], objective: Objective) -> list[Schedule]:
+    """Split the trials of a table, in row order, into the groups that compete."""
+    if table.stopping is None:
+        return [Schedule(trials)]
+    groups = defaultdict(list)
+    if table.stopping.rule == "median":
+        for trial in trials:
+            groups[trial.cell.column, trial.seed, trial.fold].append(trial)
+        return [MedianStopping(group, objective) for group in groups.values()]
+    for trial in trials:
+        if trial.is_selected:
+            groups[trial.cell.column].append(trial)
+    return [SuccessiveHalving(group, objective, table.stopping.eta) for group in groups.values()]
+
+
+def _is_rankable(trial: Trial) -> bool:
+    """Return whether a trial has a value, and has neither failed nor diverged."""
+    return bool(trial.values) and (trial.outcome is None or trial.outcome.value is not None)
+
+
+def _are_pruned(scores: Sequence[float], rivals: Sequence[float], top_percent: float) -> list[bool]:
+    """Return for each score whether it is outside the best `top_percent` of the rivals' scores."""
+    from optuna.pruners import PercentilePruner
+    from optuna.trial import FrozenTrial, create_trial
+
+    from ._optuna import create_study
+
+    def as_trial(score: float) -> FrozenTrial:
+        bounded = min(max(score, -1e300), 1e300)  # percentiles of infinite scores are undefined
+        return create_trial(value=bounded, intermediate_values={0: bounded})
+
+    search = create_study(pruner=PercentilePruner(top_percent, n_startup_trials=0))
+    search.add_trials(map(as_trial, rivals))
+    return [bool(search.pruner.prune(search, as_trial(score))) for score in scores]

@@ -1,0 +1,225 @@
+"""Parses study files. runtime/experiments/study/README.md lists their keys."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+from . import search_space
+from .definition import (
+    Cell,
+    Line,
+    Metric,
+    Objective,
+    Published,
+    Stopping,
+    Study,
+    Table,
+    is_evaluated,
+    metric_of_field,
+    slugify,
+)
+from .source import Document, Entry, Keys
+
+_FOLDS_MAX = 10_000
+
+
+def parse(
+    document: Document,
+    name: str,
+    find_objective: Callable[[Path, list[Cell], str | None], Objective],
+) -> Study:
+    """Parse a study.
+
+    Args:
+        find_objective: Looks up a metric, or the primary one for None, in the scenarios that a
+            base scenario and cells define.
+
+    Raises:
+        InputError: With file, line and key.
+    """
+    keys = Keys(document.root())
+    base = (document.file.parent if document.file else Path()) / keys.require("base").scalar(str)
+    seeds = _read_seeds(keys.require("seeds"))
+    field = keys.get("metric", "")
+    tolerance = keys.get("tolerance", 2.0)
+    tables = _TableReader(keys, field).read_all()
+    for key in ("scale", "digits", "best", "target", "secondary"):
+        keys.find(key)
+    keys.finish()  # before the objective is looked up, which may load a dataset
+
+    cells = [cell for table in tables for cell in table.cells]
+    objective = find_objective(base, cells, metric_of_field(field))
+    field = field or f"mean_test_{objective.name}"
+    aggregates = metric_of_field(field) is not None
+    usual = objective if aggregates else Objective(field, minimize=False, scale=1.0, digits=2)
+    metric = Metric(field, field, keys.get("scale", usual.scale), _read_digits(keys, usual.digits))
+    best = keys.get("best", "smallest" if usual.minimize else "largest")
+    if best not in ("largest", "smallest"):
+        keys.require("best").expected('"largest" or "smallest"')
+    smallest = best == "smallest"
+    if aggregates:
+        objective = replace(objective, minimize=smallest)
+    target = _read_target(keys.find("target"), objective)
+    secondary = _read_secondary(keys)
+    return Study(
+        name, base, seeds, tables, metric, smallest, tolerance, objective, target, secondary
+    )
+
+
+def _read_seeds(entry: Entry) -> list[int]:
+    seeds = [item.scalar(int) for item in entry.items("an array of integers")]
+    if not seeds or min(seeds) < 0 or len(set(seeds)) < len(seeds):
+        entry.expected("one or more distinct non-negative integers")
+    return seeds
+
+
+def _read_digits(keys: Keys, default: int = 2) -> int:
+    digits = keys.get("digits", default)
+    if not 0 <= digits <= 9:
+        keys.require("digits").expected("an integer from 0 to 9")
+    return digits
+
+
+def _read_target(entry: Entry | None, objective: Objective) -> float | None:
+    if entry is None:
+        return None
+    target = entry.scalar(float)
+    if objective.name == "acc" and not 0 < target <= 1:
+        entry.expected(
+            'an accuracy in (0, 1]; for another target, set metric, such as "mean_test_loss"'
+        )
+    if not math.isfinite(target):
+        entry.expected("a finite number")
+    return target
+
+
+def _read_secondary(study: Keys) -> list[Metric]:
+    target, entry = study.find("target"), study.find("secondary")
+    metrics = []
+    for keys in entry.tables() if entry else []:
+        name = keys.require("metric").scalar(str)
+        metric = Metric(name, keys.get("title", name), keys.get("scale", 1.0), _read_digits(keys))
+        keys.finish()
+        if metric.needs_target and not target:
+            keys.require("metric").fail(f"{name}: requires the top-level key target")
+        metrics.append(metric)
+    if target and not any(metric.needs_target for metric in metrics):
+        target.fail(
+            "target is unused; add a [[secondary]] table with "
+            'metric = "seconds_to_target" or "bytes_to_target"'
+        )
+    return metrics
+
+
+class _TableReader:
+    """Reads the tables, which share the top-level rows and columns and must not share cells."""
+
+    def __init__(self, study: Keys, field: str) -> None:
+        self._study = study
+        self._field = field
+        self._unused = {kind: entry for kind in ("column", "row") if (entry := study.find(kind))}
+        self._cell_names: set[str] = set()
+
+    def read_all(self) -> list[Table]:
+        tables = [self._read(keys) for keys in self._study.require("table").tables()]
+        for kind, entry in self._unused.items():
+            entry.fail(f"{kind}: unused, because every table defines its own {kind}s")
+        return tables
+
+    def _read(self, keys: Keys) -> Table:
+        whole = Line(keys.require("title").scalar(str), _read_settings(keys))
+        folds = keys.get("folds", 0)
+        if folds != 0 and not 2 <= folds <= _FOLDS_MAX:
+            keys.require("folds").expected(f"2 or more, at most {_FOLDS_MAX}")
+        searched = search_space.read_rows(keys)
+        stopping = _read_stopping(keys, self._field, is_search=bool(searched))
+        has_rows, has_columns = keys.find("row"), keys.find("column") or self._study.find("column")
+        keys.finish()
+
+        columns = [] if has_columns else [Line("value")]
+        for column in self._lines(keys, "column") if has_columns else []:
+            columns.append(_read_line(column))
+            column.finish()
+        rows = []
+        for row in self._lines(keys, "row") if has_rows or not searched else []:
+            line, published = _read_line(row), _read_published(row, len(columns))
+            row.finish()
+            rows.append(self._cells(whole, line, columns, published, row.table))
+        unpublished = [Published()] * len(columns)
+        rows += [self._cells(whole, line, columns, unpublished, keys.table) for line in searched]
+        return Table(whole.name, rows, folds, bool(searched), stopping)
+
+    def _lines(self, table: Keys, kind: str) -> list[Keys]:
+        """Return a table's own rows or columns, or else the top-level ones."""
+        if not table.find(kind) and (shared := self._study.find(kind)):
+            self._unused.pop(kind, None)
+            return shared.tables()
+        return table.require(kind).tables()
+
+    def _cells(
+        self, table: Line, row: Line, columns: list[Line], published: list[Published], place: Entry
+    ) -> list[Cell]:
+        cells = []
+        for column, reference in zip(columns, published):
+            name = "/".join(slugify(line.name) for line in (table, row, column))
+            if name in self._cell_names:
+                place.fail(f"duplicate cell name {name}")
+            self._cell_names.add(name)
+            settings = table.settings + row.settings + column.settings
+            cells.append(Cell(name, row.name, column.name, settings, reference))
+        return cells
+
+
+def _read_settings(keys: Keys) -> tuple[str, ...]:
+    entry = keys.find("set")
+    return tuple(item.scalar(str) for item in entry.items("an array of strings")) if entry else ()
+
+
+def _read_line(keys: Keys) -> Line:
+    return Line(keys.require("name").scalar(str), _read_settings(keys))
+
+
+def _read_published(row: Keys, columns: int) -> list[Published]:
+    entry = row.find("published")
+    if entry is None:
+        return [Published()] * columns
+    shape = f"an array of {columns} values, one for each column"
+    cells = entry.items(shape)
+    if len(cells) != columns:
+        entry.expected(shape)
+    return [Published() if cell.value == "" else _read_published_runs(cell) for cell in cells]
+
+
+def _read_published_runs(cell: Entry) -> Published:
+    what = 'a number, "NC" for a run that did not converge, an array of these for several runs, or ""'
+    runs = cell.items(what) if isinstance(cell.value, list) else [cell]
+    converged = [run for run in runs if run.value != "NC"]
+    if any(type(run.value) not in (int, float) for run in converged):
+        cell.expected(what)
+    return Published(tuple(run.scalar(float) for run in converged), len(runs) - len(converged))
+
+
+def _read_stopping(keys: Keys, field: str, *, is_search: bool) -> Stopping | None:
+    rule = keys.get("stopping", "none")
+    if rule not in ("median", "halving", "none"):
+        keys.require("stopping").expected('"median", "halving" or "none"')
+    for key in ("min_epochs", "min_steps"):
+        if (entry := keys.find(key)) and (entry.scalar(int) < 1 or rule == "none"):
+            entry.fail(f"{key}: requires stopping and must be an integer >= 1")
+    if keys.find("min_epochs") and (entry := keys.find("min_steps")):
+        entry.fail("min_steps: conflicts with min_epochs; remove one of them")
+    if (entry := keys.find("eta")) and (entry.scalar(int) < 2 or rule != "halving"):
+        entry.fail('eta: requires stopping = "halving" and must be an integer >= 2')
+    if rule == "none":
+        return None
+    if not is_search:
+        keys.require("stopping").fail("stopping: requires a search; add grid or random")
+    if field and not is_evaluated(field):
+        keys.require("stopping").fail(
+            "stopping: metric must be measured at every evaluation: mean_test_M, worst_test_M, "
+            "mean_val_M or mean_model_test_M for a metric M such as acc or loss"
+        )
+    return Stopping(rule, keys.get("min_epochs", 1), keys.get("min_steps", 0), keys.get("eta", 3))

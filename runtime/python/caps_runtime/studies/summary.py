@@ -1,0 +1,113 @@
+"""What a study prints: progress lines, the tables as Markdown, and JSON."""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import pandas as pd
+
+from .definition import Study
+from .results import CellResult, TableResult
+from .text import duration, mean_and_deviation, shortest
+from .trial import Trial
+
+
+def progress(study: Study, trial: Trial) -> str:
+    """Describe a trial that has just ended, or reached a rung."""
+    fold = f" fold {trial.fold}" if trial.table.folds else ""
+    return f"{trial.cell.name} seed {trial.seed}{fold}: {_state(study, trial)}"
+
+
+def _state(study: Study, trial: Trial) -> str:
+    def after(position: int) -> str:
+        value = mean_and_deviation([trial.value_at(position)], study.metric)
+        return f"{value} after {trial.unit} {position}"
+
+    if trial.stopped_at is not None:
+        return "diverged (NC)" if trial.result else f"{after(trial.stopped_at)}, stopped"
+    outcome = trial.outcome
+    if outcome is None:
+        return after(trial.position) if trial.values else "not evaluated"
+    if outcome.value is not None:
+        text = mean_and_deviation([outcome.value], study.metric)
+    else:
+        text = "diverged (NC)" if outcome.diverged else f"failed: {outcome.error}"
+    return f"{text}{', degraded' if outcome.degraded else ''}, {duration(outcome.wall_seconds)}"
+
+
+def markdown(study: Study, tables: list[TableResult], trials: list[Trial]) -> str:
+    """Return all tables, followed by a legend and notes on the runs."""
+    blocks = []
+    for result in tables:
+        blocks += [f"## {result.table.title}", _markdown_table(result.texts(study.metric))]
+        if warnings := result.warnings():
+            blocks.append("\n".join(f"- {line}" for line in warnings))
+        for metric in study.secondary:
+            blocks += [f"### {metric.title}", _markdown_table(result.texts(metric))]
+    return "\n\n".join([*blocks, "".join(f"{note}\n" for note in _notes(study, trials))])
+
+
+def _markdown_table(texts: pd.DataFrame) -> str:
+    lines = [f"| {' | '.join(row)} |" for row in [("", *texts), *texts.itertuples(name=None)]]
+    return "\n".join([lines[0], "|" + "---|" * (1 + texts.shape[1]), *lines[1:]])
+
+
+def _notes(study: Study, trials: list[Trial]) -> list[str]:
+    notes = [
+        f"Mean ± standard deviation over seeds {', '.join(map(str, study.seeds))} (published "
+        "values in parentheses); NC: did not converge; *: differs from the published value by at "
+        f"least {shortest(study.tolerance)} and by more than two standard errors."
+    ]
+    if not (seconds := wall_seconds(trials)).empty:
+        notes.append(
+            f"{len(seconds)} runs: {duration(seconds.mean())} on average, "
+            f"{duration(seconds.max())} at most, {duration(seconds.sum())} in total."
+        )
+    finished = [x.result for x in trials if x.is_selected and x.result and x.result.is_final]
+    diverged = sum(outcome.diverged for outcome in finished)
+    if diverged:
+        notes.append(f"{diverged} of {len(finished)} finished runs diverged.")
+    for metric in study.secondary:
+        is_known = any(x.outcome and metric.name in x.outcome.secondary for x in trials)
+        if len(finished) > diverged and not is_known and not metric.needs_target:
+            notes.append(
+                f"No run has a value for '{metric.name}'; secondary metrics are fields of "
+                "summary.json, such as mean_test_loss."
+            )
+    return notes
+
+
+def wall_seconds(trials: list[Trial]) -> pd.Series:
+    """Return the training times of the trials that ended by themselves."""
+    seconds = pd.Series([x.result.wall_seconds for x in trials if x.result], dtype=float)
+    return seconds[seconds > 0]
+
+
+def table_json(study: Study, result: TableResult) -> dict[str, Any]:
+    rows = [
+        {"name": row[0].cell.row, "cells": [_cell_json(study, cell) for cell in row]}
+        for row in result.rows
+    ]
+    return {"title": result.table.title, "columns": result.table.columns, "rows": rows}
+
+
+def sample_json(values: pd.Series) -> dict[str, Any]:
+    mean, deviation = (float(x) if math.isfinite(x) else None for x in (values.mean(), values.std()))
+    return {"runs": len(values), "mean": mean, "deviation": deviation}
+
+
+def _cell_json(study: Study, result: CellResult) -> dict[str, Any]:
+    published, key = result.cell.published, result.trials[0].position_key
+    return {
+        "name": result.cell.name,
+        "value": sample_json(result.scaled(study.metric)),
+        "also": {metric.name: sample_json(result.scaled(metric)) for metric in study.secondary},
+        "stopped": [{key: at, "value": study.metric.scale * value} for at, value in result.stopped],
+        "diverged": result.diverged,
+        "failed": result.failed,
+        "degraded": result.degraded,
+        "warnings": result.warnings,
+        "published": {"values": published.values, "diverged": published.diverged},
+        "differs": result.differs,
+    }

@@ -1,0 +1,36 @@
+"""Formats numbers as the program does."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from .definition import Metric
+
+
+def shortest(number: float) -> str:
+    """Return the shortest text that reads back exactly: "0.001", but "1e-04"."""
+    positional = np.format_float_positional(number, trim="-")
+    mantissa, marker, exponent = np.format_float_scientific(number, exp_digits=2).partition("e")
+    return min(positional, mantissa.rstrip(".") + marker + exponent, key=len)
+
+
+def mean_and_deviation(values: Sequence[float], metric: Metric) -> str:
+    """Return "81.20" for one unscaled value, "81.20 ± 0.31" for several, and "-" for none."""
+    if not values:
+        return "-"
+    with np.errstate(all="ignore"):
+        numbers = [np.mean(values), np.std(values, ddof=1)] if len(values) > 1 else values
+        scaled = [metric.scale * number for number in numbers]
+    # The perplexity of a poor trial can have hundreds of digits.
+    return " ± ".join(f"{x:.{metric.digits}f}" if abs(x) < 1e15 else f"{x:.2e}" for x in scaled)
+
+
+def duration(seconds: float) -> str:
+    if seconds < 60:
+        return f"{seconds:.1f} s"
+    minutes, whole = divmod(round(seconds), 60)
+    if minutes < 60:
+        return f"{minutes} min {whole:02} s"
+    return f"{minutes // 60} h {minutes % 60:02} min"

@@ -1,0 +1,198 @@
+"""One run of a study, and what its directory holds."""
+
+from __future__ import annotations
+
+import csv
+import io
+import math
+import os
+import sys
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from .. import _files
+from .._errors import DataError, InputError
+from .definition import Cell, Study, Table, is_evaluated
+from .program import Queries
+from .target_cost import cost_of_target
+from .text import shortest
+
+BAD_INPUT, DIVERGED, INTERRUPTED = 2, 4, 130
+
+
+@dataclass
+class Outcome:
+    """How a run ended.
+
+    Attributes:
+        value: The study's metric; None if the run failed or diverged.
+        secondary: The secondary metrics that the run has, by name.
+    """
+
+    exit_code: int = 0
+    value: float | None = None
+    secondary: dict[str, float] = field(default_factory=dict)
+    diverged: bool = False
+    degraded: bool = False
+    error: str = ""
+    warnings: list[str] = field(default_factory=list)
+    wall_seconds: float = 0.0
+
+    @property
+    def is_final(self) -> bool:
+        """Whether another attempt would give the same result."""
+        return self.value is not None or self.diverged
+
+
+@dataclass(eq=False)
+class Trial:
+    """A cell with a seed and a fold. A *position* counts the run's `unit`.
+
+    Attributes:
+        settings: All overrides of the base scenario.
+        unit: "epoch", "step" or "round".
+        is_selected: Whether `--only` admits the cell.
+        length, first_compared: Early stopping compares the positions in this half-open range.
+        values: In a search, the study's metric by position so far.
+        is_partial: Whether `folder` holds a beginning of this run.
+        stopped_at: The position at which early stopping ended the run.
+        awaits_verdict: Whether early stopping has yet to decide on one of `values`.
+    """
+
+    table: Table
+    cell: Cell
+    seed: int
+    fold: int
+    folder: Path
+    settings: tuple[str, ...] = ()
+    unit: str = "epoch"
+    is_selected: bool = True
+    length: int = 0
+    first_compared: int = 1
+    values: dict[int, float] = field(default_factory=dict)
+    is_partial: bool = False
+    outcome: Outcome | None = None
+    stopped_at: int | None = None
+    awaits_verdict: bool = False
+
+    @property
+    def is_over(self) -> bool:
+        return self.stopped_at is not None or (self.outcome is not None and not self.awaits_verdict)
+
+    @property
+    def position(self) -> int:
+        """The last position with a value; 0 if there is none."""
+        return max(self.values, default=0)
+
+    @property
+    def position_key(self) -> str:
+        """The name of positions in CSV and JSON."""
+        return "global_step" if self.unit == "step" else self.unit
+
+    @property
+    def result(self) -> Outcome | None:
+        """The outcome to tabulate; None unless the run ended by itself or diverged."""
+        if self.stopped_at is None:
+            return self.outcome if self.is_over else None
+        return None if math.isfinite(self.value_at(self.stopped_at)) else Outcome(diverged=True)
+
+    def value_at(self, position: int) -> float:
+        """Return the first value at or after `position`, or else the last one."""
+        return self.values[min((p for p in self.values if p >= position), default=self.position)]
+
+
+class TrialFiles:
+    """Reads and writes the directories of a study's trials, which may be somebody else's."""
+
+    def __init__(self, study: Study, queries: Queries) -> None:
+        self._study = study
+        self._queries = queries
+
+    def logs_values(self, trial: Trial) -> bool:
+        """Return whether a trial reports the study's metric after each evaluation."""
+        return trial.table.is_search and is_evaluated(self._study.metric.name)
+
+    def restore(self, trial: Trial, scenario: str) -> None:
+        """Adopt earlier results if they are those of the resolved `scenario`.
+
+        Raises:
+            InputError: The summary lacks the study's metric.
+        """
+        if _text_or_nothing(trial.folder / "scenario.toml") != scenario:
+            return
+        outcome = self.read_outcome(trial)
+        if self.logs_values(trial):
+            trial.values = self._read_values(trial)
+        if outcome is None:
+            trial.is_partial = not os.path.lexists(trial.folder / "summary.json")
+        elif not outcome.is_final:
+            trial.is_partial = outcome.exit_code == INTERRUPTED
+        elif outcome.diverged or trial.position >= trial.length:  # early stopping needs all values
+            trial.outcome = outcome
+
+    def read_outcome(self, trial: Trial) -> Outcome | None:
+        """Read summary.json; None if it is missing or corrupt. Raises like `restore`."""
+        file = trial.folder / "summary.json"
+        try:
+            summary = _files.read_json(file)
+            outcome = Outcome(
+                exit_code=int(summary["exit_code"]),
+                diverged=summary["exit_code"] == DIVERGED,
+                degraded=summary["status"] == "degraded",
+                error=str(summary["error"] or ""),
+                warnings=[str(warning) for warning in summary["warnings"]],
+                wall_seconds=_number(summary["wall_seconds"]) or 0.0,
+            )
+        except (DataError, LookupError, TypeError, ValueError, OverflowError):
+            return None
+        if outcome.exit_code != 0:
+            return outcome
+        name = self._study.metric.name
+        outcome.value = _number(summary.get(name))
+        if outcome.value is not None:
+            outcome.secondary = self._read_secondary(trial, summary)
+        # The summary has null for both missing and non-finite values.
+        elif name in summary and self._queries.metrics(trial.folder).final.get(name) is not None:
+            outcome.diverged, outcome.error = True, f"{name} is not finite"
+        else:
+            raise InputError(
+                f"{self._study.name}: the run summary has no numeric field '{name}'; see {file}"
+            )
+        return outcome
+
+    def write_values(self, trial: Trial) -> None:
+        text = io.StringIO()
+        writer = csv.writer(text, lineterminator="\n")
+        writer.writerow([trial.position_key, self._study.metric.name])
+        writer.writerows((position, shortest(value)) for position, value in trial.values.items())
+        trial.folder.mkdir(parents=True, exist_ok=True)
+        _files.write(trial.folder / "values.csv", text.getvalue())
+
+    def _read_values(self, trial: Trial) -> dict[int, float]:
+        """Return nothing if the file is missing or corrupt, or holds another metric."""
+        rows = csv.DictReader(io.StringIO(_text_or_nothing(trial.folder / "values.csv")))
+        try:
+            return {int(x[trial.position_key]): float(x[self._study.metric.name]) for x in rows}
+        except (csv.Error, KeyError, TypeError, ValueError):
+            return {}
+
+    def _read_secondary(self, trial: Trial, summary: dict[str, Any]) -> dict[str, float]:
+        study = self._study
+        if study.target is not None:
+            run = self._queries.metrics(trial.folder)
+            summary = summary | cost_of_target(run, study.target, study.objective)
+        values = {metric.name: _number(summary.get(metric.name)) for metric in study.secondary}
+        return {name: value for name, value in values.items() if value is not None}
+
+
+def _text_or_nothing(file: Path) -> str:
+    try:
+        return _files.read_text(file)
+    except DataError:
+        return ""
+
+
+def _number(value: Any) -> float | None:
+    is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
+    return float(value) if is_number and abs(value) <= sys.float_info.max else None
