@@ -8,7 +8,7 @@
 #include "runtime/experiments/scaffold/copy_examples.hpp"
 #include "runtime/experiments/scaffold/new_protocol.hpp"
 #include "runtime/experiments/study/run_trial.hpp"
-#include "runtime/experiments/study/scenario_queries.hpp"
+#include "runtime/experiments/study/study_queries.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/task_options.hpp"
 
@@ -154,8 +154,7 @@ void declare_chaos(CLI::App& app, chaos_test_options& options) {
   add_json_option(app, options);
 }
 
-void declare_study_queries(CLI::App& app, scenario_query_options& options) {
-  app.add_option("--scenario", options.scenario)->required();
+void declare_study_queries(CLI::App& app, study_query_options& options) {
   app.add_option("--channel", options.channel)->required();
   add_plugin_option(app, options);
 }
@@ -166,6 +165,7 @@ void declare_study_trial(CLI::App& app, trial_options& options) {
   app.add_option("--out", options.out)->required();
   app.add_option("--metric", options.metric);
   app.add_flag("--resume", options.resume);
+  app.add_option("--jobs", options.jobs)->check(CLI::PositiveNumber);
   add_settings_option(app, options.settings, "");
   add_threads_option(app, options);
   add_plugin_option(app, options);
@@ -201,7 +201,7 @@ void add_experiment_commands(command_line& cli) {
           declare_chaos, run_chaos);
   cli.begin_group(""); // hidden: only `study` starts these
   cli.add("study-queries", "Resolve the scenarios of a study.",
-          declare_study_queries, answer_scenario_queries);
+          declare_study_queries, answer_study_queries);
   cli.add("study-trial", "Execute one run of a study.", declare_study_trial,
           run_trial);
 }

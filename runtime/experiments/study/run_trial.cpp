@@ -69,13 +69,14 @@ exit_code resume_or_start_trial(const trial_options& options,
   normalize_scenario(loaded);
   auto& resolved = loaded.scenario;
   auto text = to_toml(resolved);
+  auto threads = options.threads > 0 ? options.threads : std::max<size_t>(1, available_cores() / options.jobs);
   if (options.resume
       && parse_recording_level(resolved.recording) >= recording_level::events
       && has_own_recording(options.out, text)) {
     auto observer = report_to_study(study, options.metric, resolved);
     resume_options resume;
     resume.recording = options.out;
-    resume.threads = options.threads;
+    resume.threads = threads;
     resume.quiet = true;
     resume.extra_observer = observer.get();
     // The directory may be somebody else's; only the study's code is trusted.
@@ -91,6 +92,7 @@ exit_code resume_or_start_trial(const trial_options& options,
   }
   auto observer = report_to_study(study, options.metric, resolved);
   run_options start = options;
+  start.threads = threads;
   start.force = true;
   start.quiet = true;
   start.extra_observer = observer.get();

@@ -15,6 +15,8 @@ struct trial_options : run_options {
   std::string metric;
   /// Continue the partial run in `out` if it is one of this scenario.
   bool resume = false;
+  /// Number of concurrent trials, which share the cores unless `threads` is set.
+  size_t jobs = 1;
 };
 
 /// Executes one run of a study, replacing earlier results in `options.out`.

@@ -7,6 +7,7 @@ from .comparison import compare
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
 from .protocol import FederatedProtocol, NodeSetting, PeerProtocol, State, option
 from .runs import Run, load, run
+from .studies import StudyResults, study
 from .task import Task
 from .viewer import Viewer
 
@@ -23,10 +24,12 @@ __all__ = [
     "Run",
     "RunError",
     "State",
+    "StudyResults",
     "Task",
     "Viewer",
     "compare",
     "load",
     "option",
     "run",
+    "study",
 ]

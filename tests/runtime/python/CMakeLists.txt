@@ -59,6 +59,7 @@ set(names
   client gpt install late_start metrics private_data recovery rejoin steps
   protocols
   report report_figures
+  study study_file study_rules
   time_breakdown
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)

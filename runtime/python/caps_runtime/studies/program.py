@@ -1,6 +1,6 @@
 """Talks to the program, which resolves the scenarios of a study and executes its runs.
 
-scenario_queries.hpp and run_trial.hpp in runtime/experiments/study define the messages.
+study_queries.hpp and run_trial.hpp in runtime/experiments/study define the messages.
 """
 
 from __future__ import annotations

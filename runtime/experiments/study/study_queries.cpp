@@ -1,4 +1,4 @@
-#include "runtime/experiments/study/scenario_queries.hpp"
+#include "runtime/experiments/study/study_queries.hpp"
 
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/key_checks.hpp"
@@ -6,6 +6,8 @@
 #include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/study_channel.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
+#include "runtime/reporting/report/metrics_json.hpp"
+#include "runtime/reporting/report/run_reader.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -57,12 +59,13 @@ json_object describe_objective(loaded_scenario loaded,
           {"digits", format.digits}};
 }
 
-json_object answer_query(const json_object& query,
-                         const std::filesystem::path& base,
-                         const components& registry) {
+json_object answer_query(const json_object& query, const components& registry) {
+  auto text = [&](const char* key) { return query.at(key).get<std::string>(); };
+  auto kind = text("kind");
+  if (kind == "metrics")
+    return metrics_json(run_reader::without_recording(text("folder")).run());
   auto settings = query.at("settings").get<std::vector<std::string>>();
-  auto loaded = load_scenario(base, settings, registry);
-  auto kind = query.at("kind").get<std::string>();
+  auto loaded = load_scenario(text("scenario"), settings, registry);
   if (kind == "objective")
     return describe_objective(std::move(loaded), query.at("metric"));
   return kind == "length" ? describe_length(std::move(loaded))
@@ -71,13 +74,13 @@ json_object answer_query(const json_object& query,
 
 } // namespace
 
-exit_code answer_scenario_queries(const scenario_query_options& options,
+exit_code answer_study_queries(const study_query_options& options,
                                   const components& registry) {
   study_channel study{options.channel};
   while (auto line = study.receive()) {
     try {
       study.send(
-        answer_query(json_object::parse(*line), options.scenario, registry));
+        answer_query(json_object::parse(*line), registry));
     } catch (const error& e) {
       study.send(
         {{"error", e.what()}, {"exit_code", static_cast<int>(e.code())}});

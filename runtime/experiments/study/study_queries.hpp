@@ -4,30 +4,28 @@
 #include "runtime/os/common_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
-#include <filesystem>
-
 namespace caps {
 
-struct scenario_query_options : common_options {
-  /// The base scenario of the study.
-  std::filesystem::path scenario;
+struct study_query_options : common_options {
   /// Descriptor of the `study_channel`.
   int channel = -1;
 };
 
-/// Answers a study's queries about variants of its base scenario, until the
-/// channel is closed. A study has hundreds, too many for one `check` each.
+/// Answers a study's queries until the channel is closed. A study has hundreds
+/// of scenarios and runs, too many to start the program once for each.
 ///
-/// A query has `settings` (key=value) and a `kind`, which selects the answer:
+/// A query has a `kind`, which selects the answer, and either a `scenario` file
+/// with `settings` (key=value) or, for "metrics", the `folder` of a run:
 /// - "scenario": `toml` as a run would save it, the progress `unit`, and the
 ///   keys `epochs`, `steps`, `rounds` and `evaluation_every_steps`.
 /// - "length": `length` in that unit and `steps_per_epoch`. Loads the data.
 /// - "objective": `name`, `minimize`, `scale` and `digits` of the query's
 ///   `metric`, or of the primary metric if that is null. Loads the data and the
 ///   model only if the scenario names no metric either.
+/// - "metrics": see `metrics_json`. Does not open the recording.
 ///
 /// If a query fails, the answer has `error` and `exit_code`.
-exit_code answer_scenario_queries(const scenario_query_options& options,
+exit_code answer_study_queries(const study_query_options& options,
                                   const components& registry);
 
 } // namespace caps

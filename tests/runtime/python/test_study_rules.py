@@ -1,0 +1,175 @@
+"""Early stopping, the cost of a target, and the cells of tables, on made-up results."""
+
+import math
+from pathlib import Path
+from types import SimpleNamespace
+
+import pandas as pd
+import pytest
+
+from caps_runtime.studies.definition import Cell, Metric, Objective, Published, Table
+from caps_runtime.studies.results import CellResult
+from caps_runtime.studies.stopping import MedianStopping, SuccessiveHalving
+from caps_runtime.studies.target_cost import cost_of_target
+from caps_runtime.studies.trial import Outcome, Trial
+
+ACCURACY, LOSS = Objective(), Objective("loss", minimize=True)
+
+
+def trial(*values, row="row", length=3, **fields):
+    """Returns a trial with values after epochs 1, 2, ..."""
+    cell = Cell(row, row, "value", (), Published())
+    values = dict(enumerate(values, 1))
+    return Trial(Table("t", [[cell]]), cell, 1, 0, Path(), length=length, values=values, **fields)
+
+
+@pytest.mark.parametrize(
+    ("values", "stopped_at"),
+    [((0.5,), None), ((0.49,), 1), ((0.5, 0.59), 2), ((0.6, 0.1), None), ((math.nan,), 1)],
+)
+@pytest.mark.parametrize(("objective", "sign"), [(ACCURACY, 1), (LOSS, -1)])
+def test_median_stopping_compares_the_best_values_so_far(values, stopped_at, objective, sign):
+    # The median of the best values so far is 0.5 at epoch 1 and 0.6 at epoch 2.
+    curves = [(0.5, 0.7), (0.6, 0.5), (0.2, 0.3), values]
+    trials = [trial(*(sign * value for value in curve)) for curve in curves]
+    MedianStopping(trials, objective)
+    assert [x.stopped_at for x in trials] == [None, None, None, stopped_at]
+
+
+def test_median_stopping_needs_three_rivals_at_the_same_epoch():
+    ended_early = trial(0.9, outcome=Outcome(diverged=True))
+    trials = [trial(0.5, 0.7), trial(0.6, 0.5), ended_early, trial(0.6, 0.1)]
+    MedianStopping(trials, ACCURACY)
+    assert (trials[3].stopped_at, trials[3].awaits_verdict) == (None, False)
+
+
+def test_median_stopping_waits_for_earlier_rows():
+    trials = [trial(), trial(), trial(), trial(0.4)]
+    schedule = MedianStopping(trials, ACCURACY)
+    for index, value in [(1, 0.5), (0, 0.6), (2, 0.2)]:
+        assert trials[3].awaits_verdict
+        trials[index].values[1] = value
+        schedule.update()
+    assert not trials[3].awaits_verdict
+    assert not schedule.continues(trials[3])
+
+
+def test_values_after_a_stop_do_not_count():
+    curves = [(0.5, 0.5), (0.5, 0.6), (0.5, 0.7), (0.1, 0.9), (0.5, 0.6)]
+    trials = [trial(*curve) for curve in curves]
+    MedianStopping(trials, ACCURACY)
+    assert [x.stopped_at for x in trials[3:]] == [1, None]
+
+
+@pytest.mark.parametrize(
+    ("first", "eta", "length", "rungs"),
+    [(1, 3, 10, [1, 3, 9]), (1, 3, 9, [1, 3]), (1, 3, 1, []), (4, 2, 20, [4, 8, 16])],
+)
+def test_rungs_grow_by_eta(first, eta, length, rungs):
+    only = trial(length=length, first_compared=first)
+    schedule, pauses = SuccessiveHalving([only], ACCURACY, eta), []
+    for position in range(1, length + 1):
+        assert schedule.due() == [only]
+        only.values[position] = 0.5
+        if not schedule.continues(only):
+            pauses.append(position)
+    assert pauses == rungs
+
+
+@pytest.mark.parametrize(
+    ("values", "promoted"),
+    [
+        ([0.1, 0.3, None, 0.4, 0.2, 0.25], [1, 3]),
+        ([0.1, 0.3, None, 0.3, 0.2, 0.3], [1, 3, 5]),
+        ([0.1, 0.2], [1]),
+        ([math.nan, 0.2, math.nan], [1]),
+        ([None, None], []),
+    ],
+)
+def test_a_rung_promotes_the_best_third_and_ties(values, promoted):
+    trials = [
+        trial(row=str(i), outcome=Outcome(1)) if value is None else trial(value, row=str(i))
+        for i, value in enumerate(values)
+    ]
+    assert SuccessiveHalving(trials, ACCURACY, 3).due() == [trials[i] for i in promoted]
+
+
+def test_successive_halving_ranks_configurations_by_their_mean():
+    trials = [trial(row=str(i // 2), length=4) for i in range(8)]
+    schedule = SuccessiveHalving(trials, ACCURACY, 2)
+    assert schedule.due() == trials
+    for i, x in enumerate(trials):
+        x.values[1] = 0.1 * i if i else 0.9  # means: 0.5, 0.25, 0.45, 0.65
+    assert schedule.due() == trials[:2] + trials[6:]
+    assert trials[2].stopped_at == 1
+    for x in schedule.due():
+        x.values[2] = 0.1 if x is trials[6] else 0.5
+    assert schedule.due() == trials[:2]
+    assert trials[7].stopped_at == 2
+    for x in trials[:2]:
+        x.outcome = Outcome(value=0.5)
+    assert schedule.due() == []
+
+
+#: Two nodes, evaluated after epochs 1 and 3.
+ROWS = pd.DataFrame(
+    {
+        "node": [0, 1, 0, 1, 0, 1],
+        "position": [1, 1, 2, 2, 3, 3],
+        "time": [1.0, 2.0, 3.0, 4.0, 5.0, 6.0],
+        "bytes_sent": [100, 300, 200, 600, 300, 900],
+    }
+)
+MEANS = [
+    {"position": 1, "test_acc": 0.5, "test_loss": math.nan},
+    {"position": 2, "test_loss": 3.0},
+    {"position": 3, "test_acc": 0.7, "test_loss": 2.0},
+]
+
+
+def cost(target, objective=ACCURACY, rows=ROWS, unit="epoch", nodes=2):
+    run = {"rows": rows.to_dict("records"), "means": MEANS, "unit": unit, "nodes": nodes}
+    return list(cost_of_target(run, target, objective).values())
+
+
+def test_the_cost_of_a_target_is_interpolated_between_evaluations():
+    assert cost(0.6) == pytest.approx([4, 800])
+    assert cost(0.7) == pytest.approx([6, 1200])
+    assert cost(0.1) == [2, 400]  # but never before the first
+    assert cost(0.71) == cost(0.1, rows=ROWS[:0]) == []
+
+
+def test_the_traffic_of_an_offline_node_still_counts():
+    assert cost(0.7, rows=ROWS.drop(4))[1] == pytest.approx(200 + 900)
+
+
+def test_a_federated_round_costs_all_traffic_until_it_ends():
+    late_client = ROWS.assign(time=[1.0, 2.0, 3.0, 4.0, 7.0, 6.0])
+    assert cost(0.7, rows=late_client, unit="round", nodes=1) == pytest.approx([6, 200 + 900])
+
+
+def test_a_minimized_metric_reaches_its_target_from_above():
+    assert cost(2.5, LOSS)[0] == pytest.approx(5)
+    assert cost(10, LOSS)[0] == 4
+    assert cost(1.9, LOSS) == []
+
+
+@pytest.mark.parametrize(
+    ("values", "published", "text"),
+    [
+        ([], Published(diverged=1), "- (NC)"),
+        ([4], Published((10.5,)), "8.0 (10.5)"),
+        ([7], Published((10.5,)), "14.0 (10.5) *"),
+        ([8, 8], Published(diverged=1), "16.0 ± 0.0 (NC) *"),
+        ([None, None], Published(diverged=1), "NC (NC)"),
+        ([4, None], Published(), "8.0, 1 NC"),
+        # The published spread exceeds the difference from ours.
+        ([4, 4], Published((8.5, 19.5), 1), "8.0 ± 0.0 (14.0 ± 7.8, 1 NC)"),
+        ([8, 8], Published((12.5, 12.7)), "16.0 ± 0.0 (12.6 ± 0.1) *"),
+    ],
+)
+def test_a_cell_shows_its_results_next_to_published_ones(values, published, text):
+    study = SimpleNamespace(metric=Metric("steps", "steps", scale=2, digits=1), tolerance=3)
+    trials = [trial(outcome=Outcome(value=x, diverged=x is None)) for x in values]
+    result = CellResult(study, Cell("t/r/c", "r", "c", (), published), trials)
+    assert result.text(study.metric) == text
