@@ -5,6 +5,7 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/study_channel.hpp"
+#include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
@@ -62,6 +63,8 @@ json_object describe_objective(loaded_scenario loaded,
 json_object answer_query(const json_object& query, const components& registry) {
   auto text = [&](const char* key) { return query.at(key).get<std::string>(); };
   auto kind = text("kind");
+  if (kind == "version")
+    return version_text();
   if (kind == "metrics")
     return metrics_json(run_reader::without_recording(text("folder")).run());
   auto settings = query.at("settings").get<std::vector<std::string>>();

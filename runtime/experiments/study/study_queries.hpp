@@ -14,15 +14,16 @@ struct study_query_options : common_options {
 /// Answers a study's queries until the channel is closed. A study has hundreds
 /// of scenarios and runs, too many to start the program once for each.
 ///
-/// A query has a `kind`, which selects the answer, and either a `scenario` file
-/// with `settings` (key=value) or, for "metrics", the `folder` of a run:
+/// A query has a `kind`, which selects the answer. The first three also take a
+/// `scenario` file and its `settings` (key=value).
 /// - "scenario": `toml` as a run would save it, the progress `unit`, and the
 ///   keys `epochs`, `steps`, `rounds` and `evaluation_every_steps`.
 /// - "length": `length` in that unit and `steps_per_epoch`. Loads the data.
 /// - "objective": `name`, `minimize`, `scale` and `digits` of the query's
 ///   `metric`, or of the primary metric if that is null. Loads the data and the
 ///   model only if the scenario names no metric either.
-/// - "metrics": see `metrics_json`. Does not open the recording.
+/// - "metrics": `metrics_json` of the run in `folder`, without its recording.
+/// - "version": the `version_text`.
 ///
 /// If a query fails, the answer has `error` and `exit_code`.
 exit_code answer_study_queries(const study_query_options& options,

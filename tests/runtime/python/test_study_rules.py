@@ -128,7 +128,7 @@ MEANS = [
 
 
 def cost(target, objective=ACCURACY, rows=ROWS, unit="epoch", nodes=2):
-    run = {"rows": rows.to_dict("records"), "means": MEANS, "unit": unit, "nodes": nodes}
+    run = SimpleNamespace(rows=rows.to_dict("records"), means=MEANS, unit=unit, nodes=nodes)
     return list(cost_of_target(run, target, objective).values())
 
 

@@ -16,9 +16,10 @@ from typing import Any
 
 from .. import _program
 from .._errors import RunError
+from ..report import data
 from .definition import Cell, Objective
 
-POLL_SECONDS = 0.05
+_POLL_SECONDS = 0.05
 _GRACE_SECONDS = 30
 
 
@@ -38,7 +39,7 @@ class Child:
         with suppress(ConnectionError):
             self._socket.sendall(line.encode(errors="replace"))
 
-    def receive(self, timeout: float = 0) -> str | None:
+    def receive(self, timeout: float = 0) -> bytes | None:
         """Return the next line, or None if it is not complete after `timeout` seconds."""
         with selectors.DefaultSelector() as selector, suppress(ConnectionError):
             selector.register(self._socket, selectors.EVENT_READ)
@@ -50,7 +51,7 @@ class Child:
         if not newline:
             return None
         self._received = rest
-        return line.decode()
+        return line
 
     def close(self) -> None:
         """End the process. If it is training, it gets some time to save its results."""
@@ -96,28 +97,34 @@ class Queries:
                 )
         return Objective()
 
-    def metrics(self, folder: Path) -> RunData:
+    def metrics(self, folder: Path) -> data.RunData:
         """Return the metrics of a run, without opening its recording."""
-        return RunData(self._ask(kind="metrics", folder=str(folder)))
+        return data.parse(self._answer(kind="metrics", folder=str(folder)))
+
+    def version(self) -> str:
+        return self._ask(kind="version")
 
     def close(self) -> None:
         if self._child:
             self._child.close()
 
     def _ask(self, **query: Any) -> Any:
+        return json.loads(self._answer(**query))
+
+    def _answer(self, **query: Any) -> bytes:
         if self._child is None:
             self._child = Child(["study-queries", *(f"--plugin={file}" for file in self._plugins)])
         self._child.send(query)
         while True:
             code = self._child.process.poll()
-            if line := self._child.receive(POLL_SECONDS):
+            if line := self._child.receive(_POLL_SECONDS):
                 break
             if code is not None:
                 raise RunError(_program.error_message(code, ""), code)
-        answer = parse_json(line)
-        if "error" in answer:
+        if line.startswith(b'{"error":'):
+            answer = json.loads(line)
             raise _Rejected(answer["error"], answer["exit_code"])
-        return answer
+        return line
 
 
 class _Rejected(RunError):

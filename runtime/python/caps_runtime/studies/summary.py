@@ -7,9 +7,10 @@ from typing import Any
 
 import pandas as pd
 
+from ..report.formats import duration
 from .definition import Study
 from .results import CellResult, TableResult
-from .text import duration, mean_and_deviation, shortest
+from .text import mean_and_deviation, shortest
 from .trial import Trial
 
 

@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 import math
-from typing import Any
 
 import pandas as pd
 
+from ..report.data import RunData
 from .definition import Objective
 
 
-def cost_of_target(run: dict[str, Any], target: float, objective: Objective) -> dict[str, float]:
+def cost_of_target(run: RunData, target: float, objective: Objective) -> dict[str, float]:
     """Return `seconds_to_target` and `bytes_to_target`; nothing if the run missed the target.
 
     They are the time of the slowest node and the bytes sent by all nodes when the mean test value
     first reached `target`, interpolated linearly between evaluations but never before the first.
-
-    Args:
-        run: The result of `Queries.metrics`.
     """
-    values = {row["position"]: row.get(f"test_{objective.name}") for row in run["means"]}
+    values = {row["position"]: row.get(f"test_{objective.name}") for row in run.means}
     previous, previous_cost = math.nan, None
     for position, cost in _costs_by_position(run).iterrows():
         if (value := values.get(position)) is None:
@@ -33,16 +30,16 @@ def cost_of_target(run: dict[str, Any], target: float, objective: Objective) -> 
     return {}
 
 
-def _costs_by_position(run: dict[str, Any]) -> pd.DataFrame:
-    rows = pd.DataFrame(run["rows"], columns=["node", "position", "time", "bytes_sent"])
+def _costs_by_position(run: RunData) -> pd.DataFrame:
+    rows = pd.DataFrame(run.rows, columns=["node", "position", "time", "bytes_sent"])
     # Idle federated clients have no rows, so the server's rows stand for all traffic until then.
-    is_federated = run["unit"] == "round"
+    is_federated = run.unit == "round"
     rows = rows.sort_values(["time" if is_federated else "position", "node"])
     # A node that is offline has no row either, but its earlier traffic counts.
     increments = rows["bytes_sent"] - rows.groupby("node")["bytes_sent"].shift(fill_value=0)
     rows["total"] = increments.cumsum()
     if is_federated:
-        rows = rows[rows["node"] >= run["nodes"]]
+        rows = rows[rows["node"] >= run.nodes]
     return rows.groupby("position").agg(
         seconds_to_target=("time", "max"), bytes_to_target=("total", "last")
     )

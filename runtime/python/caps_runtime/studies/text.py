@@ -25,12 +25,3 @@ def mean_and_deviation(values: Sequence[float], metric: Metric) -> str:
         scaled = [metric.scale * number for number in numbers]
     # The perplexity of a poor trial can have hundreds of digits.
     return " ± ".join(f"{x:.{metric.digits}f}" if abs(x) < 1e15 else f"{x:.2e}" for x in scaled)
-
-
-def duration(seconds: float) -> str:
-    if seconds < 60:
-        return f"{seconds:.1f} s"
-    minutes, whole = divmod(round(seconds), 60)
-    if minutes < 60:
-        return f"{minutes} min {whole:02} s"
-    return f"{minutes // 60} h {minutes % 60:02} min"

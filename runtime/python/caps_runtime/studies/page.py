@@ -1,0 +1,131 @@
+"""Writes the figures of a study, and study.html."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import quote
+
+from .. import _files
+from .._errors import RunError
+from ..figures.dots import Dot, DotChart
+from ..figures.lines import Axis, LineChart
+from ..figures.picture import Picture
+from ..figures.style import PALETTE
+from ..report import curves, page
+from ..report.data import RunData, common_unit
+from ..report.table import Column, Table
+from .definition import Metric, Study
+from .program import Queries
+from .results import CellResult, TableResult
+
+_CHART_ROWS_MAX = 60
+
+
+@dataclass
+class _Section:
+    """What study.html shows of a table."""
+
+    result: TableResult
+    table: Table
+    dots: list[Picture]
+    curves: list[Picture]
+
+
+def write(folder: Path, study: Study, results: list[TableResult], queries: Queries) -> None:
+    """Write study.html, and a figure per table and metric into the tables' directories."""
+    sections = []
+    for result in results:
+        dots = [chart.picture() for chart in dot_charts(study, result)]
+        for picture in dots:
+            _files.write(folder / result.table.folder / f"{picture.name}.svg", picture.svg)
+        lines = [chart.picture() for chart in _test_curves(study, result, queries)]
+        sections.append(_Section(result, _text_table(study, result), dots, lines))
+    seeds = ", ".join(map(str, study.seeds))
+    html = page.render(
+        Path(__file__).with_name("study.html"),
+        title=study.name,
+        subtitle=f"{study.metric.name} from {study.base.name}, seeds {seeds}",
+        program_version=queries.version(),
+        metric=study.metric.name,
+        tables=sections,
+    )
+    _files.write(folder / "study.html", html)
+
+
+def dot_charts(study: Study, result: TableResult) -> list[DotChart]:
+    """Return a chart per metric that has values; none for one cell, or for too many."""
+    table = result.table
+    rows, columns = len(table.rows), len(table.columns)
+    if rows * columns == 1 or rows > _CHART_ROWS_MAX or columns > len(PALETTE):
+        return []
+    charts = []
+    for metric in (study.metric, *study.secondary):
+        if metric is study.metric:
+            title, missing, dot = table.title, "NC", _primary_dot
+            axis = Axis(metric.name + (" (%)" if metric.scale == 100 else ""))
+        else:
+            title, dot = f"{table.title}: {metric.title}", _secondary_dot
+            axis, missing = Axis(metric.title, "log"), "not always" if metric.needs_target else "-"
+        dots = {row[0].cell.row: [dot(cell, metric) for cell in row] for row in result.ranked}
+        name = quote(metric.name, safe="")
+        charts.append(DotChart(name, title, axis, missing, table.columns, dots))
+    return [chart for chart in charts if not chart.is_empty()]
+
+
+def _primary_dot(result: CellResult, metric: Metric) -> Dot | None:
+    if result.diverged:
+        return Dot(math.inf, reference=result.published.mean())
+    values = result.scaled(metric)
+    return None if values.empty else Dot(values.mean(), values.std(), result.published.mean())
+
+
+def _secondary_dot(result: CellResult, metric: Metric) -> Dot | None:
+    values = result.scaled(metric)
+    if len(values) < result.completed:
+        return Dot(math.inf)
+    return None if values.empty else Dot(values.mean(), values.std())
+
+
+def _text_table(study: Study, result: TableResult) -> Table:
+    texts = result.texts(study.metric)
+    columns = [Column(title, str(index)) for index, title in enumerate(["", *texts])]
+    keys = [column.key for column in columns]
+    rows = [dict(zip(keys, row)) for row in texts.itertuples(name=None)]
+    return Table("study", result.table.title, columns, rows)
+
+
+def _test_curves(study: Study, result: TableResult, queries: Queries) -> Iterator[LineChart]:
+    """Overlay the rows of each column, with at most as many per chart as there are colors."""
+    for title, cells in zip(result.table.columns, zip(*result.ranked)):
+        named = _first_runs(cells, queries)
+        for start in range(0, len(named), len(PALETTE)):
+            names, runs = zip(*named[start : start + len(PALETTE)])
+            for chart in _overlays(runs, names, f"test_{study.objective.name}"):
+                if len(result.table.columns) > 1:
+                    chart.title = f"{title}: {chart.title}"
+                yield chart
+
+
+def _first_runs(cells: Sequence[CellResult], queries: Queries) -> list[tuple[str, RunData]]:
+    """Return the row and the first seed's run of each cell, where it is over and readable."""
+    named = []
+    for result in cells:
+        if result.trials[0].is_over:
+            with suppress(RunError):
+                named.append((result.cell.row, queries.metrics(result.trials[0].folder)))
+    return named
+
+
+def _overlays(runs: Sequence[RunData], names: Sequence[str], column: str) -> list[LineChart]:
+    """Return the charts by position, time and bytes that have more than the final points."""
+    charts = [
+        curves.overlay_chart(runs, names, quantity, x)
+        for quantity in curves.quantities(runs)
+        if quantity.column == column
+        for x in (common_unit(runs), "time", "bytes")
+    ]
+    return [x for x in charts if not x.is_empty() and any(len(line.x) > 1 for line in x.lines)]
