@@ -69,7 +69,9 @@ exit_code resume_or_start_trial(const trial_options& options,
   normalize_scenario(loaded);
   auto& resolved = loaded.scenario;
   auto text = to_toml(resolved);
-  auto threads = options.threads > 0 ? options.threads : std::max<size_t>(1, available_cores() / options.jobs);
+  auto threads = options.threads > 0
+                   ? options.threads
+                   : std::max<size_t>(1, available_cores() / options.jobs);
   if (options.resume
       && parse_recording_level(resolved.recording) >= recording_level::events
       && has_own_recording(options.out, text)) {

@@ -15,7 +15,8 @@ struct trial_options : run_options {
   std::string metric;
   /// Continue the partial run in `out` if it is one of this scenario.
   bool resume = false;
-  /// Number of concurrent trials, which share the cores unless `threads` is set.
+  /// Number of concurrent trials, which share the cores unless `threads` is
+  /// set.
   size_t jobs = 1;
 };
 

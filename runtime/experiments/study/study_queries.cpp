@@ -78,12 +78,11 @@ json_object answer_query(const json_object& query, const components& registry) {
 } // namespace
 
 exit_code answer_study_queries(const study_query_options& options,
-                                  const components& registry) {
+                               const components& registry) {
   study_channel study{options.channel};
   while (auto line = study.receive()) {
     try {
-      study.send(
-        answer_query(json_object::parse(*line), registry));
+      study.send(answer_query(json_object::parse(*line), registry));
     } catch (const error& e) {
       study.send(
         {{"error", e.what()}, {"exit_code", static_cast<int>(e.code())}});

@@ -27,6 +27,6 @@ struct study_query_options : common_options {
 ///
 /// If a query fails, the answer has `error` and `exit_code`.
 exit_code answer_study_queries(const study_query_options& options,
-                                  const components& registry);
+                               const components& registry);
 
 } // namespace caps

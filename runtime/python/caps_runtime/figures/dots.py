@@ -88,7 +88,11 @@ class DotChart:
         axes.tick_params(which="both", length=0)
         self.axis.format(axes.xaxis)
         if has_missing:
-            place = {"xycoords": "axes fraction", "textcoords": "offset points", "xytext": (0, -3.5)}
+            place = {
+                "xycoords": "axes fraction",
+                "textcoords": "offset points",
+                "xytext": (0, -3.5),
+            }
             axes.annotate(self.missing, (_MISSING_POSITION, 0), **place, ha="center", va="top")
         if len(self.columns) > 1:
             markers = (Line2D([], [], **_marker(color)) for color in style.PALETTE)
@@ -114,11 +118,15 @@ def _draw_dot(axes: Axes, dot: Dot, y: float, color: str, tooltip: str) -> None:
     if abs(dot.reference) <= _MAGNITUDE_MAX:
         artists += axes.plot(dot.reference, y, **_marker(color), markerfacecolor="none")
     if not dot.is_on_axis:
-        beside = Line2D([_MISSING_POSITION], [y], **_marker(color), transform=axes.get_yaxis_transform())
+        beside = Line2D(
+            [_MISSING_POSITION], [y], **_marker(color), transform=axes.get_yaxis_transform()
+        )
         artists.append(axes.add_artist(beside))
     else:
         artists += axes.plot(dot.value, y, **_marker(color))
         if 0 < dot.spread <= _MAGNITUDE_MAX:
-            axes.plot([dot.value - dot.spread, dot.value + dot.spread], [y, y], color=color, linewidth=0.8)
+            axes.plot(
+                [dot.value - dot.spread, dot.value + dot.spread], [y, y], color=color, linewidth=0.8
+            )
     for artist in artists:
         style.add_tooltip(artist, tooltip)

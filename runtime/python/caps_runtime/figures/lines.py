@@ -39,6 +39,10 @@ class Axis:
     label: str
     scale: Literal["linear", "integer", "percent", "bytes", "log"] = "linear"
 
+    def scale_for(self, low: float, high: float) -> str:
+        """Return matplotlib's scale for values in this range."""
+        return "log" if self.scale == "log" and 0 < low * _LOG_RATIO_MIN <= high else "linear"
+
     def format(self, axis: matplotlib.axis.Axis) -> None:
         """Set the label and, unless the axis is logarithmic, the ticks."""
         axis.set_label_text(label(self.label, 44) + (" (%)" if self.scale == "percent" else ""))
@@ -94,7 +98,7 @@ class LineChart:
         entries.pop("", None)
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
-            axes.set_yscale("log" if 0 < low * _LOG_RATIO_MIN <= high else "linear")
+            axes.set_yscale(self.y.scale_for(low, high))
         elif low > 0 and (low < 0.35 * high or self.y.scale == "bytes"):
             axes.update_datalim([(0, 0)], updatex=False)
             axes.lines[-1].sticky_edges.y.append(0)

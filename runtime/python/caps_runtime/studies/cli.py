@@ -49,8 +49,18 @@ def _parser() -> ArgumentParser:
     add = parser.add_argument
     repeatable = {"action": "append", "default": []}
     add("study", type=Path, help="Study file (TOML)")
-    add("--set", **repeatable, metavar="KEY=VALUE", help="Override a key in every scenario; repeatable")
-    add("--out", type=Path, metavar="PATH", help="Output directory; completed runs in it are reused [runs/<study>]")
+    add(
+        "--set",
+        **repeatable,
+        metavar="KEY=VALUE",
+        help="Override a key in every scenario; repeatable",
+    )
+    add(
+        "--out",
+        type=Path,
+        metavar="PATH",
+        help="Output directory; completed runs in it are reused [runs/<study>]",
+    )
     add(
         "--only",
         **repeatable,
@@ -58,10 +68,20 @@ def _parser() -> ArgumentParser:
         help="Run only cells whose name (table/row/column) contains this text; "
         "/row/ matches a row exactly; repeatable",
     )
-    add("--seeds", type=_up_to(1000), metavar="N", help="Use only the first N seeds of the study [all]")
+    add(
+        "--seeds",
+        type=_up_to(1000),
+        metavar="N",
+        help="Use only the first N seeds of the study [all]",
+    )
     add("--jobs", type=_up_to(1024), default=1, metavar="N", help="Number of concurrent runs [1]")
     add("--threads", type=_up_to(1024), metavar="N", help="Compute threads per run [cores / jobs]")
-    add("--plugin", **repeatable, metavar="PATH", help="Load components from a plugin (shared library); repeatable")
+    add(
+        "--plugin",
+        **repeatable,
+        metavar="PATH",
+        help="Load components from a plugin (shared library); repeatable",
+    )
     add("--json", action="store_true", help="Print the result as JSON")
     return parser
 

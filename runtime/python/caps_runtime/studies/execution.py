@@ -54,7 +54,7 @@ class Executor:
                         on_end(trial)
 
     def _execute(self, waiting: dict[Trial, Schedule]) -> Iterator[Trial]:
-        """Yield each trial when it has ended. Earlier ones start first: later ones wait for them."""
+        """Yield each trial when it has ended. They start in order, since later ones may wait."""
         running: list[_Execution] = []
         try:
             while running or (waiting and not self.interrupts):
@@ -66,7 +66,9 @@ class Executor:
                         break
                     elif not trial.awaits_verdict:
                         arguments = self._arguments(trial)
-                        running.append(_Execution(trial, waiting.pop(trial), self._files, arguments))
+                        running.append(
+                            _Execution(trial, waiting.pop(trial), self._files, arguments)
+                        )
                 time.sleep(_POLL_SECONDS)
                 for execution in list(running):
                     if execution.advance(self.interrupts):
@@ -131,7 +133,9 @@ class _Execution:
         if self._interrupts < interrupts:
             self._interrupts += 1
             # Unlike SIGINT, SIGTERM is not ignored while a background process starts.
-            self.child.process.send_signal(signal.SIGINT if self._interrupts > 1 else signal.SIGTERM)
+            self.child.process.send_signal(
+                signal.SIGINT if self._interrupts > 1 else signal.SIGTERM
+            )
         exit_code = self.child.process.poll()
         while line := self.child.receive():
             self._handle(json.loads(line))
@@ -173,4 +177,6 @@ class _Execution:
             return Outcome(BAD_INPUT, error=str(error))
         if outcome and outcome.exit_code == exit_code:
             return outcome
-        return Outcome(max(exit_code, 1), error=self._error or _program.error_message(exit_code, ""))
+        return Outcome(
+            max(exit_code, 1), error=self._error or _program.error_message(exit_code, "")
+        )

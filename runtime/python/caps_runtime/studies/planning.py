@@ -58,7 +58,9 @@ def _check_overrides(table: Table, cells: list[Cell], overrides: dict[str, str])
     for cell in cells:
         own = assigned_values(cell.settings)
         if "seed" in own:
-            raise InputError(f"{cell.name}: a cell cannot set the seed; use the study's 'seeds' list")
+            raise InputError(
+                f"{cell.name}: a cell cannot set the seed; use the study's 'seeds' list"
+            )
         first = first_by_values.setdefault(frozenset((own | overrides).items()), cell)
         if assigned_values(first.settings) != own:
             raise InputError(
@@ -123,7 +125,9 @@ def _set_compared_range(
         trial.first_compared = rule.min_steps or rule.min_epochs
     elif trial.unit == "epoch":
         if rule.min_steps:
-            raise InputError("min_steps: the run counts epochs; set training.steps or use min_epochs")
+            raise InputError(
+                "min_steps: the run counts epochs; set training.steps or use min_epochs"
+            )
         trial.length = scenario["epochs"]
         trial.first_compared = rule.min_epochs
     else:

@@ -93,7 +93,9 @@ class Queries:
             # The study reports an invalid cell when it loads or runs it.
             with suppress(_Rejected):
                 return Objective(
-                    **self._ask(kind="objective", scenario=str(base), settings=settings, metric=metric)
+                    **self._ask(
+                        kind="objective", scenario=str(base), settings=settings, metric=metric
+                    )
                 )
         return Objective()
 

@@ -94,7 +94,9 @@ class CellResult:
         if self.stopped and not self.completed:
             positions, values = zip(*self.stopped)
             when = " to ".join(map(str, sorted({min(positions), max(positions)})))
-            text = f"stopped after {self.trials[0].unit} {when}: {mean_and_deviation(values, metric)}"
+            text = (
+                f"stopped after {self.trials[0].unit} {when}: {mean_and_deviation(values, metric)}"
+            )
         if published := self.cell.published:
             unscaled = replace(metric, scale=1.0)
             text += f" ({_text_of_runs(published.values, published.diverged, unscaled)})"
@@ -152,7 +154,9 @@ class TableResult:
                 published = result.published.mean() if metric is primary else math.nan
                 names = (result.cell.row, result.cell.column, metric.name)
                 counts = (result.diverged, result.failed, result.degraded, len(result.stopped))
-                records.append((*names, values.mean(), values.std(), published, len(values), *counts))
+                records.append(
+                    (*names, values.mean(), values.std(), published, len(values), *counts)
+                )
         columns = "row column metric mean std published runs diverged failed degraded stopped"
         return pd.DataFrame(records, columns=columns.split())
 
@@ -183,7 +187,9 @@ class TableResult:
             "Diverged": [x.cell.row for x in column if x.diverged],
             "Failed": [x.cell.row for x in column if x.failed],
         }
-        return text + "".join(f" {kind}: {'; '.join(rows)}." for kind, rows in remarks.items() if rows)
+        return text + "".join(
+            f" {kind}: {'; '.join(rows)}." for kind, rows in remarks.items() if rows
+        )
 
     def _frame(self, entries: list[list[object]]) -> pd.DataFrame:
         labels = [row[0].cell.row for row in self.ranked]

@@ -91,7 +91,9 @@ def _run_in(
 ) -> Finished:
     planned = {table: plan_trials(study, table, options, folder, queries) for table in study.tables}
     trials = [trial for own in planned.values() for trial in own]
-    schedules = [x for table in planned for x in schedules_of(table, planned[table], study.objective)]
+    schedules = [
+        x for table in planned for x in schedules_of(table, planned[table], study.objective)
+    ]
     for schedule in schedules:
         schedule.due()  # applies the rungs that earlier invocations completed
     selected = sum(trial.is_selected for trial in trials)
@@ -121,7 +123,9 @@ def _run_in(
     _files.write(folder / "study.md", markdown)
     page.write(folder, study, tables, queries)
     is_interrupted = executor.interrupts > 0
-    return Finished(study, folder, trials, tables, markdown, best, done, executor.made, is_interrupted)
+    return Finished(
+        study, folder, trials, tables, markdown, best, done, executor.made, is_interrupted
+    )
 
 
 def _default_folder(name: str) -> Path:

@@ -194,7 +194,9 @@ def _read_published(row: Keys, columns: int) -> list[Published]:
 
 
 def _read_published_runs(cell: Entry) -> Published:
-    what = 'a number, "NC" for a run that did not converge, an array of these for several runs, or ""'
+    what = (
+        'a number, "NC" for a run that did not converge, an array of these for several runs, or ""'
+    )
     runs = cell.items(what) if isinstance(cell.value, list) else [cell]
     converged = [run for run in runs if run.value != "NC"]
     if any(type(run.value) not in (int, float) for run in converged):

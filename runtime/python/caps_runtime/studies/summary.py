@@ -94,7 +94,9 @@ def table_json(study: Study, result: TableResult) -> dict[str, Any]:
 
 
 def sample_json(values: pd.Series) -> dict[str, Any]:
-    mean, deviation = (float(x) if math.isfinite(x) else None for x in (values.mean(), values.std()))
+    mean, deviation = (
+        float(x) if math.isfinite(x) else None for x in (values.mean(), values.std())
+    )
     return {"runs": len(values), "mean": mean, "deviation": deviation}
 
 
