@@ -485,11 +485,9 @@ void evaluator_state::visit_state(state_visitor& visitor,
     visit_value(visitor, "messages", x.messages);
     visit_edges(x.edges);
   };
-  visit_added(visitor, "availability", [&] {
-    sent("offline", offline);
-    visit_map(visitor, "last_sent", last_sent, visit_traffic);
-    visit_map(visitor, "sent_before_reset", sent_before_reset, visit_traffic);
-  });
+  sent("offline", offline);
+  visit_map(visitor, "last_sent", last_sent, visit_traffic);
+  visit_map(visitor, "sent_before_reset", sent_before_reset, visit_traffic);
 }
 
 // -- flushing and barrier alignment -------------------------------------------

@@ -42,9 +42,7 @@ void batch_metrics::visit_state(state_visitor& visitor) {
   visit_value(visitor, "loss", loss_);
   visit_value(visitor, "correct", correct_);
   visit_value(visitor, "samples", samples_);
-  visit_added(visitor, "count", [&] { visit_value(visitor, "sum", weight_); });
-  if (weight_ == 0)
-    weight_ = static_cast<double>(samples_);
+  visit_value(visitor, "weight", weight_);
   visit_named_values(visitor, "metric_sums", metric_sums_);
   visit_named_values(visitor, "metric_samples", metric_samples_);
   visitor.leave();

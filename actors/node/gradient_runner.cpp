@@ -95,9 +95,7 @@ void gradient_job::visit_state(state_visitor& visitor,
   visit_value(visitor, "loss", summary.loss);
   visit_value(visitor, "correct", summary.correct);
   visit_value(visitor, "samples", summary.samples);
-  visit_added(visitor, "count", [&] {
-    visit_value(visitor, "fractional", summary.fractional_count);
-  });
+  visit_value(visitor, "fractional_count", summary.fractional_count);
   visit_named_values(visitor, "metrics", summary.metrics);
   visit_serialized(system, visitor, "stamp", origin.stamp);
   visit_value(visitor, "cause", origin.cause);

@@ -15,16 +15,6 @@
 
 namespace caps {
 
-/// Serialized size of the empty fields that were appended to `T` after the
-/// first snapshots were written. Padding with zeros keeps those snapshots
-/// readable.
-template <class T>
-inline constexpr size_t appended_field_bytes = 0;
-
-/// The length of `train_metrics`.
-template <>
-inline constexpr size_t appended_field_bytes<node_snapshot> = 1;
-
 /// Saves or restores a value in CAF's binary format.
 /// @throws error if `value` holds a message of an unregistered type
 /// @throws input_error if the restored bytes are malformed
@@ -42,7 +32,6 @@ void visit_serialized(caf::actor_system& system, state_visitor& visitor,
   visitor.bytes(name, wanted);
   if (wanted == now)
     return;
-  wanted.append(appended_field_bytes<T>, '\0');
   caf::binary_deserializer source{system, wanted.data(), wanted.size()};
   if (source(value))
     throw input_error("the state '" + std::string{name}

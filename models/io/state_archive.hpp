@@ -87,8 +87,8 @@ private:
   c10::Device device_;
 };
 
-/// Calls `visit` under the prefix `name`, for state that archives of earlier
-/// versions lack. Restoring from such an archive leaves that state unchanged.
+/// Calls `visit` under the prefix `name`, for state that an archive may lack.
+/// Restoring from such an archive leaves that state unchanged.
 template <class F>
 void visit_added(state_visitor& visitor, std::string_view name, F visit) {
   auto reader = dynamic_cast<const state_reader*>(&visitor);

@@ -4,7 +4,6 @@
 
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/batch_metrics.hpp"
-#include "actors/node/serialized_state.hpp"
 #include "actors/observation/metric_columns.hpp"
 #include "actors/observation/row_state.hpp"
 #include "models/io/state_archive.hpp"
@@ -13,9 +12,6 @@
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 #include "tests/support/files.hpp"
-
-#include <caf/actor_system.hpp>
-#include <caf/actor_system_config.hpp>
 
 #include <cmath>
 #include <limits>
@@ -106,23 +102,6 @@ TEST_CASE("custom metrics survive snapshots", "[named_metrics]") {
   visit_value(reader, "row", restored);
   reader.finish();
   CHECK(metric_columns(restored) == metric_columns(row));
-}
-
-TEST_CASE("node snapshots from before custom metrics can be restored",
-          "[named_metrics]") {
-  caf::actor_system_config config;
-  caf::actor_system system{config};
-  node_snapshot saved, restored;
-  saved.train_samples = 7;
-  state_writer writer;
-  visit_serialized(system, writer, "snapshot", saved);
-  auto old = writer.contents();
-  auto& bytes = old.tensors.at(0).value;
-  bytes = bytes.slice(0, 0, -1);
-  REQUIRE(bytes[-1].item<int>() == 7); // the former last field
-  state_reader reader{old, "snapshot"};
-  visit_serialized(system, reader, "snapshot", restored);
-  CHECK(restored.train_samples == 7);
 }
 
 TEST_CASE("metrics that appear late get columns and means", "[named_metrics]") {
