@@ -14,11 +14,11 @@ from collections import Counter
 import matplotlib
 import numpy as np
 import pytest
-from fashion_files import official_files
 from pytest import approx
-from report_pages import check_self_contained, elements, texts
 
 import caps_runtime as caps
+from fashion_files import official_files
+from report_pages import check_self_contained, elements, texts
 
 SCENARIO = """name = "small"
 nodes.count = 3

@@ -4,7 +4,6 @@ import math
 
 import numpy as np
 import pytest
-from report_pages import check_self_contained, elements, texts
 
 from caps_runtime.figures import bars, graph
 from caps_runtime.figures.confusion import confusion_matrix
@@ -13,6 +12,7 @@ from caps_runtime.figures.picture import label
 from caps_runtime.report import formats, page
 from caps_runtime.report.protocol_curves import metric_chart
 from caps_runtime.report.table import Column, Table
+from report_pages import check_self_contained, elements, texts
 
 # A warning would reach the user of `report`.
 pytestmark = pytest.mark.filterwarnings("error::UserWarning", "error::RuntimeWarning")
