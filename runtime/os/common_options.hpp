@@ -9,7 +9,7 @@
 namespace caps {
 
 /// Options shared by the top-level operations, such as `run_scenario`,
-/// `resume_run` and `export_report`.
+/// `resume_run` and `export_landscape`.
 struct common_options {
   /// Compute threads; 0 for one per core.
   size_t threads = 0;

@@ -57,9 +57,12 @@ def compare(
         options += _program.flags(out=folder, force=force)
         _train(["compare", *options, "--", *map(str, paths)], Run(folder))
     results = [folder / name for name in (folder / "files.txt").read_text().splitlines()]
-    # The names differ only in the seed at their end, or else in the scenario.
-    by_seed = sorted(filter(Path.is_dir, results), key=lambda path: (len(path.name), path.name))
-    return _tabulate(sorted(by_seed, key=lambda path: path.name.rpartition("-seed")[0]))
+    return _tabulate(sorted(filter(Path.is_dir, results), key=_name_and_seed))
+
+
+def _name_and_seed(run: Path) -> tuple[str, int]:
+    name, _, seed = run.name.rpartition("-seed")
+    return name, int(seed)
 
 
 def _tabulate(paths: Sequence[Path]) -> pd.DataFrame:

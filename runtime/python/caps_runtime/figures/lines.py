@@ -56,6 +56,8 @@ class Axis:
             axis.set_major_formatter(FuncFormatter(lambda value, _: f"{round(100 * value, 9):g}"))
         elif self.scale == "bytes":
             axis.set_major_formatter(EngFormatter("B"))
+        elif not 1e-4 < np.abs(axis.get_view_interval()).max() < 1e6:
+            axis.set_major_formatter("{x:g}")  # a common factor above the axis is easily missed
 
 
 @dataclass
@@ -99,7 +101,7 @@ class LineChart:
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
             axes.set_yscale(self.y.scale_for(low, high))
-        elif low > 0 and (low < 0.35 * high or self.y.scale == "bytes"):
+        elif 0 < low <= high and (low < 0.35 * high or self.y.scale == "bytes"):
             axes.update_datalim([(0, 0)], updatex=False)
             axes.lines[-1].sticky_edges.y.append(0)
         axes.autoscale_view()

@@ -18,13 +18,17 @@ def plot(
     chart = _chart(run, metric or f"test_{run.primary_metric}", x or run.unit, label)
     if axes is None:
         with pyplot.rc_context(style.RC):
-            _, axes = pyplot.subplots(layout="constrained")
-    elif label is not None:
+            return _draw(chart, pyplot.figure(layout="constrained").subplots())
+    if label is not None:
         chart.lines[0].color = len(axes.lines)
+    return _draw(chart, axes)
+
+
+def _draw(chart: LineChart, axes: Axes) -> Axes:
     chart.draw(axes)
     axes.set_title(style.literal(chart.title))
     handles, labels = axes.get_legend_handles_labels()
-    if entries := dict(zip(labels, handles)):
+    if entries := dict(zip(labels, handles)):  # many nodes share one label
         axes.legend(entries.values(), entries.keys())
     return axes
 
