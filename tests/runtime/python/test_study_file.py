@@ -43,8 +43,12 @@ ONE_TABLE = 'base = "b"\nseeds = [1]\n[[table]]\ntitle = "t"\n'
 GRID = "grid = {lr = [1, 2]}\n"
 
 
+def objective(_base, _cells, metric):
+    return Objective(metric or "acc")
+
+
 def parse(text):
-    return study_file.parse(Document(text, Path("x.toml")), "x", lambda *_: Objective())
+    return study_file.parse(Document(text, Path("x.toml")), "x", objective)
 
 
 def row_settings(keys):
@@ -183,7 +187,7 @@ def test_every_cell_of_the_shipped_studies_is_valid():
     assert len(files) > 10
     with closing(Queries([])) as queries:
         for file in files:
-            study = study_file.parse(Document.read(file), "x", lambda *_: Objective())
+            study = study_file.parse(Document.read(file), "x", objective)
             check_options(study, Options())
             for cell in (cell for table in study.tables for cell in table.cells):
                 queries.scenario(study.base, cell.settings)

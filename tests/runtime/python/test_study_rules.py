@@ -80,13 +80,14 @@ def test_rungs_grow_by_eta(first, eta, length, rungs):
     ("values", "promoted"),
     [
         ([0.1, 0.3, None, 0.4, 0.2, 0.25], [1, 3]),
-        ([0.1, 0.3, None, 0.3, 0.2, 0.3], [1, 3, 5]),
+        ([0.1, 0.3, None, 0.3, 0.2, 0.3], [1, 3]),
+        ([0.2, 0.2, 0.2, 0.2, 0.2, 0.3], [0, 5]),
         ([0.1, 0.2], [1]),
         ([math.nan, 0.2, math.nan], [1]),
         ([None, None], []),
     ],
 )
-def test_a_rung_promotes_the_best_third_and_ties(values, promoted):
+def test_a_rung_promotes_the_best_third(values, promoted):
     trials = [
         trial(row=str(i), outcome=Outcome(1)) if value is None else trial(value, row=str(i))
         for i, value in enumerate(values)

@@ -83,7 +83,6 @@ class DotChart:
                     _draw_dot(axes, dot, y, style.PALETTE[column], tooltip)
         axes.set_yticks(range(len(names)), names, color=style.INK)
         axes.set_ylim(len(names) - 0.5, -0.5)
-        axes.grid(False, axis="y")
         axes.spines[:].set_visible(False)
         axes.tick_params(which="both", length=0)
         self.axis.format(axes.xaxis)

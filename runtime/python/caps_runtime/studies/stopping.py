@@ -86,8 +86,7 @@ class SuccessiveHalving(Schedule):
     """Trains all configurations to a rung, and the best 1/eta of them eta times as far.
 
     Jamieson and Talwalkar, "Non-stochastic best arm identification", 2016. `trials` are those of
-    one column. A configuration is ranked by the mean over its seeds and folds. Configurations that
-    tie with the last promoted one are also promoted.
+    one column. A configuration is ranked by the mean over its seeds and folds. Ties favor earlier rows.
     """
 
     def __init__(self, trials: list[Trial], objective: Objective, eta: int) -> None:
@@ -125,7 +124,10 @@ class SuccessiveHalving(Schedule):
         if len(ranked) > kept:
             # This percentile lies halfway between the last promoted score and the next one.
             pruned = _are_pruned(scores, scores, 100 * (kept - 0.5) / (len(ranked) - 1))
-            promoted = [runs for runs, is_pruned in zip(ranked, pruned) if not is_pruned]
+            survivors = [index for index, is_pruned in enumerate(pruned) if not is_pruned]
+            while len(survivors) > kept:  # the pruner keeps all ties
+                survivors.remove(min(reversed(survivors), key=scores.__getitem__))
+            promoted = [ranked[index] for index in survivors]
         for runs in self._configurations:
             if runs not in promoted:
                 for trial in filter(_is_rankable, runs):
