@@ -86,7 +86,8 @@ class SuccessiveHalving(Schedule):
     """Trains all configurations to a rung, and the best 1/eta of them eta times as far.
 
     Jamieson and Talwalkar, "Non-stochastic best arm identification", 2016. `trials` are those of
-    one column. A configuration is ranked by the mean over its seeds and folds. Ties favor earlier rows.
+    one column. A configuration is ranked by the mean over its seeds and folds. Ties favor earlier
+    rows.
     """
 
     def __init__(self, trials: list[Trial], objective: Objective, eta: int) -> None:
