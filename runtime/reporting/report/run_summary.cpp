@@ -20,10 +20,7 @@ run_end parse_run_end(const nlohmann::json& x, const char* code_key,
   result.code = static_cast<exit_code>(x.at(code_key).get<int>());
   if (auto text = x.find(text_key); text != x.end() && text->is_string())
     text->get_to(result.text);
-  // Older versions wrote neither status nor warnings.
-  result.degraded = x.contains("status")
-                      ? x.at("status") == "degraded"
-                      : !x.value("lost_nodes", nlohmann::json{}).empty();
+  result.degraded = x.value("status", "") == "degraded";
   result.warnings = x.value("warnings", std::vector<std::string>{});
   result.excluded_nodes = x.value("excluded_nodes", std::vector<node_id>{});
   std::ranges::sort(result.excluded_nodes);

@@ -11,7 +11,7 @@ namespace caps {
 
 class recording_file;
 
-/// The contents of summary.json, as written by this or an older version.
+/// The contents of summary.json.
 struct run_summary {
   run_end end;
   double wall_seconds = 0;

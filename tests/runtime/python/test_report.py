@@ -17,6 +17,8 @@ import pytest
 from pytest import approx
 
 import caps_runtime as caps
+from caps_runtime.report import tables
+from caps_runtime.report.data import read_metrics
 from fashion_files import official_files
 from report_pages import check_self_contained, elements, texts
 
@@ -318,6 +320,17 @@ def test_corrupt_recording_removes_only_its_statistics(copy, content):
     (remark,) = analysis["remarks"]
     assert remark.startswith("Statistics from the recording are unavailable: ")
     assert len(analysis["models"]) == 4
+
+
+def test_metrics_that_are_not_finite_differ_from_missing_ones(copy):
+    table = copy.metrics()
+    table[-1] |= {"test_loss": "nan", "train_loss": "inf", "lr": ""}
+    lines = [table[0], *(row.values() for row in table)]
+    (copy.path / "out/metrics.csv").write_text("".join(",".join(x) + "\n" for x in lines))
+    (node,) = tables.node_table(read_metrics(copy.path / "out")).csv().splitlines()[3:]
+    assert node.startswith("node 2,2,20,inf,")
+    assert ",nan," in node
+    assert ",," in node
 
 
 def test_run_without_metrics(copy):

@@ -1,6 +1,7 @@
 """The charts, tables and pages that reports are made of. Nothing here starts the program."""
 
 import math
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -9,7 +10,7 @@ from caps_runtime.figures import bars, graph
 from caps_runtime.figures.confusion import confusion_matrix
 from caps_runtime.figures.lines import Axis, Line, LineChart
 from caps_runtime.figures.picture import label
-from caps_runtime.report import formats, page
+from caps_runtime.report import curves, formats, page
 from caps_runtime.report.protocol_curves import metric_chart
 from caps_runtime.report.table import Column, Table
 from report_pages import check_self_contained, elements, texts
@@ -179,6 +180,12 @@ def test_layers_of_a_large_model_are_grouped_by_module():
     assert len(means(6)) == len(means(12)) == 12
     assert means(12)["layer2.3"] == 2.75
     assert (len(means(16)), means(16)["layer1"]) == (4, 1.375)
+
+
+def test_primary_metric_comes_first():
+    run = SimpleNamespace(metrics=["loss", "acc", "perplexity", "f1"], primary_metric="perplexity")
+    names = [quantity.name for quantity in curves.quantities([run])]
+    assert names[:5] == ["test_perplexity", "test_loss", "test_accuracy", "test_f1", "train_loss"]
 
 
 def test_names_of_metrics_cannot_leave_the_directory():
