@@ -8,6 +8,5 @@ caps_sources(messages GROUP messages
   error_code.cpp
   out_of_band_payloads.cpp
   payload_chunks.cpp
-  snapshot_chunks.cpp
   tensor_payload.cpp
   types.cpp)

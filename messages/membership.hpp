@@ -2,7 +2,7 @@
 
 #include "messages/double_bits.hpp"
 #include "messages/fwd.hpp"
-#include "messages/nested_message.hpp"
+#include "messages/message_checks.hpp"
 #include "messages/tensor_payload.hpp"
 #include "messages/type_ids.hpp"
 #include "messages/types.hpp"

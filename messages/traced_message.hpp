@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/fwd.hpp"
-#include "messages/nested_message.hpp"
+#include "messages/message_checks.hpp"
 #include "messages/type_ids.hpp"
 #include "messages/types.hpp"
 

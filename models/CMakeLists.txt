@@ -6,7 +6,6 @@ caps_library(models OPTIMIZE -O3 PRECOMPILE
 caps_sources(models GROUP tensor
   kernels/device/device.cpp
   kernels/device/thread_stream.cpp
-  kernels/difference.cpp
   kernels/fused_pass.cpp
   kernels/linear_sum.cpp
   kernels/norms.cpp
@@ -71,22 +70,19 @@ caps_sources(models GROUP data
   io/weights.cpp)
 
 caps_sources(models GROUP nets
-  nets/alexnet.cpp
   nets/built_in_nets.cpp
+  nets/classic_cnns.cpp
   nets/gpt.cpp
   nets/initialize.cpp
   nets/layers.cpp
   nets/least_squares.cpp
-  nets/lenet5.cpp
   nets/logistic.cpp
   nets/loss.cpp
   nets/max_pool.cpp
   nets/mlp.cpp
   nets/net.cpp
   nets/net_builder.cpp
-  nets/net_summary.cpp
   nets/resnet.cpp
-  nets/small_cnn.cpp
   nets/vgg.cpp
   training/accumulation.cpp
   training/classification.cpp
@@ -106,7 +102,6 @@ caps_sources(models GROUP rules
   optim/built_in_optimizers.cpp
   optim/decay_ranges.cpp
   optim/delayed_nesterov.cpp
-  optim/direction.cpp
   optim/lars.cpp
   optim/muon.cpp
   optim/optimizer.cpp
@@ -143,7 +138,6 @@ caps_sources(models GROUP compression
   compression/change_detection.cpp
   compression/compressed_vector.cpp
   compression/error_feedback.cpp
-  compression/feedback_compressor.cpp
   compression/low_bit.cpp
   compression/low_rank.cpp
   compression/magnitude_filter.cpp

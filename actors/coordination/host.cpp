@@ -1,6 +1,6 @@
 #include "actors/coordination/host.hpp"
 
-#include "messages/snapshot_chunks.hpp"
+#include "messages/payload_chunks.hpp"
 
 #include <utility>
 

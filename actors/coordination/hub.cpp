@@ -2,7 +2,7 @@
 
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
-#include "messages/snapshot_chunks.hpp"
+#include "messages/payload_chunks.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
-#include "messages/base/exception_message.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/kernels/device/thread_stream.hpp"

@@ -4,7 +4,6 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/start_sequence.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/exception_message.hpp"
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
 #include "models/io/state_archive.hpp"

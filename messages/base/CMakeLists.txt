@@ -4,18 +4,16 @@ caps_library(base OPTIMIZE -O3
 
 caps_sources(base GROUP base
   atomic_file.cpp
-  cache_folder.cpp
   checksums.cpp
   csv_records.cpp
   csv_table.cpp
-  exception_message.cpp
+  errors.cpp
   file_digest.cpp
-  folder_entries.cpp
+  files.cpp
   mapped_file.cpp
   median_mad.cpp
   name_list.cpp
   options.cpp
-  pinned_file.cpp
   prefixed_options.cpp
   random_stream.cpp
   registry.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -45,5 +46,13 @@ private:
 inline constexpr size_t checksum_digits = 16;
 
 std::string checksum_text(uint64_t x);
+
+/// Hashes contiguous ranges of numbers or characters, in order (XXH3).
+/// Used for dataset fingerprints and cache names.
+template <class... Ranges>
+uint64_t hash_ranges(const Ranges&... ranges) {
+  std::array parts{checksum(std::as_bytes(std::span{ranges}))...};
+  return checksum(std::as_bytes(std::span{parts}));
+}
 
 } // namespace caps

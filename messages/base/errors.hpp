@@ -1,5 +1,6 @@
 #pragma once
 
+#include <exception>
 #include <stdexcept>
 #include <string>
 
@@ -58,5 +59,8 @@ public:
   explicit diverged_error(const std::string& what)
     : error(what, exit_code::diverged) {}
 };
+
+/// Returns an exception's message without LibTorch's stack trace.
+std::string message_of(const std::exception& e);
 
 } // namespace caps

@@ -1,7 +1,7 @@
 #include "messages/base/file_digest.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -46,6 +46,17 @@ std::string sha256_text(std::string_view content) {
       != 1)
     throw error("OpenSSL cannot compute SHA-256");
   return fmt::format("{:02x}", fmt::join(std::span{bytes}.first(size), ""));
+}
+
+std::string read_pinned_file(const std::string& file, const file_digest& digest,
+                             std::string_view expected) {
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(file, unknown))
+    throw input_error(
+      fmt::format("{}: is not a regular file, expected {}", file, expected));
+  auto result = text_of_file(file);
+  digest.check(result, file);
+  return result;
 }
 
 } // namespace caps

@@ -27,4 +27,10 @@ private:
 /// SHA-256 as `sha256sum` prints it.
 std::string sha256_text(std::string_view content);
 
+/// Returns the content of a file after verifying its digest.
+/// @param expected the kind of file, for error messages
+/// @throws input_error if the file is missing or has another digest
+std::string read_pinned_file(const std::string& file, const file_digest& digest,
+                             std::string_view expected);
+
 } // namespace caps

@@ -1,5 +1,5 @@
 #include "models/compression/caps_skipping.hpp"
-#include "models/compression/feedback_compressor.hpp"
+#include "models/compression/error_feedback.hpp"
 #include "models/compression/powersgd.hpp"
 
 namespace caps {

@@ -1,10 +1,134 @@
 #include "models/compression/error_feedback.hpp"
 
 #include "models/kernels/fused_pass.hpp"
+#include "models/kernels/linear_sum.hpp"
+#include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/clone.h>
+#include <ATen/ops/empty_like.h>
+#include <ATen/ops/zeros_like.h>
 
 namespace caps {
+
+namespace {
+
+/// How the compression error is handled.
+struct feedback_options {
+  /// Carry the error over to later messages.
+  bool error_feedback = true;
+  /// Receivers accumulate gradient deltas.
+  bool ef21 = false;
+};
+
+class feedback_compressor final : public stream_compressor {
+public:
+  feedback_compressor(std::shared_ptr<const compressor> inner,
+                      const feedback_options& options)
+    : inner_(std::move(inner)), feedback_(inner_), options_(options) {}
+
+  void start(const at::Tensor& weights) override {
+    copy_ = at::clone(weights);
+    difference_ = at::empty_like(weights);
+    if (!options_.error_feedback)
+      previous_ = at::clone(weights);
+  }
+
+  const at::Tensor& copy() const override { return copy_; }
+
+  double retained_fraction() const override {
+    return inner_->retained_fraction(copy_.numel());
+  }
+
+private:
+  compressed_vector compress_gradient(const gradient_to_send& x,
+                                      random_stream& stream) override {
+    if (options_.ef21)
+      return compress_change(x.values, stream);
+    return options_.error_feedback ? feedback_.compress(x.values, stream)
+                                   : inner_->compress(x.values, stream);
+  }
+
+  compressed_vector compress_change(const at::Tensor& x,
+                                    random_stream& stream) {
+    if (!sum_.defined())
+      sum_ = at::zeros_like(x);
+    auto change = at::empty_like(x);
+    caps::difference(x, sum_, change);
+    auto result = inner_->compress(change, stream);
+    add_decompressed(result, 1, sum_);
+    return result;
+  }
+
+  compressed_vector compress_parameters(const at::Tensor& weights,
+                                        random_stream& stream) override {
+    caps::difference(weights, options_.error_feedback ? copy_ : previous_,
+                     difference_);
+    auto result = inner_->compress(difference_, stream);
+    add_decompressed(result, 1, copy_);
+    if (!options_.error_feedback)
+      previous_.copy_(weights);
+    return result;
+  }
+
+  void visit_own_state(state_visitor& visitor) override {
+    visit_nested(visitor, "feedback", feedback_);
+    visit_value(visitor, "copy", copy_);
+    visit_value(visitor, "previous", previous_);
+    visit_value(visitor, "difference", difference_);
+    visit_value(visitor, "sum", sum_);
+  }
+
+  std::shared_ptr<const compressor> inner_;
+  error_feedback feedback_;
+  feedback_options options_;
+  at::Tensor copy_;
+  /// Without error feedback: the parameters of the previous message.
+  at::Tensor previous_;
+  at::Tensor difference_;
+  /// EF21 accumulator: the sum of all sent deltas.
+  at::Tensor sum_;
+};
+
+class feedback_compressor_factory final : public stream_compressor_factory {
+public:
+  explicit feedback_compressor_factory(
+    std::shared_ptr<compressor_factory> inner)
+    : inner_(std::move(inner)) {}
+
+  void describe(option_visitor& visitor) override {
+    inner_->describe(visitor);
+    visitor.boolean("error_feedback", options_.error_feedback,
+                    "error feedback: add the compression error to later "
+                    "messages instead of dropping it");
+    visitor.boolean("ef21", options_.ef21,
+                    "use EF21 for gradients: send deltas against an estimate "
+                    "that the servers accumulate (Richtarik et al. 2021)");
+  }
+
+  std::unique_ptr<stream_compressor> make(const parameter_layout&,
+                                          random_stream&) const override {
+    return std::make_unique<feedback_compressor>(inner_->make(), options_);
+  }
+
+  void check() const override {
+    if (options_.ef21 && !options_.error_feedback)
+      throw input_error("ef21 = true is a form of error feedback and requires "
+                        "error_feedback = true");
+    if (options_.error_feedback && !inner_->make()->is_contraction())
+      throw input_error("unbiased = true is incompatible with error feedback; "
+                        "set error_feedback = false");
+  }
+
+  bool needs_whole_tensors() const override { return false; }
+
+  bool sums_gradients() const override { return options_.ef21; }
+
+private:
+  std::shared_ptr<compressor_factory> inner_;
+  feedback_options options_;
+};
+
+} // namespace
 
 compressed_vector error_feedback::compress(const at::Tensor& x,
                                            random_stream& stream) {
@@ -22,6 +146,11 @@ compressed_vector error_feedback::compress(const at::Tensor& x,
 
 void error_feedback::visit_state(state_visitor& visitor) {
   visitor.tensor("residual", residual_);
+}
+
+std::unique_ptr<stream_compressor_factory>
+with_error_feedback(std::shared_ptr<compressor_factory> inner) {
+  return std::make_unique<feedback_compressor_factory>(std::move(inner));
 }
 
 } // namespace caps

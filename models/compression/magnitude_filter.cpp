@@ -1,6 +1,6 @@
 #include "models/compression/magnitude_filter.hpp"
 
-#include "models/kernels/read_ahead.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <array>
 

@@ -1,8 +1,8 @@
 #include "models/compression/powersgd.hpp"
 
 #include "models/compression/low_rank.hpp"
-#include "models/kernels/difference.hpp"
 #include "models/kernels/fused_pass.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/clone.h>

@@ -3,7 +3,7 @@
 #include "models/compression/magnitude.hpp"
 #include "models/compression/stochastic_rounding.hpp"
 #include "models/kernels/fused_pass.hpp"
-#include "models/kernels/read_ahead.hpp"
+#include "models/kernels/vector_loop.hpp"
 
 #include <ATen/ops/empty.h>
 

@@ -1,7 +1,7 @@
 // Tabular datasets: one label column, and numeric or categorical features.
 
 #include "messages/base/errors.hpp"
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/table_split.hpp"

@@ -1,8 +1,8 @@
 #include "models/data/dataset.hpp"
 
+#include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
 #include "models/data/device_samples.hpp"
-#include "models/data/digest.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #include "models/data/file_dataset.hpp"
 
+#include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
 #include "models/data/crop_flip.hpp"
-#include "models/data/digest.hpp"
 
 #include <ATen/ops/empty.h>
 

@@ -1,7 +1,7 @@
 // Image datasets with one folder per class, like torchvision's ImageFolder.
 
 #include "messages/base/errors.hpp"
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/file_data.hpp"

@@ -1,9 +1,9 @@
 #include "models/data/image_samples.hpp"
 
+#include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/mapped_file.hpp"
 #include "messages/base/name_list.hpp"
-#include "models/data/digest.hpp"
 #include "models/tensor/threads.hpp"
 
 #include <fmt/format.h>

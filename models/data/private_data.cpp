@@ -1,9 +1,9 @@
 #include "models/data/private_data.hpp"
 
+#include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/name_list.hpp"
-#include "models/data/digest.hpp"
 #include "models/data/partition.hpp"
 #include "models/tensor/parameter_layout.hpp"
 

@@ -1,6 +1,6 @@
 #include "models/data/published_data.hpp"
 
-#include "messages/base/cache_folder.hpp"
+#include "messages/base/files.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 // The `text` dataset: finds its files, tokenizes them and splits the tokens.
 
 #include "messages/base/errors.hpp"
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/name_list.hpp"
 #include "models/data/character_tokenizer.hpp"
 #include "models/data/data_search.hpp"

@@ -1,7 +1,7 @@
 #include "models/data/token_dataset.hpp"
 
+#include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
-#include "models/data/digest.hpp"
 
 #include <ATen/ops/empty.h>
 

@@ -1,7 +1,7 @@
 #include "models/io/image_cache.hpp"
 
-#include "messages/base/cache_folder.hpp"
 #include "messages/base/checksums.hpp"
+#include "messages/base/files.hpp"
 
 #include <filesystem>
 

@@ -1,7 +1,7 @@
 // An .npz file is a ZIP archive of .npy files.
 
 #include "messages/base/errors.hpp"
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"
 

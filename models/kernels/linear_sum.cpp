@@ -1,5 +1,7 @@
 #include "models/kernels/linear_sum.hpp"
 
+#include "models/kernels/fused_pass.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -64,6 +66,11 @@ void linear_sum(const flat_view& target, std::span<const linear_term> terms) {
   for_each_block(target, whole, [&](element_range block) {
     linear_sum(block, target, terms);
   });
+}
+
+void difference(const at::Tensor& a, const at::Tensor& b,
+                const at::Tensor& result) {
+  fused_pass(into(result), from(a, b), [](auto x, auto y) { return x - y; });
 }
 
 } // namespace caps

@@ -2,6 +2,8 @@
 
 #include "models/kernels/fused_pass.hpp"
 
+#include <ATen/core/Tensor.h>
+
 #include <span>
 
 namespace caps {
@@ -21,5 +23,11 @@ void linear_sum(element_range range, const flat_view& target,
 
 /// Overload for whole vectors that minimizes passes over memory.
 void linear_sum(const flat_view& target, std::span<const linear_term> terms);
+
+/// Writes a - b to `result`, which may alias either input, in one pass over
+/// memory.
+/// @throws error unless all are 1-D with the same length, dtype and device
+void difference(const at::Tensor& a, const at::Tensor& b,
+                const at::Tensor& result);
 
 } // namespace caps

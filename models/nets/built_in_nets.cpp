@@ -1,12 +1,10 @@
-#include "models/nets/alexnet.hpp"
+#include "models/nets/classic_cnns.hpp"
 #include "models/nets/gpt.hpp"
 #include "models/nets/least_squares.hpp"
-#include "models/nets/lenet5.hpp"
 #include "models/nets/logistic.hpp"
 #include "models/nets/mlp.hpp"
 #include "models/nets/net.hpp"
 #include "models/nets/resnet.hpp"
-#include "models/nets/small_cnn.hpp"
 #include "models/nets/torchscript.hpp"
 #include "models/nets/vgg.hpp"
 

@@ -1,5 +1,8 @@
 #include "models/optim/update.hpp"
 
+#include "models/kernels/linear_sum.hpp"
+
+#include <array>
 #include <utility>
 
 namespace caps {
@@ -11,6 +14,15 @@ void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
   weights.renew(
     [&](const at::Tensor& next) { rule.step(weights.read(), gradient, next); });
   rule.learning_rate(rate);
+}
+
+void step_direction(optimizer& how, const at::Tensor& weights,
+                    const at::Tensor& gradient, const at::Tensor& direction) {
+  how.step(weights, gradient, direction);
+  auto scale = 1 / how.learning_rate();
+  std::array terms{linear_term{-scale, flat_view{direction}},
+                   linear_term{scale, flat_view{weights}}};
+  linear_sum(element_range{0, weights.numel()}, flat_view{direction}, terms);
 }
 
 } // namespace caps

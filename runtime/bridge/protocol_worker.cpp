@@ -1,6 +1,6 @@
 #include "runtime/bridge/protocol_worker.hpp"
 
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/scenario/task_options.hpp"
 
 #include <algorithm>

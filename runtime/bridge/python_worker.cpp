@@ -1,6 +1,6 @@
 #include "runtime/bridge/python_worker.hpp"
 
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <ATen/ops/from_blob.h>
 

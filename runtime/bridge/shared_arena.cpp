@@ -1,7 +1,7 @@
 #include "runtime/bridge/shared_arena.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 

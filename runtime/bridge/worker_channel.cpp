@@ -3,9 +3,8 @@
 #include "messages/base/options.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/bridge/worker_archive.hpp"
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/python_command.hpp"
-#include "runtime/os/socket_pair.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 
 #include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/subprocess.hpp"
-#include "runtime/os/unique_fd.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -10,10 +10,10 @@ caps_sources(cluster GROUP connections
   transport/async_io.cpp
   transport/byte_stream.cpp
   transport/client_handshake.cpp
-  transport/connection_quota.cpp
   transport/dial.cpp
   transport/handshake_message.cpp
   transport/listener.cpp
+  transport/listener_limits.cpp
   transport/reconnector.cpp
   transport/server_handshake.cpp
   transport/session.cpp
@@ -34,7 +34,6 @@ caps_sources(cluster GROUP election
 caps_sources(cluster GROUP transport
   transport/data_plane.cpp
   transport/fd_passing.cpp
-  transport/latency_histogram.cpp
   transport/link_meter.cpp
   transport/message_trace.cpp
   transport/receive_pool.cpp

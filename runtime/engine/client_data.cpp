@@ -1,7 +1,6 @@
 #include "runtime/engine/client_data.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/exception_message.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,6 @@
 
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
-#include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/io/safetensors.hpp"
 

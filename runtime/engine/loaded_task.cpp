@@ -1,7 +1,7 @@
 #include "runtime/engine/loaded_task.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/pinned_file.hpp"
+#include "messages/base/file_digest.hpp"
 #include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
 #include "models/nets/torchscript.hpp"

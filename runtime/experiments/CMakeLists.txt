@@ -30,8 +30,7 @@ caps_sources(experiments GROUP scaffold
   scaffold/templates.cpp)
 
 caps_sources(experiments GROUP download
-  download/download_dataset.cpp
-  download/fetch_url.cpp)
+  download/download_dataset.cpp)
 target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
 caps_sources(experiments GROUP analysis

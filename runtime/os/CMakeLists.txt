@@ -6,11 +6,11 @@ caps_library(os OPTIMIZE -Og
 caps_sources(os GROUP os
   cpu_kernels.cpp
   failure_detector.cpp
+  file_descriptors.cpp
   heartbeat.cpp
   interrupt.cpp
   jobs.cpp
   limits.cpp
-  memory_file.cpp
   memory_meter.cpp
   monotonic_clock_id.cpp
   pipe_cache.cpp
@@ -18,7 +18,6 @@ caps_sources(os GROUP os
   scratch_directory.cpp
   setup_phase.cpp
   shutdown_watchdog.cpp
-  socket_pair.cpp
   standard_streams.cpp
   subprocess.cpp
   suspend_forwarder.cpp

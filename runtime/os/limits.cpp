@@ -1,7 +1,6 @@
 #include "runtime/os/limits.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/exception_message.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/os/standard_streams.hpp"
 

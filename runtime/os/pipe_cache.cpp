@@ -1,6 +1,6 @@
 #include "runtime/os/pipe_cache.hpp"
 
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "messages/base/exception_message.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <cstdio>

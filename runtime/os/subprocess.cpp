@@ -1,7 +1,7 @@
 #include "runtime/os/subprocess.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <chrono>
 #include <string>

@@ -22,10 +22,8 @@ caps_sources(reporting GROUP outputs
   outputs/status_tracker.cpp
   outputs/straggler_bias.cpp
   outputs/summary.cpp
-  outputs/weights_files.cpp
   tensorboard/event_file.cpp
   tensorboard/hyperparameters.cpp
-  tensorboard/record_file.cpp
   tensorboard/row_scalars.cpp
   tensorboard/tensorboard_observer.cpp
   tensorboard/tensorboard_session.cpp)

@@ -25,7 +25,6 @@
 #include "runtime/reporting/outputs/run_log.hpp"
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
-#include "runtime/reporting/outputs/weights_files.hpp"
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/resource_estimate.hpp"

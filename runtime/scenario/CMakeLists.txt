@@ -12,7 +12,6 @@ caps_sources(scenario GROUP scenario
   scenario.cpp
   task_options.cpp
   toml_file.cpp
-  toml_location.cpp
   topology/built_in_topologies.cpp
   topology/graph.cpp
   topology/random_topologies.cpp

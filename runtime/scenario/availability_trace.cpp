@@ -2,7 +2,7 @@
 
 #include "messages/base/csv_records.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/pinned_file.hpp"
+#include "messages/base/file_digest.hpp"
 
 #include <fmt/format.h>
 

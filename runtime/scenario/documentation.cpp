@@ -1,7 +1,7 @@
 #include "runtime/scenario/documentation.hpp"
 
 #include "models/compression/stream_compressor.hpp"
-#include "models/nets/net_summary.hpp"
+#include "models/nets/net.hpp"
 #include "runtime/scenario/scenario.hpp"
 #include "runtime/scenario/writer.hpp"
 

@@ -1,7 +1,7 @@
 #include "runtime/scenario/overrides.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 

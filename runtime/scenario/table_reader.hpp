@@ -5,7 +5,7 @@
 #include "messages/base/registry.hpp"
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/reader.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>

@@ -5,11 +5,11 @@
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/cluster/transport/client_handshake.hpp"
-#include "runtime/cluster/transport/connection_quota.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/cluster/transport/listener.hpp"
+#include "runtime/cluster/transport/listener_limits.hpp"
 #include "runtime/cluster/transport/tls_stream.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "tests/support/files.hpp"
 
 #include <atomic>

@@ -5,7 +5,7 @@
 #include "actors/protocols/base/peer_protocol.hpp"
 #include "actors/protocols/base/replica_sync.hpp"
 #include "models/compression/compressor.hpp"
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/optim/update.hpp"
 #include "models/rules/choco.hpp"
 

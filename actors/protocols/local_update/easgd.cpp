@@ -3,7 +3,7 @@
 #include "actors/protocols/local_update/local_rounds.hpp"
 #include "actors/protocols/local_update/local_worker.hpp"
 #include "actors/protocols/server/parameter_server.hpp"
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/optim/sgd.hpp"
 #include "models/rules/elastic.hpp"
 #include "models/tensor/state_values.hpp"

@@ -1,6 +1,6 @@
 #include "actors/protocols/local_update/round_worker.hpp"
 
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <utility>

@@ -3,7 +3,7 @@
 #include "actors/protocols/local_update/fragment_schedule.hpp"
 #include "actors/protocols/local_update/round_metrics.hpp"
 #include "actors/protocols/local_update/round_server.hpp"
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/optim/update.hpp"
 #include "models/rules/averaging.hpp"

@@ -1,6 +1,6 @@
 #include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
 
-#include "models/optim/direction.hpp"
+#include "models/optim/update.hpp"
 #include "models/rules/averaging.hpp"
 
 #include <ATen/ops/empty_like.h>

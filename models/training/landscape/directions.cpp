@@ -1,7 +1,6 @@
 #include "models/training/landscape/directions.hpp"
 
 #include "messages/base/errors.hpp"
-#include "models/kernels/difference.hpp"
 #include "models/kernels/linear_sum.hpp"
 
 #include <ATen/TensorOperators.h>

@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/child_process.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/os/socket_pair.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>

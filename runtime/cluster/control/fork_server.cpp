@@ -1,8 +1,8 @@
 #include "runtime/cluster/control/fork_server.hpp"
 
 #include "runtime/cluster/transport/fd_passing.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/program_exit.hpp"
-#include "runtime/os/socket_pair.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

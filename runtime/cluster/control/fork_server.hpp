@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/control/child_process.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <filesystem>
 #include <functional>

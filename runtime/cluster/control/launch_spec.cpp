@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>

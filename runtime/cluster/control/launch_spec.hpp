@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/placement.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <caf/error.hpp>
 #include <caf/meta/load_callback.hpp>

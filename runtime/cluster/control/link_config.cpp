@@ -2,9 +2,8 @@
 
 #include "messages/actors.hpp"
 #include "messages/base/checksums.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
-#include "models/data/digest.hpp"
 #include "models/data/preprocessing.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/route_messages.hpp"

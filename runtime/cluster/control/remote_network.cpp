@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/remote_network.hpp"
 
-#include "messages/base/exception_message.hpp"
+#include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
 #include "messages/types.hpp"
 

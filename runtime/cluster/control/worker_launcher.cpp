@@ -1,9 +1,9 @@
 #include "runtime/cluster/control/worker_launcher.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/cluster/transport/fd_passing.hpp"
-#include "runtime/os/socket_pair.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <utility>
 

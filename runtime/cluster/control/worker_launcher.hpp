@@ -4,7 +4,7 @@
 #include "runtime/cluster/control/control_messages.hpp"
 #include "runtime/cluster/control/fork_server.hpp"
 #include "runtime/cluster/transport/byte_stream.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <filesystem>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "actors/coordination/host.hpp"
-#include "messages/base/exception_message.hpp"
-#include "messages/snapshot_chunks.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/payload_chunks.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/host_policy.hpp"

@@ -4,7 +4,6 @@
 #include "messages/base/options.hpp"
 #include "runtime/cluster/pki/identity.hpp"
 #include "runtime/scenario/toml_file.hpp"
-#include "runtime/scenario/toml_location.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

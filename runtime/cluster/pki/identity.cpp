@@ -2,8 +2,8 @@
 
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "messages/base/files.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "runtime/cluster/pki/revocation_list.hpp"
 
 #include "messages/base/atomic_file.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 
 #include <fmt/format.h>
 

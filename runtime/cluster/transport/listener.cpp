@@ -1,8 +1,7 @@
 #include "runtime/cluster/transport/listener.hpp"
 
 #include "runtime/cluster/transport/async_io.hpp"
-#include "runtime/cluster/transport/connection_quota.hpp"
-#include "runtime/cluster/transport/rate_limited_log.hpp"
+#include "runtime/cluster/transport/listener_limits.hpp"
 #include "runtime/cluster/transport/server_handshake.hpp"
 #include "runtime/cluster/transport/session_table.hpp"
 

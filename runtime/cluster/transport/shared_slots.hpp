@@ -2,7 +2,7 @@
 
 #include "messages/out_of_band_payloads.hpp"
 #include "messages/tensor_payload.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <atomic>
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/cluster.hpp"

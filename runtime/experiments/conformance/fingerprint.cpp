@@ -1,7 +1,7 @@
 #include "runtime/experiments/conformance/fingerprint.hpp"
 
 #include "messages/base/csv_records.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 
 #include <algorithm>
 #include <vector>

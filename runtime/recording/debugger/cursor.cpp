@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>

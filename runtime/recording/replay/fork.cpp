@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/fork.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"

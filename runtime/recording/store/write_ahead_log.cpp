@@ -2,7 +2,7 @@
 
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recording_writer.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/reporting/landscape/grid_file.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"

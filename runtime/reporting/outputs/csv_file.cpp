@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/csv_file.hpp"
 
 #include "messages/base/csv_text.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
 
 #include <fmt/format.h>

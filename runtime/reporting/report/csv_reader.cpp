@@ -1,7 +1,7 @@
 #include "runtime/reporting/report/csv_reader.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>

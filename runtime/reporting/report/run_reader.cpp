@@ -2,14 +2,14 @@
 
 #include "actors/observation/metric_columns.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/table_reader.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 

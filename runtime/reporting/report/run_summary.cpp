@@ -1,7 +1,7 @@
 #include "runtime/reporting/report/run_summary.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/file_text.hpp"
+#include "messages/base/files.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 

@@ -4,7 +4,7 @@
 #include "messages/base/options.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.pb.h"
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 

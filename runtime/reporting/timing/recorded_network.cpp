@@ -3,7 +3,7 @@
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/task_options.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <toml++/toml.h>
 

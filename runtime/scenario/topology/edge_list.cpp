@@ -1,7 +1,7 @@
 #include "runtime/scenario/topology/edge_list.hpp"
 
 #include "messages/base/errors.hpp"
-#include "messages/base/pinned_file.hpp"
+#include "messages/base/file_digest.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "tests/cluster/support/etcd_cluster.hpp"
 
 #include "runtime/cluster/election/leader_election.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

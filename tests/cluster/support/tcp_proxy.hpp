@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/transport/socket.hpp"
-#include "runtime/os/unique_fd.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <atomic>
 #include <cstdint>

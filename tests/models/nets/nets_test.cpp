@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/nets/least_squares.hpp"
-#include "models/nets/net_summary.hpp"
+#include "models/nets/net.hpp"
 #include "models/nets/resnet.hpp"
 #include "tests/models/nets/support.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/compression/compressor.hpp"
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/rules/averaging.hpp"
 #include "models/rules/choco.hpp"
 #include "models/rules/d_squared.hpp"

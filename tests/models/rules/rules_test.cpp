@@ -3,7 +3,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/rules/c_admm.hpp"
 #include "models/rules/choco.hpp"
 #include "models/rules/d_squared.hpp"

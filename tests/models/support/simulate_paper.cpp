@@ -3,7 +3,7 @@
 #include "messages/base/random_stream.hpp"
 #include "models/compression/selection.hpp"
 #include "models/compression/sparse_indexing.hpp"
-#include "models/kernels/difference.hpp"
+#include "models/kernels/linear_sum.hpp"
 #include "models/mixing/mixing.hpp"
 #include "models/optim/adam.hpp"
 #include "models/optim/delayed_nesterov.hpp"

@@ -3,8 +3,8 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/subprocess.hpp"
-#include "runtime/os/unique_fd.hpp"
 
 namespace subprocess_test {
 

@@ -4,7 +4,7 @@
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/table.hpp"
-#include "runtime/scenario/toml_location.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 #include "messages/actors.hpp"
 #include "messages/base/random_stream.hpp"
 #include "runtime/cluster/transport/clock_offset_estimator.hpp"
-#include "runtime/cluster/transport/latency_histogram.hpp"
+#include "runtime/cluster/transport/link_meter.hpp"
 #include "tests/messages/support.hpp"
 #include "tests/runtime/cluster/transport/link_end.hpp"
 #include "tests/support/process.hpp"

@@ -1,4 +1,4 @@
-#include "messages/base/exception_message.hpp"
+#include "messages/base/errors.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "runtime/cluster/transport/connection_quota.hpp"
+#include "runtime/cluster/transport/listener_limits.hpp"
 
 #include <boost/asio/ip/network_v6.hpp>
 

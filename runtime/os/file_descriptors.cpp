@@ -1,4 +1,4 @@
-#include "runtime/os/memory_file.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include "messages/base/errors.hpp"
 
@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace caps {
@@ -20,6 +21,13 @@ unique_fd make_memory_file(const std::string& name, std::string_view content) {
     throw error(fmt::format("cannot create the memory file '{}': {}", name,
                             std::strerror(errno)));
   return result;
+}
+
+unix_socket_pair make_socket_pair(int type, std::string_view purpose) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0)
+    throw error(fmt::format("cannot {}: {}", purpose, std::strerror(errno)));
+  return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
 } // namespace caps

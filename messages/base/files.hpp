@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
 
 namespace caps {
 
@@ -19,5 +20,14 @@ inline std::string text_of_file(const std::filesystem::path& file) {
     result.append(block.data(), static_cast<size_t>(count));
   return result;
 }
+
+/// The entries of a folder, sorted by name.
+/// @throws data_error if the folder cannot be read
+std::vector<std::filesystem::path>
+folder_entries(const std::filesystem::path& folder);
+
+/// Returns $XDG_CACHE_HOME/caps or ~/.cache/caps; empty if neither variable is
+/// set. The directory need not exist.
+std::filesystem::path cache_folder();
 
 } // namespace caps

@@ -1,10 +1,11 @@
-#include "messages/base/folder_entries.hpp"
+#include "messages/base/files.hpp"
 
 #include "messages/base/errors.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace caps {
 
@@ -19,6 +20,18 @@ folder_entries(const std::filesystem::path& folder) {
                                  problem.message()));
   std::ranges::sort(result);
   return result;
+}
+
+std::filesystem::path cache_folder() {
+  auto variable = [](const char* name) -> std::filesystem::path {
+    auto value = std::getenv(name);
+    return value == nullptr ? "" : value;
+  };
+  if (auto own = variable("XDG_CACHE_HOME"); own.is_absolute())
+    return own / "caps";
+  if (auto home = variable("HOME"); home.is_absolute())
+    return home / ".cache" / "caps";
+  return {};
 }
 
 } // namespace caps

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <unistd.h>
@@ -31,5 +33,23 @@ public:
 private:
   int file_ = -1;
 };
+
+/// Creates an anonymous in-memory file, positioned at its start and closed on
+/// `exec`.
+/// @param name appears in errors and in /proc/self/fd
+/// @throws error if the system has no memory or descriptor left
+unique_fd make_memory_file(const std::string& name,
+                           std::string_view content = {});
+
+/// Two connected Unix sockets that are closed on `exec`.
+struct unix_socket_pair {
+  unique_fd here;
+  unique_fd there;
+};
+
+/// @param type such as `SOCK_STREAM`
+/// @param purpose completes the error message "cannot ..."
+/// @throws error if descriptors are exhausted
+unix_socket_pair make_socket_pair(int type, std::string_view purpose);
 
 } // namespace caps
