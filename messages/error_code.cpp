@@ -49,11 +49,11 @@ caf::error make_error(error_code code, std::string text) {
           caf::make_message(std::move(text))};
 }
 
-std::string describe(const caf::actor_system& sys, const caf::error& what) {
-  if (what.category() == category
-      && what.context().match_elements<std::string>())
-    return what.context().get_as<std::string>(0);
-  return sys.render(what);
+std::string describe(const caf::actor_system& sys, const caf::error& problem) {
+  if (problem.category() == category
+      && problem.context().match_elements<std::string>())
+    return problem.context().get_as<std::string>(0);
+  return sys.render(problem);
 }
 
 void add_error_codes(caf::actor_system_config& config) {

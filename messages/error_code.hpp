@@ -45,7 +45,7 @@ std::string to_string(error_code code);
 caf::error make_error(error_code code, std::string text);
 
 /// The text of an error made by `make_error`, or CAF's rendering of others.
-std::string describe(const caf::actor_system& sys, const caf::error& what);
+std::string describe(const caf::actor_system& sys, const caf::error& problem);
 
 /// Lets CAF render errors of this project; call before the actor system is
 /// created.

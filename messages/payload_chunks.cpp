@@ -58,11 +58,11 @@ std::vector<tensor_payload> to_payload_chunks(std::string bytes,
 std::vector<std::string_view>
 bytes_in(const std::vector<tensor_payload>& pieces) {
   std::vector<std::string_view> result;
-  for (const auto& x : pieces)
-    if (!x.empty())
+  for (const auto& piece : pieces)
+    if (!piece.empty())
       result.emplace_back(
-        reinterpret_cast<const char*>(x.storage()->host_data()),
-        x.size_bytes());
+        reinterpret_cast<const char*>(piece.storage()->host_data()),
+        piece.size_bytes());
   return result;
 }
 
@@ -75,12 +75,12 @@ void send_snapshot(const caf::actor& to, uint32_t process, std::string bytes) {
     caf::anon_send(to, snapshot_chunk{process, x, &x == &chunks.back()});
 }
 
-void append_chunk(std::string& received, const snapshot_chunk& x) {
-  if (x.bytes.empty())
+void append_chunk(std::string& received, const snapshot_chunk& chunk) {
+  if (chunk.bytes.empty())
     return;
   auto size = received.size();
-  received.resize(size + x.bytes.size_bytes());
-  x.bytes.storage()->copy_to(reinterpret_cast<std::byte*>(&received[size]));
+  received.resize(size + chunk.bytes.size_bytes());
+  chunk.bytes.storage()->copy_to(reinterpret_cast<std::byte*>(&received[size]));
 }
 
 } // namespace caps

@@ -39,6 +39,6 @@ bytes_in(const std::vector<tensor_payload>& pieces);
 void send_snapshot(const caf::actor& to, uint32_t process, std::string bytes);
 
 /// Appends the bytes of a received chunk to `received`.
-void append_chunk(std::string& received, const snapshot_chunk& x);
+void append_chunk(std::string& received, const snapshot_chunk& chunk);
 
 } // namespace caps

@@ -117,32 +117,32 @@ size_t wire_size(const tensor_payload& x) noexcept {
   return result;
 }
 
-caf::error inspect(caf::serializer& sink, tensor_payload& x) {
+caf::error inspect(caf::serializer& sink, tensor_payload& payload) {
   caf::error problem;
-  for_each_header_field(x, [&](auto number) {
+  for_each_header_field(payload, [&](auto number) {
     if (!problem)
       problem = sink(number);
   });
-  auto bytes = x.empty() ? 0 : x.size_bytes();
+  auto bytes = payload.empty() ? 0 : payload.size_bytes();
   if (problem || bytes == 0)
     return problem;
   // Computing the size must not trigger a device-to-host copy.
   if (dynamic_cast<caf::detail::serialized_size_inspector*>(&sink) != nullptr)
     return sink.apply_raw(bytes, nullptr);
   if (auto out_of_band = out_of_band_payloads::here()) {
-    out_of_band->leave({x.storage_, bytes});
+    out_of_band->leave({payload.storage_, bytes});
     return caf::none;
   }
-  if (auto data = x.storage_->host_data())
+  if (auto data = payload.storage_->host_data())
     return sink.apply_raw(bytes, const_cast<std::byte*>(data));
   if (auto reader = dynamic_cast<payload_reader*>(&sink))
-    return reader->apply_payload(x);
+    return reader->apply_payload(payload);
   host_storage copy{bytes};
-  x.storage_->copy_to(copy.data());
+  payload.storage_->copy_to(copy.data());
   return sink.apply_raw(bytes, copy.data());
 }
 
-caf::error inspect(caf::deserializer& source, tensor_payload& x) {
+caf::error inspect(caf::deserializer& source, tensor_payload& payload) {
   auto malformed = [](std::string text) {
     return make_error(error_code::malformed_payload, std::move(text));
   };
@@ -150,7 +150,7 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
   if (auto err = source(type))
     return err;
   if (type == 0) {
-    x = tensor_payload{};
+    payload = tensor_payload{};
     return caf::none;
   }
   auto width = bytes_of(static_cast<element_type>(type));
@@ -195,8 +195,8 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
         fmt::format(
           "payload of {} bytes has no matching data segment in its message",
           bytes));
-    x = tensor_payload{static_cast<element_type>(type), std::move(shape),
-                       std::move(storage)};
+    payload = tensor_payload{static_cast<element_type>(type), std::move(shape),
+                             std::move(storage)};
     return caf::none;
   }
   // Never allocate more than was received.
@@ -209,8 +209,8 @@ caf::error inspect(caf::deserializer& source, tensor_payload& x) {
   if (bytes > 0)
     if (auto err = source.apply_raw(bytes, storage->data()))
       return err;
-  x = tensor_payload{static_cast<element_type>(type), std::move(shape),
-                     std::move(storage)};
+  payload = tensor_payload{static_cast<element_type>(type), std::move(shape),
+                           std::move(storage)};
   return caf::none;
 }
 
@@ -222,14 +222,14 @@ void payload_bytes_max(size_t bytes) noexcept {
   bytes_max = bytes;
 }
 
-caf::error check_payload(const tensor_payload& x, element_type type,
+caf::error check_payload(const tensor_payload& payload, element_type type,
                          size_t numel) {
-  if (!x.empty() && x.type() == type && x.shape().size() == 1
-      && x.numel() == numel)
+  if (!payload.empty() && payload.type() == type && payload.shape().size() == 1
+      && payload.numel() == numel)
     return caf::none;
   return make_error(error_code::mismatched_payload,
-                    fmt::format("received {}, expected {} [{}]", x.describe(),
-                                to_string(type), numel));
+                    fmt::format("received {}, expected {} [{}]",
+                                payload.describe(), to_string(type), numel));
 }
 
 } // namespace caps

@@ -121,8 +121,8 @@ public:
   /// Equal type, shape and bytes.
   friend bool operator==(const tensor_payload& a, const tensor_payload& b);
 
-  friend caf::error inspect(caf::serializer& sink, tensor_payload& x);
-  friend caf::error inspect(caf::deserializer& source, tensor_payload& x);
+  friend caf::error inspect(caf::serializer& sink, tensor_payload& payload);
+  friend caf::error inspect(caf::deserializer& source, tensor_payload& payload);
 
 private:
   element_type type_ = element_type::float32;
@@ -134,16 +134,16 @@ private:
 
 /// Calls `f` with each header field of a payload, in wire order.
 template <class F>
-void for_each_header_field(const tensor_payload& x, F f) {
-  if (x.empty()) {
+void for_each_header_field(const tensor_payload& payload, F f) {
+  if (payload.empty()) {
     f(uint8_t{0});
     return;
   }
-  f(static_cast<uint8_t>(x.type()));
-  f(static_cast<uint8_t>(x.shape().size()));
-  for (auto extent : x.shape())
+  f(static_cast<uint8_t>(payload.type()));
+  f(static_cast<uint8_t>(payload.shape().size()));
+  for (auto extent : payload.shape())
     f(extent);
-  f(static_cast<uint64_t>(x.size_bytes()));
+  f(static_cast<uint64_t>(payload.size_bytes()));
 }
 
 std::string to_string(const tensor_payload& x);
@@ -159,9 +159,9 @@ constexpr size_t payload_rank_max = 8;
 size_t payload_bytes_max() noexcept;
 void payload_bytes_max(size_t bytes) noexcept;
 
-/// Returns an error with the received and expected type and shape, unless `x`
-/// has element type `type` and shape [numel].
-caf::error check_payload(const tensor_payload& x, element_type type,
+/// Returns an error with the received and expected type and shape, unless
+/// `payload` has element type `type` and shape [numel].
+caf::error check_payload(const tensor_payload& payload, element_type type,
                          size_t numel);
 
 } // namespace caps

@@ -187,9 +187,9 @@ struct node_event {
 struct metric_value {
   std::string name;
   /// The subject, such as a node or layer; empty for the reporting node.
-  std::string of;
+  std::string subject;
   /// Histogram bin; 0 for scalar metrics.
-  int64_t at = 0;
+  int64_t bin = 0;
   double value = 0;
 };
 
@@ -317,7 +317,7 @@ typename Inspector::result_type inspect(Inspector& f, worker_lost& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, metric_value& x) {
-  return f(caf::meta::type_name("metric_value"), x.name, x.of, x.at,
+  return f(caf::meta::type_name("metric_value"), x.name, x.subject, x.bin,
            double_bits{x.value});
 }
 
@@ -351,12 +351,14 @@ typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_snapshot& x) {
-  return f(caf::meta::type_name("node_snapshot"), x.stamp, x.position, x.final,
-           x.crashed, x.time, double_bits{x.train_loss},
-           double_bits{x.train_accuracy}, double_bits{x.learning_rate},
-           x.bytes_sent, x.messages_sent, x.edges, x.weights, x.buffers,
-           x.train_samples, x.train_metrics);
+typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
+  return f(caf::meta::type_name("node_snapshot"), snapshot.stamp,
+           snapshot.position, snapshot.final, snapshot.crashed, snapshot.time,
+           double_bits{snapshot.train_loss},
+           double_bits{snapshot.train_accuracy},
+           double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
+           snapshot.messages_sent, snapshot.edges, snapshot.weights,
+           snapshot.buffers, snapshot.train_samples, snapshot.train_metrics);
 }
 
 template <class Inspector>

@@ -54,13 +54,13 @@ private:
   /// The execution context passed to running actors.
   class serial_execution_unit final : public caf::execution_unit {
   public:
-    explicit serial_execution_unit(virtual_scheduler& of)
-      : caf::execution_unit(&of.system()), of_(of) {}
+    explicit serial_execution_unit(virtual_scheduler& scheduler)
+      : caf::execution_unit(&scheduler.system()), scheduler_(scheduler) {}
 
-    void exec_later(caf::resumable* x) override { of_.enqueue(x); }
+    void exec_later(caf::resumable* x) override { scheduler_.enqueue(x); }
 
   private:
-    virtual_scheduler& of_;
+    virtual_scheduler& scheduler_;
   };
 
   explicit virtual_scheduler(caf::actor_system& system)

@@ -41,7 +41,7 @@ void compute_model::describe(option_visitor& visitor) {
     "file of step times in seconds, one per line, used cyclically instead of "
     "step_time; nodes that share a file start at different offsets");
   if (!trace.empty())
-    visitor.idle("step_time", "step times come from the trace");
+    visitor.mark_ineffective("step_time", "step times come from the trace");
 }
 
 void compute_model::check() const {

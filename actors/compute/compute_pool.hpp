@@ -23,22 +23,22 @@ public:
     requires std::invocable<F&>
   // NOLINTNEXTLINE(google-explicit-constructor): stands for the function.
   compute_work(F f)
-    : of_(std::make_shared<F>(std::move(f))),
+    : callable_(std::make_shared<F>(std::move(f))),
       run_([](void* x) { (*static_cast<F*>(x))(); }) {}
 
   /// Creates a task that calls `x->run()`, without allocating.
   template <class T>
   static compute_work running(std::shared_ptr<T> x) {
     compute_work result;
-    result.of_ = std::move(x);
+    result.callable_ = std::move(x);
     result.run_ = [](void* y) { static_cast<T*>(y)->run(); };
     return result;
   }
 
-  void operator()() const { run_(of_.get()); }
+  void operator()() const { run_(callable_.get()); }
 
 private:
-  std::shared_ptr<void> of_;
+  std::shared_ptr<void> callable_;
   void (*run_)(void*) = nullptr;
 };
 

@@ -50,12 +50,12 @@ void flush(coordinator_pointer self) {
   auto& st = self->state;
   self->request(st.config.evaluator, flush_timeout, caf::flush_atom::value)
     .then([self](caf::ok_atom) { report_end(self); },
-          [self](const caf::error& what) {
+          [self](const caf::error& problem) {
             auto& end = self->state.end;
             if (end.code == exit_code::success)
-              end
-                = {exit_code::failure, "the evaluator failed: "
-                                         + describe(self->home_system(), what)};
+              end = {exit_code::failure,
+                     "the evaluator failed: "
+                       + describe(self->home_system(), problem)};
             report_end(self);
           });
 }
@@ -95,13 +95,14 @@ void report_loss(coordinator_pointer self, const node_failed& x) {
 
 /// Reports a lost worker to the servers, which decide whether the run
 /// continues.
-void lose_worker(coordinator_pointer self, const node_failed& x) {
+void lose_worker(coordinator_pointer self, const node_failed& failure) {
   auto& st = self->state;
-  report_loss(self, x);
+  report_loss(self, failure);
   for (const auto& node : st.config.nodes)
     if (is_server(st, node.id))
-      caf::anon_send(node.handle, worker_lost{x.stamp.source, x.text});
-  caf::anon_send(st.config.evaluator, node_offline{x.stamp});
+      caf::anon_send(node.handle,
+                     worker_lost{failure.stamp.source, failure.text});
+  caf::anon_send(st.config.evaluator, node_offline{failure.stamp});
 }
 
 void finished(coordinator_pointer self, const message_stamp& last) {
@@ -139,8 +140,8 @@ void open_if_complete(coordinator_pointer self) {
   auto& st = self->state;
   if (!st.gate.is_complete())
     return;
-  if (st.config.keep && !st.stopping) {
-    st.config.keep(st);
+  if (st.config.save_state && !st.stopping) {
+    st.config.save_state(st);
     if (st.config.membership)
       self->send(st.config.membership, snapshot_marker{{}, st.gate.number()});
   }
@@ -245,12 +246,13 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
   return {
     [self](start_training) { start_nodes(self); },
     [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },
-    [self](const progress& x) {
+    [self](const progress& progress) {
       const auto& all = self->state.config;
-      all.observer->notify(step_progress{x.stamp.source, x.stamp.step});
+      all.observer->notify(
+        step_progress{progress.stamp.source, progress.stamp.step});
       // This is the only record of a worker's step count if it restarts.
       if (all.membership && !all.servers.empty())
-        self->send(all.membership, x);
+        self->send(all.membership, progress);
     },
     [self](const node_event& x) {
       receive_report(self, x, [self](const node_event& event) {
@@ -267,8 +269,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       send_marker_to_inactive(self, x.number);
       open_if_complete(self);
     },
-    [self](const node_finished& x) {
-      receive_report(self, x, [self](const node_finished& last) {
+    [self](const node_finished& message) {
+      receive_report(self, message, [self](const node_finished& last) {
         auto& state = self->state;
         state.config.observer->notify(
           step_progress{last.stamp.source, last.stamp.step});
@@ -278,9 +280,9 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
           end_workers(self);
       });
     },
-    [self](const node_failed& x) {
-      if (x.code == static_cast<uint8_t>(error_code::node_crashed)) {
-        receive_report(self, x, [self](const node_failed& last) {
+    [self](const node_failed& failure) {
+      if (failure.code == static_cast<uint8_t>(error_code::node_crashed)) {
+        receive_report(self, failure, [self](const node_failed& last) {
           report_loss(self, last);
           end_clients_of(self, last);
           leave(self, last.stamp);
@@ -289,22 +291,23 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       }
       self->state.idle_checks = 0;
       // Other nodes may be blocked on this one and never send their markers.
-      self->state.gate.leave(x.stamp.source);
+      self->state.gate.leave(failure.stamp.source);
       self->state.gate.open();
       const auto& servers = self->state.config.servers;
-      if (x.code == static_cast<uint8_t>(error_code::node_lost)
-          && !servers.empty() && x.stamp.source != no_node
-          && !is_server(self->state, x.stamp.source)) {
-        lose_worker(self, x);
-        finished(self, x.stamp);
+      if (failure.code == static_cast<uint8_t>(error_code::node_lost)
+          && !servers.empty() && failure.stamp.source != no_node
+          && !is_server(self->state, failure.stamp.source)) {
+        lose_worker(self, failure);
+        finished(self, failure.stamp);
         return;
       }
-      self->state.config.observer->notify(node_failure{event_of(self, x)});
+      self->state.config.observer->notify(
+        node_failure{event_of(self, failure)});
       auto& end = self->state.end;
       if (end.code == exit_code::success) // the first failure is the cause
-        end = {exit_code_of(x.code), x.text};
+        end = {exit_code_of(failure.code), failure.text};
       stop(self);
-      finished(self, x.stamp);
+      finished(self, failure.stamp);
     },
     [self](stop_training) {
       auto& end = self->state.end;

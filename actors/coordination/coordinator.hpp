@@ -37,7 +37,7 @@ struct coordinator_config {
   /// unfinished node.
   std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
   /// Called with the coordinator's state at the cut of a run snapshot.
-  std::function<void(coordinator_state&)> keep{};
+  std::function<void(coordinator_state&)> save_state{};
   /// State to resume from on the real clock; null for a new run. Its `started`
   /// is the elapsed time so far, negated.
   std::shared_ptr<const coordinator_state> from{};

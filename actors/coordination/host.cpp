@@ -23,13 +23,13 @@ host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
         own.restore(std::exchange(self->state.snapshot, {}), report_connected);
     },
     [self](const snapshot_chunk& x) { append_chunk(self->state.snapshot, x); },
-    [self](const run_over& x) {
+    [self](const run_over& message) {
       auto& st = self->state;
       if (st.over)
         return;
       st.over = true;
       // The hub's process reports the reason to the user.
-      st.config.on_over({x.code, ""});
+      st.config.on_over({message.code, ""});
       self->quit();
     },
   };

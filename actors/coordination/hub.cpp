@@ -53,42 +53,43 @@ void advance(hub_state& st) {
   }
 }
 
-void admit_process(hub_pointer self, const process_joined& x) {
+void admit_process(hub_pointer self, const process_joined& message) {
   auto& st = self->state;
   const auto& all = st.config.processes;
-  if (x.process >= all.size() || (st.started && !st.config.membership))
+  if (message.process >= all.size() || (st.started && !st.config.membership))
     return;
-  st.joined[x.process] = x.pid;
-  st.snapshots.erase(x.process);
-  auto problem = difference(st.config.identity, x.identity);
+  st.joined[message.process] = message.pid;
+  st.snapshots.erase(message.process);
+  auto problem = difference(st.config.identity, message.identity);
   if (!problem.empty()) {
-    auto text = fmt::format("{} {}", name_of(st, x.process), problem);
-    st.joined.erase(x.process);
+    auto text = fmt::format("{} {}", name_of(st, message.process), problem);
+    st.joined.erase(message.process);
     if (!st.started)
       fail(self, text);
     else
-      caf::anon_send(all[x.process].host,
+      caf::anon_send(all[message.process].host,
                      run_over{static_cast<int32_t>(exit_code::lost), text});
     return;
   }
-  if (is_rejoining(st, x.process)) {
-    caf::anon_send(all[x.process].host, all_joined{});
+  if (is_rejoining(st, message.process)) {
+    caf::anon_send(all[message.process].host, all_joined{});
     return;
   }
   if (st.config.snapshot_for)
-    send_snapshot(all[x.process].host, x.process,
-                  st.config.snapshot_for(x.process));
+    send_snapshot(all[message.process].host, message.process,
+                  st.config.snapshot_for(message.process));
   advance(st);
 }
 
-void receive_chunk(hub_state& st, const snapshot_chunk& x) {
+void receive_chunk(hub_state& st, const snapshot_chunk& chunk) {
   if (!st.config.on_snapshot)
     return;
-  if (auto& bytes = st.snapshots[x.process];
+  if (auto& bytes = st.snapshots[chunk.process];
       bytes.size() < st.config.snapshot_bytes_max)
-    append_chunk(bytes, x);
-  if (x.last)
-    st.config.on_snapshot(x.process, st.snapshots.extract(x.process).mapped());
+    append_chunk(bytes, chunk);
+  if (chunk.last)
+    st.config.on_snapshot(chunk.process,
+                          st.snapshots.extract(chunk.process).mapped());
 }
 
 void mark_connected(hub_pointer self, uint32_t process) {
@@ -103,25 +104,26 @@ void mark_connected(hub_pointer self, uint32_t process) {
                process_rejoined{st.config.processes[process].nodes});
 }
 
-void lose(hub_pointer self, const process_lost& x) {
+void lose(hub_pointer self, const process_lost& loss) {
   auto& st = self->state;
-  if (x.process >= st.config.processes.size())
+  if (loss.process >= st.config.processes.size())
     return;
-  auto text = fmt::format("{} {}", st.config.processes[x.process].name, x.text);
-  if (!st.started && (!st.config.membership || x.failed)) {
+  auto text
+    = fmt::format("{} {}", st.config.processes[loss.process].name, loss.text);
+  if (!st.started && (!st.config.membership || loss.failed)) {
     fail(self, text);
     return;
   }
-  const auto& ids = st.config.processes[x.process].nodes;
+  const auto& ids = st.config.processes[loss.process].nodes;
   if (st.config.membership) {
     // The nodes are already outside the view, so no new one reports this.
-    if (st.joined.erase(x.process) == 0 && st.started
+    if (st.joined.erase(loss.process) == 0 && st.started
         && st.join_failures.insert(text).second)
       st.config.observer->notify(
         node_event{{}, 0, "cannot join: " + text, event_severity::warning});
-    self->send(st.config.membership, nodes_lost{ids, text, x.silent});
+    self->send(st.config.membership, nodes_lost{ids, text, loss.silent});
     if (!st.started) {
-      st.late.insert(x.process);
+      st.late.insert(loss.process);
       advance(st);
     }
     return;
@@ -175,14 +177,14 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
     [self](process_connected x) { mark_connected(self, x.process); },
     [self](const link_report& x) { self->state.config.observer->notify(x); },
     [self](const process_lost& x) { lose(self, x); },
-    [self](const drain_request& x) {
+    [self](const drain_request& request) {
       const auto& st = self->state;
-      const auto& process = st.config.processes.at(x.process);
-      if (x.released)
+      const auto& process = st.config.processes.at(request.process);
+      if (request.released)
         caf::anon_send(process.host, run_over{});
       else if (st.config.membership)
         self->send(st.config.membership,
-                   drain_request{x.process, process.nodes, false});
+                   drain_request{request.process, process.nodes, false});
     },
     [self](stop_training) {
       auto& st = self->state;

@@ -38,21 +38,21 @@ double seconds(int64_t nanoseconds) {
 }
 
 /// Fills in the columns that need no evaluation.
-metrics_row row_of(const node_snapshot& x) {
+metrics_row row_of(const node_snapshot& snapshot) {
   metrics_row row;
-  row.node = x.stamp.source;
-  row.position = x.position;
-  row.step = x.stamp.step;
-  row.time = seconds(x.time);
-  row.train.set(loss_metric, unless_nan(x.train_loss));
-  row.train.set(accuracy_metric, unless_nan(x.train_accuracy));
-  for (const auto& [name, mean] : x.train_metrics)
+  row.node = snapshot.stamp.source;
+  row.position = snapshot.position;
+  row.step = snapshot.stamp.step;
+  row.time = seconds(snapshot.time);
+  row.train.set(loss_metric, unless_nan(snapshot.train_loss));
+  row.train.set(accuracy_metric, unless_nan(snapshot.train_accuracy));
+  for (const auto& [name, mean] : snapshot.train_metrics)
     row.train.set(name, mean);
-  row.train_samples = x.train_samples;
-  row.learning_rate = unless_nan(x.learning_rate);
-  row.bytes_sent = x.bytes_sent;
-  row.messages_sent = x.messages_sent;
-  row.crashed = x.crashed;
+  row.train_samples = snapshot.train_samples;
+  row.learning_rate = unless_nan(snapshot.learning_rate);
+  row.bytes_sent = snapshot.bytes_sent;
+  row.messages_sent = snapshot.messages_sent;
+  row.crashed = snapshot.crashed;
   return row;
 }
 
@@ -120,23 +120,25 @@ metric_set to_metric_set(const evaluation& x) {
   return result;
 }
 
-void evaluator_state::take(node_snapshot x) {
-  add_earlier_traffic(x);
+void evaluator_state::take(node_snapshot snapshot) {
+  add_earlier_traffic(snapshot);
   if (config.servers.empty())
-    handle_peer_snapshot(x);
+    handle_peer_snapshot(snapshot);
   else
-    handle_centralized_snapshot(std::move(x));
+    handle_centralized_snapshot(std::move(snapshot));
 }
 
-metrics_row evaluator_state::measured(const node_snapshot& x) {
-  auto row = row_of(x);
-  auto weights = to_tensor(x.weights).to(config.options.device());
-  auto buffers = to_tensor(x.buffers).to(config.options.device());
+metrics_row evaluator_state::measured(const node_snapshot& snapshot) {
+  auto row = row_of(snapshot);
+  auto weights = to_tensor(snapshot.weights).to(config.options.device());
+  auto buffers = to_tensor(snapshot.buffers).to(config.options.device());
   try {
     row.validation = measure(config.validation, weights, buffers);
     row.test = measure(config.test, weights, buffers);
   } catch (const std::exception& e) {
-    fail(fmt::format("node {} after step {}", x.stamp.source, x.stamp.step), e);
+    fail(fmt::format("node {} after step {}", snapshot.stamp.source,
+                     snapshot.stamp.step),
+         e);
   }
   return row;
 }
@@ -182,31 +184,33 @@ metric_set evaluator_state::measure(const sample_set& samples,
 
 // -- with parameter servers ---------------------------------------------------
 
-void evaluator_state::handle_centralized_snapshot(node_snapshot x) {
-  auto before = std::exchange(edge_counters[x.stamp.source], x.edges);
+void evaluator_state::handle_centralized_snapshot(node_snapshot snapshot) {
+  auto before
+    = std::exchange(edge_counters[snapshot.stamp.source], snapshot.edges);
   auto first = config.servers.front().server;
   if (config.has_clients) {
-    x.edges = active_edges(x.edges, before);
-    auto was_idle = x.edges.empty() && x.train_samples == 0 && !x.crashed;
-    if (x.stamp.source < first && was_idle)
+    snapshot.edges = active_edges(snapshot.edges, before);
+    auto was_idle = snapshot.edges.empty() && snapshot.train_samples == 0
+                    && !snapshot.crashed;
+    if (snapshot.stamp.source < first && was_idle)
       return;
   }
-  if (x.stamp.source >= first && !x.crashed)
-    handle_server_shard(x);
-  if (x.stamp.source != first || x.crashed)
-    report_centralized(x, row_of(x));
+  if (snapshot.stamp.source >= first && !snapshot.crashed)
+    handle_server_shard(snapshot);
+  if (snapshot.stamp.source != first || snapshot.crashed)
+    report_centralized(snapshot, row_of(snapshot));
 }
 
-void evaluator_state::handle_server_shard(const node_snapshot& x) {
-  auto position = x.final ? final_shards_key : x.position;
-  auto& known = parts[position];
-  known[x.stamp.source] = x;
-  if (known.size() < config.servers.size())
+void evaluator_state::handle_server_shard(const node_snapshot& snapshot) {
+  auto position = snapshot.final ? final_shards_key : snapshot.position;
+  auto& entry = parts[position];
+  entry[snapshot.stamp.source] = snapshot;
+  if (entry.size() < config.servers.size())
     return;
-  auto whole = known.begin()->second;
-  if (known.size() > 1) {
+  auto whole = entry.begin()->second;
+  if (entry.size() > 1) {
     std::vector<at::Tensor> pieces;
-    for (const auto& [server, part] : known)
+    for (const auto& [server, part] : entry)
       pieces.push_back(to_tensor(part.weights));
     whole.weights = to_payload(at::cat(pieces));
   }
@@ -219,55 +223,55 @@ void evaluator_state::handle_server_shard(const node_snapshot& x) {
   report_centralized(whole, row);
 }
 
-void evaluator_state::report_centralized(const node_snapshot& x,
+void evaluator_state::report_centralized(const node_snapshot& snapshot,
                                          metrics_row row) {
   row.consensus_distance = 0; // there is one parameter vector
   config.observer->notify(row);
-  for (const auto& edge : x.edges)
+  for (const auto& edge : snapshot.edges)
     if (edge.messages_sent > 0)
-      config.observer->notify(
-        row_of(x.position, x.stamp.source, edge, &edge_counters[edge.peer]));
+      config.observer->notify(row_of(snapshot.position, snapshot.stamp.source,
+                                     edge, &edge_counters[edge.peer]));
 }
 
 // -- decentralized runs -------------------------------------------------------
 
-void evaluator_state::handle_peer_snapshot(const node_snapshot& x) {
-  auto id = x.stamp.source;
-  auto has_model = !x.weights.empty(); // neither crashed nor Byzantine
-  auto row = has_model ? measured(x) : row_of(x);
-  if (x.position <= closed_position) {
-    report_late(x, row);
+void evaluator_state::handle_peer_snapshot(const node_snapshot& snapshot) {
+  auto id = snapshot.stamp.source;
+  auto has_model = !snapshot.weights.empty(); // neither crashed nor Byzantine
+  auto row = has_model ? measured(snapshot) : row_of(snapshot);
+  if (snapshot.position <= closed_position) {
+    report_late(snapshot, row);
   } else {
-    auto& record = open[x.position];
+    auto& record = open[snapshot.position];
     record.rows[id] = row;
-    record.edges[id] = x.edges;
+    record.edges[id] = snapshot.edges;
     if (has_model)
-      record.parameters[id] = {x.weights, x.buffers};
+      record.parameters[id] = {snapshot.weights, snapshot.buffers};
   }
-  if (x.final) {
-    auto& last = ended[id] = {x.position, std::nullopt, x.edges};
+  if (snapshot.final) {
+    auto& last = ended[id] = {snapshot.position, std::nullopt, snapshot.edges};
     // Exclude a node that has left from later averages.
     if (has_model && !offline.contains(id))
-      last.last = {x.weights, x.buffers};
+      last.last = {snapshot.weights, snapshot.buffers};
   }
   if (has_model) {
-    config.observer->notify(x);
-    config.observer->notify(snapshot_evaluated{x, row});
+    config.observer->notify(snapshot);
+    config.observer->notify(snapshot_evaluated{snapshot, row});
   }
-  count(x);
+  count(snapshot);
   close_complete_positions();
-  if (x.final)
+  if (snapshot.final)
     close_complete_rounds();
 }
 
-void evaluator_state::report_late(const node_snapshot& x,
+void evaluator_state::report_late(const node_snapshot& snapshot,
                                   const metrics_row& row) {
   config.observer->notify(row);
-  for (const auto& edge : x.edges) {
+  for (const auto& edge : snapshot.edges) {
     auto other = last_sent.find(edge.peer);
     if (edge.messages_sent > 0)
       config.observer->notify(
-        row_of(x.position, x.stamp.source, edge,
+        row_of(snapshot.position, snapshot.stamp.source, edge,
                other != last_sent.end() ? &other->second.edges : nullptr));
   }
 }
@@ -350,12 +354,12 @@ void evaluator_state::report_edges(const position_record& record,
   }
 }
 
-void evaluator_state::take(const node_report& x) {
-  if (x.stamp.step <= closed_round)
+void evaluator_state::take(const node_report& report) {
+  if (report.stamp.step <= closed_round)
     return;
-  auto& record = rounds[x.stamp.step];
-  record.time = std::max(record.time, x.time);
-  record.nodes[x.stamp.source] = {x.weights, {}};
+  auto& record = rounds[report.stamp.step];
+  record.time = std::max(record.time, report.time);
+  record.nodes[report.stamp.source] = {report.weights, {}};
   close_complete_rounds();
 }
 
@@ -389,42 +393,45 @@ void evaluator_state::close_complete_rounds() {
 
 // -- offline nodes and restarts -----------------------------------------------
 
-void evaluator_state::count(const node_snapshot& x) {
-  auto& last = reported[x.stamp.source];
-  if (offline.erase(x.stamp.source) == 0 && --live_count_by_position[last] == 0)
+void evaluator_state::count(const node_snapshot& snapshot) {
+  auto& last = reported[snapshot.stamp.source];
+  if (offline.erase(snapshot.stamp.source) == 0
+      && --live_count_by_position[last] == 0)
     live_count_by_position.erase(last);
-  last = x.position;
-  if (!x.final)
+  last = snapshot.position;
+  if (!snapshot.final)
     ++live_count_by_position[last];
 }
 
-void evaluator_state::add_earlier_traffic(node_snapshot& x) {
+void evaluator_state::add_earlier_traffic(node_snapshot& snapshot) {
   if (!config.tracks_counter_resets)
     return;
-  if (auto i = sent_before_reset.find(x.stamp.source);
+  if (auto i = sent_before_reset.find(snapshot.stamp.source);
       i != sent_before_reset.end()) {
-    x.bytes_sent += i->second.bytes;
-    x.messages_sent += i->second.messages;
+    snapshot.bytes_sent += i->second.bytes;
+    snapshot.messages_sent += i->second.messages;
     for (const auto& before : i->second.edges) {
-      auto edge = std::ranges::find(x.edges, before.peer, &edge_record::peer);
-      if (edge == x.edges.end()) {
-        x.edges.push_back(before);
+      auto edge
+        = std::ranges::find(snapshot.edges, before.peer, &edge_record::peer);
+      if (edge == snapshot.edges.end()) {
+        snapshot.edges.push_back(before);
         continue;
       }
       edge->bytes_sent += before.bytes_sent;
       edge->messages_sent += before.messages_sent;
       edge->missed += before.missed;
     }
-    std::ranges::sort(x.edges, {}, &edge_record::peer);
+    std::ranges::sort(snapshot.edges, {}, &edge_record::peer);
   }
-  last_sent[x.stamp.source] = {x.bytes_sent, x.messages_sent, x.edges};
+  last_sent[snapshot.stamp.source]
+    = {snapshot.bytes_sent, snapshot.messages_sent, snapshot.edges};
 }
 
-void evaluator_state::take(const node_offline& x) {
-  if (x.counters_reset)
-    sent_before_reset[x.stamp.source] = last_sent[x.stamp.source];
-  auto last = reported[x.stamp.source];
-  if (!config.servers.empty() || !offline.insert(x.stamp.source).second)
+void evaluator_state::take(const node_offline& message) {
+  if (message.counters_reset)
+    sent_before_reset[message.stamp.source] = last_sent[message.stamp.source];
+  auto last = reported[message.stamp.source];
+  if (!config.servers.empty() || !offline.insert(message.stamp.source).second)
     return;
   if (--live_count_by_position[last] == 0)
     live_count_by_position.erase(last);
@@ -443,8 +450,8 @@ void evaluator_state::take(const node_online& x) {
 
 void evaluator_state::visit_state(state_visitor& visitor,
                                   caf::actor_system& system) {
-  auto sent = [&](const char* what, auto& x) {
-    visit_serialized(system, visitor, what, x);
+  auto sent = [&](const char* description, auto& x) {
+    visit_serialized(system, visitor, description, x);
   };
   auto visit_vectors = [&](vectors& x) {
     sent("weights", x.weights);
@@ -516,8 +523,8 @@ using evaluator_pointer = evaluator_actor::stateful_pointer<evaluator_state>;
 void open_if_complete(evaluator_state& st) {
   if (!st.gate.is_complete())
     return;
-  if (st.config.keep)
-    st.config.keep(st);
+  if (st.config.save_state)
+    st.config.save_state(st);
   st.gate.open();
 }
 
@@ -558,11 +565,11 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
       self->state.gate.mark(x);
       open_if_complete(self->state);
     },
-    [self](const node_offline& x) {
-      self->state.take(x);
+    [self](const node_offline& message) {
+      self->state.take(message);
       // Under elastic membership, a view follows and the node may return.
       if (!self->state.config.tracks_counter_resets)
-        self->state.gate.leave(x.stamp.source);
+        self->state.gate.leave(message.stamp.source);
       open_if_complete(self->state);
     },
     [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },

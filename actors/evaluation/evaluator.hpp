@@ -64,7 +64,7 @@ struct evaluator_config {
   /// the evaluator.
   std::shared_future<caf::actor_addr> coordinator{};
   /// Called with the evaluator's state at the cut of a run snapshot.
-  std::function<void(evaluator_state&)> keep{};
+  std::function<void(evaluator_state&)> save_state{};
   /// State to resume from; null for a new run.
   std::shared_ptr<const evaluator_state> from{};
 };
@@ -142,29 +142,29 @@ struct evaluator_state {
   /// Saves or restores the results that are waiting for other nodes.
   void visit_state(state_visitor& visitor, caf::actor_system& system);
 
-  void take(node_snapshot x);
-  /// Adds the node's traffic from before a counter reset to `x` and stores the
-  /// totals.
-  void add_earlier_traffic(node_snapshot& x);
-  void handle_peer_snapshot(const node_snapshot& x);
-  void handle_centralized_snapshot(node_snapshot x);
-  void handle_server_shard(const node_snapshot& x);
-  metrics_row measured(const node_snapshot& x);
+  void take(node_snapshot snapshot);
+  /// Adds the node's traffic from before a counter reset to `snapshot` and
+  /// stores the totals.
+  void add_earlier_traffic(node_snapshot& snapshot);
+  void handle_peer_snapshot(const node_snapshot& snapshot);
+  void handle_centralized_snapshot(node_snapshot snapshot);
+  void handle_server_shard(const node_snapshot& snapshot);
+  metrics_row measured(const node_snapshot& snapshot);
   /// Fails the run and disables evaluation. Reporting continues, so that the
   /// final weights are saved.
   void fail(const std::string& subject, const std::exception& cause);
   metric_set measure(const sample_set& samples, const at::Tensor& weights,
                      const at::Tensor& buffers) const;
-  void take(const node_report& x);
-  void take(const node_offline& x);
+  void take(const node_report& report);
+  void take(const node_offline& message);
   void take(const node_online& x);
   void flush();
 
   // -- decentralized runs -----------------------------------------------------
 
-  void count(const node_snapshot& x);
+  void count(const node_snapshot& snapshot);
   /// Reports a node's result for a position that was closed without it.
-  void report_late(const node_snapshot& x, const metrics_row& row);
+  void report_late(const node_snapshot& snapshot, const metrics_row& row);
   /// Closes the positions that all live nodes have reached.
   void close_complete_positions();
   /// Reports a position. Nodes that finished earlier contribute their final
@@ -180,7 +180,7 @@ struct evaluator_state {
 
   // -- with parameter servers -------------------------------------------------
 
-  void report_centralized(const node_snapshot& x, metrics_row row);
+  void report_centralized(const node_snapshot& snapshot, metrics_row row);
 };
 
 /// The actor that evaluates node snapshots on validation and test data. It

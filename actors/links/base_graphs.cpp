@@ -78,8 +78,8 @@ private:
   /// Returns the shortest factorization of n into factors of at most k + 1, if
   /// any.
   const factors& factors_of(int64_t n) {
-    if (auto known = factors_.find(n); known != factors_.end())
-      return known->second;
+    if (auto found = factors_.find(n); found != factors_.end())
+      return found->second;
     factors result;
     if (n == 1)
       result.emplace();

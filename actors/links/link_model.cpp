@@ -51,10 +51,10 @@ void link_model::describe(option_visitor& visitor) {
                "cyclically instead of latency and jitter; edges that share the "
                "file set in [link] start at different offsets");
   if (jitter.count() == 0)
-    visitor.idle("distribution", "there is no jitter");
+    visitor.mark_ineffective("distribution", "there is no jitter");
   if (reorder == 0)
-    visitor.contradicts("reorder_delay",
-                        "reorder is 0, so no message is held back");
+    visitor.mark_conflicting("reorder_delay",
+                             "reorder is 0, so no message is held back");
 }
 
 void link_model::check() const {

@@ -139,8 +139,8 @@ void membership_state::start(caf::actor head, duration elapsed) {
   process_rejoined up;
   for (const auto& [id, x] : unreachable)
     up.nodes.push_back(id);
-  for (const auto& x : early_changes)
-    if (auto lost = std::get_if<nodes_lost>(&x))
+  for (const auto& change : early_changes)
+    if (auto lost = std::get_if<nodes_lost>(&change))
       for (auto id : lost->nodes)
         std::erase(up.nodes, id);
   readmit(up);
@@ -161,47 +161,47 @@ bool membership_state::is_settled() const {
 
 // -- faults -------------------------------------------------------------------
 
-void membership_state::inject_fault(const fault& x) {
-  if (x.kind == fault_kind::partition) {
-    start_partition(x);
+void membership_state::inject_fault(const fault& fault) {
+  if (fault.kind == fault_kind::partition) {
+    start_partition(fault);
     return;
   }
-  if (x.kind == fault_kind::heal) {
+  if (fault.kind == fault_kind::heal) {
     while (auto id = partitions.oldest())
       heal_partition(*id);
     return;
   }
-  for (auto id : x.nodes)
-    inject_fault(x, id);
+  for (auto id : fault.nodes)
+    inject_fault(fault, id);
 }
 
-void membership_state::inject_fault(const fault& x, node_id id) {
+void membership_state::inject_fault(const fault& fault, node_id id) {
   auto& status = nodes[static_cast<size_t>(id)];
-  if (x.kind == fault_kind::join) {
+  if (fault.kind == fault_kind::join) {
     if (status == member_status::offline)
       readmit(id);
     return;
   }
-  if (x.kind == fault_kind::unavailable) {
-    begin_absence(x, id);
+  if (fault.kind == fault_kind::unavailable) {
+    begin_absence(fault, id);
     return;
   }
   // Faults apply only to active or joining nodes.
   if (status != member_status::member && status != member_status::joining)
     return;
-  switch (x.kind) {
+  switch (fault.kind) {
     case fault_kind::crash:
       crash(id, false);
       return;
     case fault_kind::restart:
       crash(id, true);
-      schedule({membership_timer::action::restart, id, 0, *x.lasts});
+      schedule({membership_timer::action::restart, id, 0, *fault.lasts});
       return;
     case fault_kind::pause:
       if (!paused.emplace(id, ++pauses).second)
         return;
       caf::anon_send(handle_of(id), pause_node{});
-      schedule({membership_timer::action::end_pause, id, pauses, *x.lasts});
+      schedule({membership_timer::action::end_pause, id, pauses, *fault.lasts});
       schedule({membership_timer::action::detect_pause, id, pauses,
                 config.rules->deadline});
       return;
@@ -222,12 +222,12 @@ void membership_state::crash(node_id id, bool returns) {
        fmt::format("node {} crashed", id));
 }
 
-void membership_state::begin_absence(const fault& x, node_id id) {
+void membership_state::begin_absence(const fault& fault, node_id id) {
   auto time = now();
   // The real clock may be late, and a fork that changes the faults injects past
   // ones again.
-  if (!x.covers(time)) {
-    if (x.starts_offline() && !joined_in.contains(id))
+  if (!fault.covers(time)) {
+    if (fault.starts_offline() && !joined_in.contains(id))
       readmit(id);
     return;
   }
@@ -236,9 +236,9 @@ void membership_state::begin_absence(const fault& x, node_id id) {
   if (was_evicted || status == member_status::member
       || status == member_status::joining || status == member_status::rejoining)
     crash(id, true);
-  if (x.lasts)
-    schedule(
-      {membership_timer::action::restart, id, 0, x.at + *x.lasts - time});
+  if (fault.lasts)
+    schedule({membership_timer::action::restart, id, 0,
+              fault.at + *fault.lasts - time});
 }
 
 bool membership_state::is_unavailable(node_id id) const {
@@ -260,14 +260,14 @@ std::set<node_id> membership_state::live_nodes() const {
 }
 
 void membership_state::lose(node_id id, member_status to,
-                            const std::string& why, duration silent) {
+                            const std::string& reason, duration silent) {
   auto& it = nodes[static_cast<size_t>(id)];
   if (it == member_status::gone || it == member_status::finished
       || it == member_status::offline)
     return;
   it = to;
   if (check_min_nodes())
-    change_after_failure(why, silent);
+    change_after_failure(reason, silent);
 }
 
 void membership_state::readmit(node_id id) {
@@ -299,8 +299,9 @@ void membership_state::handle_rejoin_request(node_id id) {
   change(fmt::format("node {} has no saved state", id));
 }
 
-void membership_state::handle_rejected_update(const update_rejected& x) {
-  auto id = x.stamp.source;
+void membership_state::handle_rejected_update(
+  const update_rejected& rejection) {
+  auto id = rejection.stamp.source;
   auto& status = nodes[static_cast<size_t>(id)];
   if (stopped)
     return;
@@ -316,13 +317,14 @@ void membership_state::handle_rejected_update(const update_rejected& x) {
   auto others
     = count_training_nodes() - (status == member_status::member ? 1 : 0);
   auto needs_others = config.servers.empty() || config.rules->min_nodes > 1
-                      || (x.permanent && !any_offline());
+                      || (rejection.permanent && !any_offline());
   if (needs_others && others < config.rules->min_nodes) {
-    fail(no_node, x.text, error_code::diverged);
+    fail(no_node, rejection.text, error_code::diverged);
     return;
   }
-  lose(id, x.permanent ? member_status::gone : member_status::offline, cause);
-  if (!x.permanent)
+  lose(id, rejection.permanent ? member_status::gone : member_status::offline,
+       cause);
+  if (!rejection.permanent)
     readmit(id);
 }
 
@@ -358,9 +360,9 @@ void membership_state::handle_process_change(const process_change& x) {
     readmit(std::get<process_rejoined>(x));
 }
 
-void membership_state::lose(const nodes_lost& x) {
+void membership_state::lose(const nodes_lost& message) {
   std::vector<node_id> lost;
-  for (auto id : x.nodes) {
+  for (auto id : message.nodes) {
     auto& it = nodes[static_cast<size_t>(id)];
     if (it == member_status::gone || it == member_status::finished) {
       ended_and_down.insert(id);
@@ -368,28 +370,29 @@ void membership_state::lose(const nodes_lost& x) {
     }
     // A node that was already offline keeps its scheduled rejoin time.
     auto& lost_node = unreachable[id];
-    lost_node = {x.text, lost_node.returns || it != member_status::offline};
+    lost_node
+      = {message.text, lost_node.returns || it != member_status::offline};
     paused.erase(id);
     suspected.erase(id);
     caf::anon_send(config.evaluator, node_offline{{id, 0, 0, 0}, true});
     if (it == member_status::leaving)
-      declare_dead(id, x.text);
+      declare_dead(id, message.text);
     else if (it != member_status::offline)
       lost.push_back(id);
     it = it == member_status::leaving ? member_status::gone
                                       : member_status::offline;
   }
   if (!lost.empty() && check_min_nodes())
-    change_after_failure(fmt::format("{}: node{} {} lost", x.text,
+    change_after_failure(fmt::format("{}: node{} {} lost", message.text,
                                      lost.size() > 1 ? "s" : "",
                                      fmt::join(lost, ", ")),
-                         duration{x.silent});
+                         duration{message.silent});
   abandon_offline_nodes();
 }
 
-void membership_state::readmit(const process_rejoined& x) {
+void membership_state::readmit(const process_rejoined& message) {
   std::vector<node_id> back;
-  for (auto id : x.nodes) {
+  for (auto id : message.nodes) {
     ended_and_down.erase(id);
     auto was = unreachable.extract(id);
     if (stopped || was.empty())
@@ -411,11 +414,11 @@ bool membership_state::is_draining(node_id id) const {
   });
 }
 
-void membership_state::drain(const drain_request& x) {
-  if (draining.contains(x.process))
+void membership_state::drain(const drain_request& request) {
+  if (draining.contains(request.process))
     return; // duplicate request
   std::vector<node_id> leaving;
-  for (auto id : x.nodes)
+  for (auto id : request.nodes)
     if (auto& it = nodes[static_cast<size_t>(id)];
         it == member_status::member) {
       it = member_status::leaving;
@@ -423,13 +426,13 @@ void membership_state::drain(const drain_request& x) {
     }
   if (leaving.empty()) {
     if (config.released)
-      config.released(x.process);
+      config.released(request.process);
     return;
   }
-  draining[x.process] = leaving;
+  draining[request.process] = leaving;
   if (check_min_nodes())
-    change(fmt::format("process {} is draining: node{} {} leaving", x.process,
-                       leaving.size() > 1 ? "s" : "",
+    change(fmt::format("process {} is draining: node{} {} leaving",
+                       request.process, leaving.size() > 1 ? "s" : "",
                        fmt::join(leaving, ", ")));
 }
 
@@ -564,12 +567,12 @@ void membership_state::abandon_offline_nodes() {
 
 // -- network partitions -------------------------------------------------------
 
-void membership_state::broadcast_partition(const network_partition& x,
+void membership_state::broadcast_partition(const network_partition& partition,
                                            bool cut) {
   for (const auto& node : config.nodes) {
     std::vector<node_id> peers;
     for (const auto& other : config.nodes)
-      if (x.separates(node.id, other.id))
+      if (partition.separates(node.id, other.id))
         peers.push_back(other.id);
     if (peers.empty())
       continue;
@@ -580,14 +583,15 @@ void membership_state::broadcast_partition(const network_partition& x,
   }
 }
 
-void membership_state::start_partition(const fault& x) {
-  network_partition added{x.nodes, x.edge};
+void membership_state::start_partition(const fault& fault) {
+  network_partition added{fault.nodes, fault.edge};
   auto id = partitions.add(added);
   broadcast_partition(added, true);
   schedule({membership_timer::action::detect_partition, no_node, id,
             config.rules->deadline});
-  if (x.lasts)
-    schedule({membership_timer::action::heal_partition, no_node, id, *x.lasts});
+  if (fault.lasts)
+    schedule(
+      {membership_timer::action::heal_partition, no_node, id, *fault.lasts});
 }
 
 void membership_state::heal_partition(int64_t id) {
@@ -968,8 +972,8 @@ membership(membership_actor::stateful_pointer<membership_state> self,
     },
     [self](const update_rejected& x) { self->state.handle_rejected_update(x); },
     [self](const snapshot_marker& x) {
-      if (const auto& keep = self->state.config.keep)
-        keep(self->state, x.number);
+      if (const auto& save_state = self->state.config.save_state)
+        save_state(self->state, x.number);
     },
     [self](stop_training) { self->state.stop(); },
     [self](caf::tick_atom) { self->state.tick(); },

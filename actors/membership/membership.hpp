@@ -63,7 +63,7 @@ struct membership_config {
   std::function<void(uint32_t process)> released{};
   /// Called with the actor's state and the number of a run snapshot, after the
   /// coordinator has been saved.
-  std::function<void(membership_state&, int64_t number)> keep{};
+  std::function<void(membership_state&, int64_t number)> save_state{};
   /// State to resume from on the real clock; null for a new run.
   std::shared_ptr<const membership_record> from{};
   /// Outlives the membership actor.
@@ -93,14 +93,14 @@ struct membership_state : membership_record {
 
   // -- faults -----------------------------------------------------------------
 
-  void inject_fault(const fault& x);
-  void inject_fault(const fault& x, node_id node);
+  void inject_fault(const fault& fault);
+  void inject_fault(const fault& fault, node_id node);
   void crash(node_id id, bool returns);
   /// Applies a `fault_kind::unavailable`.
-  void begin_absence(const fault& x, node_id id);
+  void begin_absence(const fault& fault, node_id id);
   /// Whether the availability trace keeps a node from rejoining now.
   bool is_unavailable(node_id id) const;
-  void start_partition(const fault& x);
+  void start_partition(const fault& fault);
   void heal_partition(int64_t number);
   /// Triggers a view change so that no node waits for messages dropped by the
   /// partition.
@@ -110,19 +110,19 @@ struct membership_state : membership_record {
   /// Fails the run if a server stays isolated for too long.
   void watch_isolated_server();
   /// Notifies the affected nodes that their links are cut or restored.
-  void broadcast_partition(const network_partition& x, bool cut);
+  void broadcast_partition(const network_partition& partition, bool cut);
 
   // -- leaving and rejoining --------------------------------------------------
 
-  void lose(node_id id, member_status to, const std::string& why,
+  void lose(node_id id, member_status to, const std::string& reason,
             duration silent = {});
   /// Applies a process's loss, return or leave, or defers it until the run
   /// starts.
   void handle_process_change(const process_change& x);
   /// Removes all nodes of a failed process; their state is lost.
-  void lose(const nodes_lost& x);
-  void readmit(const process_rejoined& x);
-  void drain(const drain_request& x);
+  void lose(const nodes_lost& message);
+  void readmit(const process_rejoined& message);
+  void drain(const drain_request& request);
   /// Marks the nodes of draining processes offline and releases the processes.
   void release();
   /// How long to wait for nodes that may still join.
@@ -133,7 +133,7 @@ struct membership_state : membership_record {
   void readmit(node_id id);
   /// Handles a node's request to rejoin with a donor's state.
   void handle_rejoin_request(node_id id);
-  void handle_rejected_update(const update_rejected& x);
+  void handle_rejected_update(const update_rejected& rejection);
   void handle_finish(const message_stamp& last);
   void abandon_offline_nodes();
   /// Stops the workers that are partitioned from a finished server.

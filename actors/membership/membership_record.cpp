@@ -28,20 +28,20 @@ void visit_timers(
   timers = {list.begin(), list.end()};
 }
 
-bool has_valid_ids(const membership_record& x, size_t node_count) {
+bool has_valid_ids(const membership_record& record, size_t node_count) {
   auto is_node = [&](node_id id) {
     return id >= 0 && static_cast<size_t>(id) < node_count;
   };
   auto has_valid_node = [&](const auto& timer) {
     using enum membership_timer::action;
-    auto what = timer.second.what;
-    return what == heal_partition || what == detect_partition
-           || what == await_bounds || is_node(timer.second.node);
+    auto action = timer.second.what;
+    return action == heal_partition || action == detect_partition
+           || action == await_bounds || is_node(timer.second.node);
   };
-  return x.nodes.size() == node_count && x.edges.size() == node_count
-         && x.senders.size() == node_count
-         && std::ranges::all_of(x.timers, has_valid_node)
-         && std::ranges::all_of(x.unreachable, [&](const auto& entry) {
+  return record.nodes.size() == node_count && record.edges.size() == node_count
+         && record.senders.size() == node_count
+         && std::ranges::all_of(record.timers, has_valid_node)
+         && std::ranges::all_of(record.unreachable, [&](const auto& entry) {
               return is_node(entry.first);
             });
 }

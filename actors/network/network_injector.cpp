@@ -13,12 +13,12 @@ network_injector::network_injector(
 
 caf::behavior network_injector::make_behavior() {
   return {
-    [this](const transfer& x) {
-      auto ticket = model_.send(now(), x.request);
-      for (size_t i = 0; i < x.outcome.copies; ++i)
-        held_.emplace_hint(
-          held_.end(), ticket,
-          held_message{x.destination, x.content, x.outcome.delays[i]});
+    [this](const transfer& transfer) {
+      auto ticket = model_.send(now(), transfer.request);
+      for (size_t i = 0; i < transfer.outcome.copies; ++i)
+        held_.emplace_hint(held_.end(), ticket,
+                           held_message{transfer.destination, transfer.content,
+                                        transfer.outcome.delays[i]});
       release_arrivals();
     },
     [this](const network_tick& x) {
@@ -30,10 +30,10 @@ caf::behavior network_injector::make_behavior() {
 }
 
 void network_injector::release_arrivals() {
-  for (const auto& x : model_.take_arrivals()) {
-    auto [first, last] = held_.equal_range(x.ticket);
+  for (const auto& arrival : model_.take_arrivals()) {
+    auto [first, last] = held_.equal_range(arrival.ticket);
     for (auto i = first; i != last; ++i)
-      send_at(x.time + i->second.delay, i->second.destination,
+      send_at(arrival.time + i->second.delay, i->second.destination,
               std::move(i->second.content));
     held_.erase(first, last);
   }

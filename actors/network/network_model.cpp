@@ -214,22 +214,23 @@ void network_model::restore_connections(
   connections_.clear();
   connection_index_.clear();
   timeouts_.clear();
-  for (const auto& x : states) {
-    check_network_state(std::max(x.from_host, x.to_host) < network.hosts.size()
-                        && !connection_index_.contains({x.from_host, x.to_host})
-                        && x.window.is_valid());
-    auto index = connection_between(x.from_host, x.to_host);
-    connections_[index].state = x;
-    if (x.stalled.ticket != no_ticket)
-      timeouts_.emplace(x.timeout, index);
+  for (const auto& state : states) {
+    check_network_state(
+      std::max(state.from_host, state.to_host) < network.hosts.size()
+      && !connection_index_.contains({state.from_host, state.to_host})
+      && state.window.is_valid());
+    auto index = connection_between(state.from_host, state.to_host);
+    connections_[index].state = state;
+    if (state.stalled.ticket != no_ticket)
+      timeouts_.emplace(state.timeout, index);
   }
-  for (const auto& x : messages) {
-    for (auto node : {x.from, x.to})
+  for (const auto& message : messages) {
+    for (auto node : {message.from, message.to})
       check_network_state(static_cast<size_t>(node)
                           < network.host_of_node.size());
-    auto index = connection_between(topology_->host_of(x.from),
-                                    topology_->host_of(x.to));
-    connections_[index].queue.push_back(x);
+    auto index = connection_between(topology_->host_of(message.from),
+                                    topology_->host_of(message.to));
+    connections_[index].queue.push_back(message);
   }
   check_network_state(flows_.id_limit() <= connections_.size());
   for (size_t i = 0; i < connections_.size(); ++i)

@@ -24,13 +24,14 @@ std::vector<payload_segment> payloads_of(caf::actor_system& system,
 }
 
 /// Compares contents, because a restored snapshot has no shared tensors.
-bool is_same_payload(const payload_segment& x, const payload_segment& y) {
-  if (x.bytes != y.bytes || x.bytes == 0)
+bool is_same_payload(const payload_segment& segment, const payload_segment& y) {
+  if (segment.bytes != y.bytes || segment.bytes == 0)
     return false;
-  const auto* a = x.storage->host_data();
+  const auto* a = segment.storage->host_data();
   const auto* b = y.storage->host_data();
-  return x.storage == y.storage
-         || (a != nullptr && b != nullptr && std::equal(a, a + x.bytes, b));
+  return segment.storage == y.storage
+         || (a != nullptr && b != nullptr
+             && std::equal(a, a + segment.bytes, b));
 }
 
 } // namespace

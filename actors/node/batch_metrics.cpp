@@ -22,18 +22,19 @@ void batch_metrics::add(const gradient_summary& summary) {
   }
 }
 
-void batch_metrics::move_to(node_snapshot& x, const data_shape& shape) {
+void batch_metrics::move_to(node_snapshot& snapshot, const data_shape& shape) {
   constexpr auto unknown = std::numeric_limits<double>::quiet_NaN();
-  x.train_samples = samples_;
-  x.train_loss = samples_ > 0 ? loss_ / weight_ : unknown;
-  x.train_accuracy
+  snapshot.train_samples = samples_;
+  snapshot.train_loss = samples_ > 0 ? loss_ / weight_ : unknown;
+  snapshot.train_accuracy
     = shape.classes == 0 || samples_ == 0
         ? unknown
         : static_cast<double>(correct_) / static_cast<double>(samples_);
   for (const auto& [name, sum] : metric_sums_)
-    x.train_metrics.push_back({name, sum / metric_samples_[name]});
+    snapshot.train_metrics.push_back({name, sum / metric_samples_[name]});
   if (shape.has_perplexity && samples_ > 0)
-    x.train_metrics.push_back({perplexity_metric, std::exp(x.train_loss)});
+    snapshot.train_metrics.push_back(
+      {perplexity_metric, std::exp(snapshot.train_loss)});
   *this = {};
 }
 

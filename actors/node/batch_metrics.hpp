@@ -15,9 +15,9 @@ public:
   /// Adds a batch, weighted by `summary.weight()`.
   void add(const gradient_summary& summary);
 
-  /// Writes the means to `x` and resets the accumulator. Loss and accuracy are
-  /// NaN if they are undefined.
-  void move_to(node_snapshot& x, const data_shape& shape);
+  /// Writes the means to `snapshot` and resets the accumulator. Loss and
+  /// accuracy are NaN if they are undefined.
+  void move_to(node_snapshot& snapshot, const data_shape& shape);
 
   void visit_state(state_visitor& visitor);
 

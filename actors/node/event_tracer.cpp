@@ -52,7 +52,8 @@ void event_tracer::add_gradient(double loss, const at::Tensor& values) {
   event_->digest = digest_.of_vector(values);
 }
 
-void event_tracer::keep(model_snapshot x, const flat_buffer& buffers) {
+void event_tracer::attach_snapshot(model_snapshot x,
+                                   const flat_buffer& buffers) {
   x.buffers = to_payload(buffers.read());
   event_->snapshot = std::move(x);
 }

@@ -87,7 +87,7 @@ public:
 
   /// Attaches snapshot `x` to the event, filling in the buffers and the
   /// parameters after the event.
-  void keep(model_snapshot x, const flat_buffer& buffers);
+  void attach_snapshot(model_snapshot x, const flat_buffer& buffers);
 
   void note(bool failure, const std::string& text);
 

@@ -53,7 +53,7 @@ void gradient_job::run() {
   auto compute = [this](gradient_tensors& target, size_t index) {
     const auto& next = batches[index];
     return environment->model->gradient(
-      target, {*environment->train, next.samples, environment->change,
+      target, {*environment->train, next.samples, environment->augmentation,
                next.augmentation_seed, next.dropout_seed});
   };
   auto weights = tensors.weights;

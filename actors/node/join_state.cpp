@@ -16,13 +16,13 @@ namespace caps {
 
 namespace {
 
-uint64_t checksum_of(const tensor_payload& x) {
-  if (x.empty())
+uint64_t checksum_of(const tensor_payload& payload) {
+  if (payload.empty())
     return 0;
-  if (auto data = x.storage()->host_data())
-    return checksum({data, x.size_bytes()});
-  std::vector<std::byte> copy(x.size_bytes());
-  x.storage()->copy_to(copy.data());
+  if (auto data = payload.storage()->host_data())
+    return checksum({data, payload.size_bytes()});
+  std::vector<std::byte> copy(payload.size_bytes());
+  payload.storage()->copy_to(copy.data());
   return checksum(copy);
 }
 
@@ -42,32 +42,33 @@ void join_state::visit_shared(state_visitor& visitor) {
 }
 
 state_transfer join_state::make_transfer(int64_t view) {
-  state_transfer x;
-  x.view = view;
-  x.weights = context_.weights_payload();
-  x.buffers = to_payload(context_.parameters().buffers().read());
+  state_transfer transfer;
+  transfer.view = view;
+  transfer.weights = context_.weights_payload();
+  transfer.buffers = to_payload(context_.parameters().buffers().read());
   state_writer rest;
   visit_shared(rest);
-  x.rest = to_payload_chunks(to_safetensors(rest.contents()));
-  x.digest = digest_of(x);
-  return x;
+  transfer.rest = to_payload_chunks(to_safetensors(rest.contents()));
+  transfer.digest = digest_of(transfer);
+  return transfer;
 }
 
-bool join_state::load_transfer(const state_transfer& x) {
-  if (x.digest != digest_of(x))
+bool join_state::load_transfer(const state_transfer& transfer) {
+  if (transfer.digest != digest_of(transfer))
     throw input_error(
       fmt::format("the state transfer from node {} is corrupt: digest mismatch",
-                  x.stamp.source));
-  auto weights = context_.accept(x.stamp, x.weights);
-  auto buffers = context_.accept(x.stamp, x.buffers,
+                  transfer.stamp.source));
+  auto weights = context_.accept(transfer.stamp, transfer.weights);
+  auto buffers = context_.accept(transfer.stamp, transfer.buffers,
                                  context_.parameters().layout().buffer_numel());
   if (!weights.defined() || !buffers.defined())
     return false;
-  auto name = fmt::format("the state of node {}", x.stamp.source);
-  state_reader rest{from_safetensors(bytes_in(x.rest), name), name, device_};
+  auto name = fmt::format("the state of node {}", transfer.stamp.source);
+  state_reader rest{from_safetensors(bytes_in(transfer.rest), name), name,
+                    device_};
   visit_shared(rest);
   rest.finish();
-  training_.resume_from(x.stamp.step, weights, buffers);
+  training_.resume_from(transfer.stamp.step, weights, buffers);
   return true;
 }
 
@@ -80,7 +81,7 @@ void join_state::save_checkpoint(state_store& store) {
   auto buffers = context_.parameters().buffers().read();
   visit_value(all, "buffers", buffers);
   visit_shared(all);
-  store.keep(context_.id(), to_safetensors(all.contents()));
+  store.save(context_.id(), to_safetensors(all.contents()));
 }
 
 std::optional<state_reader>

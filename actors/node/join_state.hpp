@@ -31,7 +31,7 @@ public:
   /// Loads a donor's state. If shape or dtype differ, fails the node and
   /// returns false.
   /// @throws input_error if the transfer is corrupt
-  bool load_transfer(const state_transfer& x);
+  bool load_transfer(const state_transfer& transfer);
 
   /// Replaces the node's checkpoint in `store`.
   void save_checkpoint(state_store& store);

@@ -9,12 +9,12 @@ namespace caps {
 
 template <class F>
 uint64_t message_digest::find(const void* data, size_t size, F take) {
-  for (const auto& x : known_)
+  for (const auto& x : cached_digests_)
     if (x.data == data && x.size == size)
       return x.value;
   auto result = take();
   if (size >= min_cached_bytes)
-    known_.push_back({data, size, result});
+    cached_digests_.push_back({data, size, result});
   return result;
 }
 
@@ -44,14 +44,14 @@ caf::error message_digest::put(const T& x) {
   return caf::none;
 }
 
-void message_digest::append_payload(const tensor_payload& x) {
-  for_each_header_field(x, [this](auto number) { append(number); });
-  if (x.empty() || x.size_bytes() == 0)
+void message_digest::append_payload(const tensor_payload& payload) {
+  for_each_header_field(payload, [this](auto number) { append(number); });
+  if (payload.empty() || payload.size_bytes() == 0)
     return;
-  if (auto data = x.storage()->host_data())
-    apply_raw(x.size_bytes(), const_cast<std::byte*>(data));
+  if (auto data = payload.storage()->host_data())
+    apply_raw(payload.size_bytes(), const_cast<std::byte*>(data));
   else
-    apply_payload(x);
+    apply_payload(payload);
 }
 
 template <class String>

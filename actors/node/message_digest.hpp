@@ -27,9 +27,11 @@ public:
   /// Digests of smaller blocks are not cached.
   static constexpr size_t min_cached_bytes = 1024;
 
-  /// Resets the cache to `known`. The caller must keep all hashed memory alive
+  /// Resets the cache to `cached`. The caller must keep all hashed memory alive
   /// and unchanged until the next call.
-  void forget(const std::vector<cached_digest>& known = {}) { known_ = known; }
+  void forget(const std::vector<cached_digest>& cached = {}) {
+    cached_digests_ = cached;
+  }
 
   /// Returns the digest of a tensor's bytes, on any device.
   uint64_t of_vector(const at::Tensor& x);
@@ -100,7 +102,7 @@ private:
     bytes_.append(reinterpret_cast<const char*>(&x), sizeof x);
   }
 
-  void append_payload(const tensor_payload& x);
+  void append_payload(const tensor_payload& payload);
 
   template <class T>
   caf::error put(const T& x);
@@ -115,7 +117,7 @@ private:
   /// Appends a block's digest in place of its bytes.
   caf::error put_block_digest(const void* data, size_t size, uint64_t value);
 
-  std::vector<cached_digest> known_;
+  std::vector<cached_digest> cached_digests_;
   std::vector<cached_digest> pieces_;
   std::string bytes_;
 };

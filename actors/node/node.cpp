@@ -69,7 +69,7 @@ void node::handle(const event_origin& origin, const caf::message& content,
     save_for_run_snapshot(state);
   const auto& weights = parameters().weights();
   auto version = weights.version();
-  if (applied_config_ != environment_->changed)
+  if (applied_config_ != environment_->updated_config)
     apply_config_change();
   if (phase_ != phase::finished) {
     shared_payloads sent_once_per_host;
@@ -214,7 +214,7 @@ void node::visit_membership(state_visitor& visitor) {
     auto checkpoint = store->find(id()).value_or("");
     visitor.bytes("checkpoint", checkpoint);
     if (!checkpoint.empty())
-      store->keep(id(), std::move(checkpoint));
+      store->save(id(), std::move(checkpoint));
   }
   visitor.leave();
 }
@@ -229,17 +229,18 @@ bool node::is_settled() const noexcept {
 
 bool node::is_config_current() const noexcept {
   return phase_ == phase::finished
-         || (phase_ != phase::idle && applied_config_ == environment_->changed);
+         || (phase_ != phase::idle
+             && applied_config_ == environment_->updated_config);
 }
 
 // -- lifecycle ----------------------------------------------------------------
 
-void node::connect_peers(const peer_table& x) {
-  reporter_.open(x);
-  membership_ = x.membership;
-  resolve_peer_ = x.resolve_peer;
-  outbox_.open(x.neighbors, node_config_.links);
-  outbox_.connect({id(), x.network, environment_->network});
+void node::connect_peers(const peer_table& table) {
+  reporter_.open(table);
+  membership_ = table.membership;
+  resolve_peer_ = table.resolve_peer;
+  outbox_.open(table.neighbors, node_config_.links);
+  outbox_.connect({id(), table.network, environment_->network});
   // All nodes exist by now, but clients return to the initial weights.
   if (environment_->unit != progress_unit::round)
     environment_->first->release();
@@ -249,12 +250,12 @@ void node::start(const start_training& x) {
   if (phase_ != phase::idle)
     return;
   phase_ = phase::training;
-  event_origin order{.kind = event_kind::start};
+  event_origin origin{.kind = event_kind::start};
   if (node_config_.absent)
-    order.stamp.sequence
+    origin.stamp.sequence
       = has_inherited_ ? inherited_start_sequence : offline_start_sequence;
-  order.stamp.step = x.step;
-  handle(order, {}, [&] {
+  origin.stamp.step = x.step;
+  handle(origin, {}, [&] {
     started_ = events_.time() - duration{x.elapsed};
     if (x.step > 0) {
       training_.set_step(x.step);
@@ -273,7 +274,7 @@ void node::start(const start_training& x) {
 }
 
 void node::apply_config_change() {
-  applied_config_ = environment_->changed;
+  applied_config_ = environment_->updated_config;
   const auto& next = applied_config_->at(static_cast<size_t>(node_config_.id));
   node_config_.compute = next.compute;
   node_config_.links = next.links;
@@ -378,12 +379,12 @@ void node::use_gradient() {
   // The metrics of a Byzantine node must not count, and need not be finite.
   auto summary = attack() ? gradient_summary{} : job->summary;
   if (!std::isfinite(summary.loss)) {
-    auto how = fmt::format("training loss is {} at step {}",
-                           to_text(summary.loss), step() + 1);
+    auto cause = fmt::format("training loss is {} at step {}",
+                             to_text(summary.loss), step() + 1);
     if (environment_->is_elastic)
-      reject_update(how);
+      reject_update(cause);
     else
-      diverge(how);
+      diverge(cause);
     return;
   }
   if (const auto& values = job->tensors.gradient;
@@ -515,10 +516,10 @@ at::Tensor node::accept(const message_stamp& from, const tensor_payload& x) {
   return accept(from, x, parameters().layout().numel());
 }
 
-at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
-                        int64_t numel) {
+at::Tensor node::accept(const message_stamp& from,
+                        const tensor_payload& payload, int64_t numel) {
   const auto& own = parameters().weights().read();
-  auto problem = check_payload(x, to_element_type(own.scalar_type()),
+  auto problem = check_payload(payload, to_element_type(own.scalar_type()),
                                static_cast<size_t>(numel));
   if (problem) {
     fail(error_code::mismatched_payload,
@@ -528,7 +529,7 @@ at::Tensor node::accept(const message_stamp& from, const tensor_payload& x,
                      describe(home_system(), problem)));
     return {};
   }
-  auto result = to_tensor(x);
+  auto result = to_tensor(payload);
   if (result.device() != own.device())
     result = result.to(own.device());
   return result;
@@ -540,8 +541,8 @@ tensor_payload node::weights_payload() {
 
 // -- reports and run snapshots ------------------------------------------------
 
-void node::report_results(node_reporter::trigger when) {
-  reporter_.send_results(when, batch_metrics_, outbox_);
+void node::report_results(node_reporter::trigger trigger) {
+  reporter_.send_results(trigger, batch_metrics_, outbox_);
   auto metrics = protocol_.metrics();
   // Stall metrics are reported only after a membership change.
   if (auto stalls = stalls_.take(); views_.number() > 0)
@@ -570,20 +571,20 @@ void node::save_for_run_snapshot(int64_t number) {
     outbox_.broadcast_control(caf::make_message(marker));
 }
 
-void node::handle_marker(const snapshot_marker& x) {
-  auto from = x.stamp.source; // `no_node` for the coordinator
-  auto is_due = events_.lacks_snapshot(x.number);
+void node::handle_marker(const snapshot_marker& marker) {
+  auto from = marker.stamp.source; // `no_node` for the coordinator
+  auto is_due = events_.lacks_snapshot(marker.number);
   if (phase_ != phase::training) {
     if (is_due && from == no_node)
-      save(x.number);
+      save(marker.number);
     return;
   }
   if (environment_->unit != progress_unit::round)
     return; // its next event saves it
   if (is_due)
-    save_for_run_snapshot(x.number);
+    save_for_run_snapshot(marker.number);
   if (from != no_node && environment_->events != nullptr)
-    environment_->events->drain_edge(from, id(), x.number);
+    environment_->events->drain_edge(from, id(), marker.number);
 }
 
 void node::announce_end() {
@@ -641,22 +642,22 @@ void node::fail(error_code code, const std::string& text) {
   failure_ = node_failed{{}, static_cast<uint8_t>(code), text};
 }
 
-std::string node::divergence_text(const std::string& how) const {
+std::string node::divergence_text(const std::string& cause) const {
   return fmt::format(
     "node {} diverged: its {}; a smaller optimizer.lr usually helps", id(),
-    how);
+    cause);
 }
 
-void node::diverge(const std::string& how) {
-  fail(error_code::diverged, divergence_text(how));
+void node::diverge(const std::string& cause) {
+  fail(error_code::diverged, divergence_text(cause));
 }
 
-void node::reject_update(const std::string& how) {
+void node::reject_update(const std::string& cause) {
   auto permanent = ++rejected_updates_ > restorations_max;
   lost_state_ = true; // it may have caused the non-finite gradient
-  go_offline(fmt::format("node {} rejects its update: its {}", id(), how));
+  go_offline(fmt::format("node {} rejects its update: its {}", id(), cause));
   caf::anon_send(membership_, update_rejected{next_stamp(), permanent,
-                                              divergence_text(how)});
+                                              divergence_text(cause)});
   if (permanent)
     report_crash(fmt::format("node {} is evicted after {} non-finite updates",
                              id(), rejected_updates_));
@@ -682,7 +683,7 @@ void node::schedule_crash() {
 }
 
 const std::optional<node::duration>& node::crash_time() const {
-  const auto& next = environment_->changed;
+  const auto& next = environment_->updated_config;
   return applied_config_ == next
            ? node_config_.crash_at
            : next->at(static_cast<size_t>(node_config_.id)).crash_at;
@@ -700,12 +701,12 @@ std::string node::crash_text() const {
                      to_text(now()), step());
 }
 
-void node::crash_permanently(const std::string& why) {
+void node::crash_permanently(const std::string& reason) {
   if (phase_ == phase::finished)
     return;
   // The other nodes' protocols are not notified: they must detect the crash.
   handle({.kind = event_kind::crash}, {},
-         [&] { report_crash(why.empty() ? crash_text() : why); });
+         [&] { report_crash(reason.empty() ? crash_text() : reason); });
 }
 
 void node::report_crash(const std::string& text) {
@@ -756,7 +757,7 @@ void node::handle_proposal(const view_proposal& x) {
              views_.lose(x.number, x.gone);
              if (phase_ == phase::offline) // still joining the previous view
                return;
-             if (!views_.ends() && !views_.knows(x.number))
+             if (!views_.ends() && !views_.has_seen(x.number))
                answer.step = views_.promise(x.number, step() + 1);
              guarded([&] { stop_waiting(); });
            });
@@ -773,7 +774,7 @@ void node::handle_view(const node_view& x) {
   if (phase_ == phase::offline && x.ends)
     crash_permanently(
       fmt::format("node {} leaves before it has finished joining", id()));
-  if (phase_ == phase::finished || views_.knows(x.number))
+  if (phase_ == phase::finished || views_.has_seen(x.number))
     return;
   handle(origin_of(event_kind::view, x.number), caf::make_message(x), [&] {
     auto in = is_view_member(x, id());
@@ -867,7 +868,7 @@ void node::receive_in_view(const observed_message& x) {
   }
   // Between processes, a neighbor's message may overtake the admitting view.
   if (phase_ == phase::offline
-      && !views_.knows(view_tracker::view_number(x.origin.stamp))) {
+      && !views_.has_seen(view_tracker::view_number(x.origin.stamp))) {
     deferred_.push_back(x);
     return;
   }

@@ -92,7 +92,7 @@ public:
   bool is_config_current() const noexcept;
 
   /// Marks mid-run changes as already included in the node's configuration.
-  void mark_config_applied() { applied_config_ = environment_->changed; }
+  void mark_config_applied() { applied_config_ = environment_->updated_config; }
 
   /// The currently scheduled crash time since training started, if any.
   const std::optional<duration>& crash_time() const;
@@ -169,8 +169,8 @@ public:
   void degrade(const std::string& text) override;
   void fail(error_code code, const std::string& text) override;
   at::Tensor accept(const message_stamp& from,
-                    const tensor_payload& x) override;
-  at::Tensor accept(const message_stamp& from, const tensor_payload& x,
+                    const tensor_payload& payload) override;
+  at::Tensor accept(const message_stamp& from, const tensor_payload& payload,
                     int64_t numel) override;
   tensor_payload weights_payload() override;
 
@@ -188,9 +188,10 @@ private:
 
   // -- lifecycle --------------------------------------------------------------
 
-  void connect_peers(const peer_table& x);
+  void connect_peers(const peer_table& table);
   void start(const start_training& x);
-  /// Applies a mid-run configuration change (`node_environment::changed`).
+  /// Applies a mid-run configuration change
+  /// (`node_environment::updated_config`).
   void apply_config_change();
 
   // -- termination ------------------------------------------------------------
@@ -204,13 +205,13 @@ private:
   /// Returns whether weights and buffers are finite; fails the node otherwise.
   /// A Byzantine node always passes.
   bool ensure_finite(const std::string& when);
-  /// Fails with a divergence error; `how` is the symptom, such as "training
+  /// Fails with a divergence error; `cause` is the symptom, such as "training
   /// loss is nan".
-  void diverge(const std::string& how);
-  std::string divergence_text(const std::string& how) const;
+  void diverge(const std::string& cause);
+  std::string divergence_text(const std::string& cause) const;
   /// Under elastic membership, goes offline after a non-finite gradient, to
   /// rejoin with another node's state unless that has failed repeatedly.
-  void reject_update(const std::string& how);
+  void reject_update(const std::string& cause);
   void report_end();
   void schedule_crash();
   void crash(const crash_due& x);
@@ -233,9 +234,9 @@ private:
   void crash(const inject_crash& x);
   /// Asks to be admitted to a future view.
   void request_rejoin();
-  /// Terminates an offline or crashing node. An empty `why` selects
+  /// Terminates an offline or crashing node. An empty `reason` selects
   /// `crash_text`.
-  void crash_permanently(const std::string& why = {});
+  void crash_permanently(const std::string& reason = {});
   /// Like `crash_permanently`; call during an event.
   void report_crash(const std::string& text);
   /// Describes the time and step of a crash; call during an event.
@@ -290,13 +291,13 @@ private:
   // -- reports ----------------------------------------------------------------
 
   /// Reports the model and the training, traffic and protocol metrics.
-  void report_results(node_reporter::trigger when);
+  void report_results(node_reporter::trigger trigger);
   /// Saves the node's state before the current event for a run snapshot, and
   /// sends markers to the coordinator, the evaluator and federated neighbors.
   void save_for_run_snapshot(int64_t number);
   /// Saves a node that may have no further events for a run snapshot: one that
   /// is finished, offline, or part of a federated run.
-  void handle_marker(const snapshot_marker& x);
+  void handle_marker(const snapshot_marker& marker);
   /// Waits for the pending computation and passes the state to the event sink.
   void save(int64_t number);
   /// The part of `visit_state` that only elastic runs have.

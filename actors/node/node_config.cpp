@@ -4,12 +4,12 @@
 
 namespace caps {
 
-node_config complete(node_config own, const node_environment& environment) {
-  if (own.part.numel == 0)
-    own.part = {0, environment.model->layout().numel()};
-  if (!own.device)
-    own.device = environment.options.device();
-  return own;
+node_config complete(node_config config, const node_environment& environment) {
+  if (config.part.numel == 0)
+    config.part = {0, environment.model->layout().numel()};
+  if (!config.device)
+    config.device = environment.options.device();
+  return config;
 }
 
 std::vector<int64_t> shard_weights(const training_config& training,

@@ -55,7 +55,7 @@ struct training_config {
   at::TensorOptions options;
   std::shared_ptr<const dataset> train;
   /// Data augmentation for training batches.
-  augmentation change;
+  caps::augmentation augmentation;
   int64_t epochs = 0;
   /// Optimizer steps per training node, or rounds if that is the `unit`;
   /// overrides `epochs` unless 0.
@@ -118,7 +118,7 @@ struct node_environment : training_config {
   /// until the first change. Nodes apply them at their next event and also
   /// reload the optimizer, learning rate and protocol options from this
   /// environment. Replace only while no node handles an event (virtual clock).
-  std::shared_ptr<const std::vector<node_config>> changed;
+  std::shared_ptr<const std::vector<node_config>> updated_config;
 };
 
 /// Per-node configuration.
@@ -154,7 +154,7 @@ struct node_config {
 };
 
 /// Defaults `part` to all parameters and `device` to that of the environment.
-node_config complete(node_config own, const node_environment& environment);
+node_config complete(node_config config, const node_environment& environment);
 
 /// Converts shard sizes to gradient weights under which all samples count
 /// equally. These are the sizes themselves if the loss is a mean over the

@@ -228,12 +228,12 @@ public:
   /// on this node's device, copying only across devices. If dtype or length
   /// differ from this node's parameters, fails the run and returns an undefined
   /// tensor.
-  virtual at::Tensor accept(const message_stamp& from, const tensor_payload& x)
-    = 0;
+  virtual at::Tensor accept(const message_stamp& from,
+                            const tensor_payload& payload) = 0;
 
   /// Like the overload above, for a vector of shape [numel].
-  virtual at::Tensor accept(const message_stamp& from, const tensor_payload& x,
-                            int64_t numel) = 0;
+  virtual at::Tensor accept(const message_stamp& from,
+                            const tensor_payload& payload, int64_t numel) = 0;
 
   /// The current parameters as a payload, without copying.
   virtual tensor_payload weights_payload() = 0;

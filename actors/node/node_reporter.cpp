@@ -56,25 +56,25 @@ bool node_reporter::reports_model() const {
 
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  const outbox& links) {
-  node_snapshot x;
-  x.stamp = next_stamp_();
+  node_snapshot snapshot;
+  snapshot.stamp = next_stamp_();
   reported_ = std::max(training_.units_begun(), reported_ + 1);
-  x.position = reported_;
-  x.final = when != trigger::periodic;
-  x.crashed = when == trigger::crash;
-  x.time = context_.now().count();
-  batches.move_to(x, environment_.train->shape());
-  x.bytes_sent = links.bytes_sent();
-  x.messages_sent = links.messages_sent();
-  x.edges = links.records();
-  x.learning_rate = applies_optimizer()
-                      ? training_.last_rate()
-                      : std::numeric_limits<double>::quiet_NaN();
-  if (reports_model() && !x.crashed) {
-    x.weights = context_.weights_payload();
-    x.buffers = to_payload(context_.parameters().buffers().read());
+  snapshot.position = reported_;
+  snapshot.final = when != trigger::periodic;
+  snapshot.crashed = when == trigger::crash;
+  snapshot.time = context_.now().count();
+  batches.move_to(snapshot, environment_.train->shape());
+  snapshot.bytes_sent = links.bytes_sent();
+  snapshot.messages_sent = links.messages_sent();
+  snapshot.edges = links.records();
+  snapshot.learning_rate = applies_optimizer()
+                             ? training_.last_rate()
+                             : std::numeric_limits<double>::quiet_NaN();
+  if (reports_model() && !snapshot.crashed) {
+    snapshot.weights = context_.weights_payload();
+    snapshot.buffers = to_payload(context_.parameters().buffers().read());
   }
-  caf::anon_send(evaluator_, std::move(x));
+  caf::anon_send(evaluator_, std::move(snapshot));
 }
 
 void node_reporter::send_round_if_due() {
@@ -101,12 +101,12 @@ void node_reporter::send_online() {
 void node_reporter::send_metrics(std::vector<metric_value> values) {
   if (values.empty())
     return;
-  node_metrics x;
-  x.values = std::move(values);
-  x.stamp = next_stamp_();
-  x.position = reported_;
-  x.time = context_.now().count();
-  caf::anon_send(coordinator_, std::move(x));
+  node_metrics metrics;
+  metrics.values = std::move(values);
+  metrics.stamp = next_stamp_();
+  metrics.position = reported_;
+  metrics.time = context_.now().count();
+  caf::anon_send(coordinator_, std::move(metrics));
 }
 
 bool node_reporter::is_progress_due() const {
@@ -143,8 +143,8 @@ void node_reporter::log(event_severity severity, const std::string& text) {
 
 void node_reporter::record_weights(snapshot_reason reason, int64_t round) {
   if (events_.is_traced() && events_.snapshots() && reports_model())
-    events_.keep({reason, training_.position(), round, {}, {}},
-                 context_.parameters().buffers());
+    events_.attach_snapshot({reason, training_.position(), round, {}, {}},
+                            context_.parameters().buffers());
 }
 
 void node_reporter::record_weights_if_due() {

@@ -69,12 +69,13 @@ void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
   if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
   if (network_.carries(target.to)) {
-    transfer x{
+    transfer transfer{
       {id_, target.to, bytes - repeated}, target.handle, std::move(content)};
     if (target.injector)
-      caf::anon_send(target.injector, std::move(x), bytes, network_.injector());
+      caf::anon_send(target.injector, std::move(transfer), bytes,
+                     network_.injector());
     else
-      caf::anon_send(network_.injector(), std::move(x));
+      caf::anon_send(network_.injector(), std::move(transfer));
   } else if (target.injector) {
     owner_.send(target.injector,
                 envelope{target.handle, std::move(content), bytes});

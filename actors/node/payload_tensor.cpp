@@ -115,18 +115,18 @@ shared_payloads::~shared_payloads() {
 tensor_payload to_payload(const at::Tensor& x) {
   if (innermost_shared_payloads == nullptr || !x.is_contiguous())
     return wrap_tensor(x);
-  auto& known = innermost_shared_payloads->payloads_[x.unsafeGetTensorImpl()];
-  if (known.empty())
-    known = wrap_tensor(x);
-  return known;
+  auto& entry = innermost_shared_payloads->payloads_[x.unsafeGetTensorImpl()];
+  if (entry.empty())
+    entry = wrap_tensor(x);
+  return entry;
 }
 
-at::Tensor to_tensor(const tensor_payload& x) {
-  auto type = to_scalar_type(x.type());
-  const auto& storage = x.storage();
+at::Tensor to_tensor(const tensor_payload& payload) {
+  auto type = to_scalar_type(payload.type());
+  const auto& storage = payload.storage();
   if (storage == nullptr)
     return at::empty({0}, type);
-  at::IntArrayRef extents{x.shape().data(), x.shape().size()};
+  at::IntArrayRef extents{payload.shape().data(), payload.shape().size()};
   if (const auto* tensor = tensor_in(*storage)) {
     // A locally wrapped tensor is returned unchanged. Data from another process
     // may arrive as a byte tensor on a device.

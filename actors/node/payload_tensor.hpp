@@ -36,7 +36,7 @@ private:
 
 /// Wraps a payload as a tensor without copying if it lies in memory a tensor
 /// can refer to. Read-only by contract.
-at::Tensor to_tensor(const tensor_payload& x);
+at::Tensor to_tensor(const tensor_payload& payload);
 
 /// Returns the tensor that backs `x`, or null for other kinds of storage.
 const at::Tensor* tensor_in(const payload_storage& x) noexcept;

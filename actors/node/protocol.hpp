@@ -46,14 +46,14 @@ class protocol {
 public:
   virtual ~protocol() = default;
 
-  /// Returns the handlers for messages that `keep` does not consume:
+  /// Returns the handlers for messages that `buffer_message` does not consume:
   /// `start_training`, `gradient_ready`, messages from other nodes, and timers.
   /// Handlers may refer to this object and the context; both outlive them.
   virtual caf::behavior behavior() = 0;
 
   /// Offers a message from another node for buffering. Returns true if the
   /// protocol consumed it; otherwise it goes to the handlers.
-  virtual bool keep(caf::message&) { return false; }
+  virtual bool buffer_message(caf::message&) { return false; }
 
   /// Fast path for a completed gradient. Returns false to use the slower
   /// `gradient_ready` handler instead.

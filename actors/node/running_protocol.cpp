@@ -42,7 +42,7 @@ void running_protocol::make(factory_ptr factory, node_context& node) {
 }
 
 bool running_protocol::handle(caf::message& msg) {
-  return protocol_->keep(msg) || handle_local(msg);
+  return protocol_->buffer_message(msg) || handle_local(msg);
 }
 
 bool running_protocol::handle_local(caf::type_erased_tuple& content) {

@@ -25,7 +25,7 @@ public:
   /// Dispatches a message. Returns false if the protocol does not handle it.
   bool handle(caf::message& msg);
 
-  /// Dispatches a node-local message, bypassing `protocol::keep`.
+  /// Dispatches a node-local message, bypassing `protocol::buffer_message`.
   bool handle_local(caf::type_erased_tuple& content);
 
   /// Dispatches a completed gradient.

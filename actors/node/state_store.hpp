@@ -16,7 +16,7 @@ public:
   virtual ~state_store() = default;
 
   /// Replaces the node's saved state, a safetensors file.
-  virtual void keep(node_id id, std::string state) = 0;
+  virtual void save(node_id id, std::string state) = 0;
 
   /// Returns the node's saved state, if any.
   virtual std::optional<std::string> find(node_id id) const = 0;
@@ -25,7 +25,7 @@ public:
 /// An in-memory store, for nodes whose process lasts the whole run.
 class memory_state_store final : public state_store {
 public:
-  void keep(node_id id, std::string state) override {
+  void save(node_id id, std::string state) override {
     std::lock_guard lock{mutex_};
     states_[id] = std::move(state);
   }

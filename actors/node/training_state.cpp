@@ -30,16 +30,17 @@ layout_of(const node_environment& environment, const element_range& part) {
 /// Returns the node's initial parameters; a shard is a slice of the full
 /// initialization.
 parameter_vector initial_parameter_vector(const node_environment& environment,
-                                          const node_config& own) {
-  auto whole = environment.first->of(environment, own.id);
-  auto layout = layout_of(environment, own.part);
+                                          const node_config& config) {
+  auto whole = environment.first->of(environment, config.id);
+  auto layout = layout_of(environment, config.part);
   auto weights = std::move(whole.weights);
   if (layout->numel() != weights.numel())
-    weights = weights.narrow(0, own.part.offset, own.part.numel).clone();
+    weights = weights.narrow(0, config.part.offset, config.part.numel).clone();
   auto buffers = layout->buffer_numel() > 0
                    ? std::move(whole.buffers)
                    : at::zeros({0}, environment.options);
-  return {std::move(layout), weights.to(*own.device), buffers.to(*own.device)};
+  return {std::move(layout), weights.to(*config.device),
+          buffers.to(*config.device)};
 }
 
 /// Returns the vectors of a client that holds no model.
@@ -73,17 +74,18 @@ make_node_optimizer(const node_environment& environment,
 } // namespace
 
 training_state::training_state(
-  std::shared_ptr<const node_environment> environment, const node_config& own)
+  std::shared_ptr<const node_environment> environment,
+  const node_config& config)
   : environment_(std::move(environment)),
-    is_client_(own.role == node_role::worker
+    is_client_(config.role == node_role::worker
                && environment_->unit == progress_unit::round),
-    steps_per_epoch_(environment_->steps_per_epoch * own.updates_per_step),
-    steps_per_unit_(environment_->steps_per_unit() * own.updates_per_step),
-    budget_workers_(count_budget_workers(*environment_, own.role)),
-    steps_total_(environment_->steps_total() * own.updates_per_step
+    steps_per_epoch_(environment_->steps_per_epoch * config.updates_per_step),
+    steps_per_unit_(environment_->steps_per_unit() * config.updates_per_step),
+    budget_workers_(count_budget_workers(*environment_, config.role)),
+    steps_total_(environment_->steps_total() * config.updates_per_step
                  * budget_workers_),
-    vectors_(is_client_ ? placeholders(*environment_, *own.device)
-                        : initial_parameter_vector(*environment_, own)),
+    vectors_(is_client_ ? placeholders(*environment_, *config.device)
+                        : initial_parameter_vector(*environment_, config)),
     optimizer_(make_node_optimizer(*environment_, vectors_)),
     base_rate_(optimizer_->learning_rate()) {
   set_learning_rate();

@@ -21,9 +21,9 @@ class state_visitor;
 class training_state {
 public:
   /// Initializes the node's parameters or parameter shard.
-  /// @param own must have `part` and `device` filled in
+  /// @param config must have `part` and `device` filled in
   training_state(std::shared_ptr<const node_environment> environment,
-                 const node_config& own);
+                 const node_config& config);
 
   parameter_vector& vectors() noexcept { return vectors_; }
   const parameter_vector& vectors() const noexcept { return vectors_; }

@@ -34,7 +34,7 @@ std::vector<node_id> ids_of(const std::vector<neighbor>& xs) {
 } // namespace
 
 view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
-                                             const node_config& own,
+                                             const node_config& config,
                                              bool begins) const {
   auto sent_in = view_number(stamp);
   if (begins) {
@@ -44,7 +44,7 @@ view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
   }
   if (sent_in > number_)
     return verdict::defer;
-  if (!has_neighbor(own.in_neighbors, stamp.source))
+  if (!has_neighbor(config.in_neighbors, stamp.source))
     return verdict::drop;
   auto since = since_.find(stamp.source);
   return since != since_.end() && sent_in < since->second ? verdict::drop
@@ -77,20 +77,20 @@ std::set<node_id> view_tracker::lost() const {
   return result;
 }
 
-edge_changes view_tracker::enter(const node_view& x, node_config& own) {
-  auto in_before = ids_of(own.in_neighbors);
-  auto out_before = std::exchange(own.out_neighbors, x.out);
-  own.in_neighbors.clear();
+edge_changes view_tracker::enter(const node_view& x, node_config& config) {
+  auto in_before = ids_of(config.in_neighbors);
+  auto out_before = std::exchange(config.out_neighbors, x.out);
+  config.in_neighbors.clear();
   for (const auto& peer : x.in)
-    own.in_neighbors.push_back({peer.id, peer.weight});
-  own.self_weight = x.self_weight;
+    config.in_neighbors.push_back({peer.id, peer.weight});
+  config.self_weight = x.self_weight;
   number_ = x.number;
   lost_.erase(lost_.begin(), lost_.upper_bound(number_));
-  edge_changes result{positions_of(ids_of(own.in_neighbors), in_before, x),
-                      positions_of(own.out_neighbors, out_before, x)};
+  edge_changes result{positions_of(ids_of(config.in_neighbors), in_before, x),
+                      positions_of(config.out_neighbors, out_before, x)};
   for (size_t i = 0; i < result.in.size(); ++i)
     if (!result.in[i])
-      since_[own.in_neighbors[i].id] = number_;
+      since_[config.in_neighbors[i].id] = number_;
   return result;
 }
 
@@ -101,19 +101,19 @@ void view_tracker::clear() {
 }
 
 void view_tracker::visit_state(state_visitor& visitor,
-                               caf::actor_system& system, node_config& own) {
+                               caf::actor_system& system, node_config& config) {
   visit_value(visitor, "number", number_);
   visit_value(visitor, "latest", latest_);
   visit_value(visitor, "promised", promised_);
   visit_serialized(system, visitor, "lost", lost_);
   visit_serialized(system, visitor, "since", since_);
-  visit_list(visitor, "in", own.in_neighbors, {},
+  visit_list(visitor, "in", config.in_neighbors, {},
              [&](const std::string& name, neighbor& x) {
                visit_value(visitor, name + ".id", x.id);
                visit_value(visitor, name + ".weight", x.weight);
              });
-  visit_serialized(system, visitor, "out", own.out_neighbors);
-  visit_value(visitor, "self_weight", own.self_weight);
+  visit_serialized(system, visitor, "out", config.out_neighbors);
+  visit_value(visitor, "self_weight", config.self_weight);
 }
 
 } // namespace caps

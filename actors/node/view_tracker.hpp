@@ -42,7 +42,7 @@ public:
 
   /// Classifies a message from another node.
   /// @param begins whether this node is waiting to join
-  verdict classify(const message_stamp& stamp, const node_config& own,
+  verdict classify(const message_stamp& stamp, const node_config& config,
                    bool begins) const;
 
   /// Promises to pause after `step` updates until view `number` arrives. An
@@ -71,7 +71,7 @@ public:
   void add(node_view x);
 
   /// Whether the view was already received.
-  bool knows(int64_t number) const noexcept { return number <= latest_; }
+  bool has_seen(int64_t number) const noexcept { return number <= latest_; }
 
   /// Dequeues the next view if it is in effect after `step` updates.
   std::optional<node_view> take_next(int64_t step);
@@ -83,8 +83,8 @@ public:
   /// Whether the node leaves in the last view received.
   bool ends() const noexcept { return !next_.empty() && next_.back().ends; }
 
-  /// Applies view `x` to `own` and returns the edge changes.
-  edge_changes enter(const node_view& x, node_config& own);
+  /// Applies view `x` to `config` and returns the edge changes.
+  edge_changes enter(const node_view& x, node_config& config);
 
   /// Discards all pending views when the node goes offline.
   void clear();
@@ -92,10 +92,10 @@ public:
   /// Whether no view is proposed or pending.
   bool is_settled() const noexcept { return next_.empty() && !bound_; }
 
-  /// Saves or restores the current view, including its edges in `own`. Pending
-  /// views are not included.
+  /// Saves or restores the current view, including its edges in `config`.
+  /// Pending views are not included.
   void visit_state(state_visitor& visitor, caf::actor_system& system,
-                   node_config& own);
+                   node_config& config);
 
 private:
   int64_t number_ = 0;

@@ -30,13 +30,14 @@ public:
 
   /// Counts a marker. The first marker of a newer snapshot abandons the current
   /// one.
-  void mark(const snapshot_marker& x) {
-    if (x.number > number_)
+  void mark(const snapshot_marker& marker) {
+    if (marker.number > number_)
       open();
-    if (x.number <= opened_ || x.number < number_ || !expects(x.stamp.source))
+    if (marker.number <= opened_ || marker.number < number_
+        || !expects(marker.stamp.source))
       return;
-    number_ = x.number;
-    marked_.insert(x.stamp.source);
+    number_ = marker.number;
+    marked_.insert(marker.stamp.source);
   }
 
   /// Snapshot number of the latest marker.

@@ -156,9 +156,9 @@ class event_sink {
 public:
   virtual ~event_sink() = default;
 
-  virtual event_ticket begin(const event_begin& x) = 0;
+  virtual event_ticket begin(const event_begin& event) = 0;
 
-  virtual void end(const event_end& x) = 0;
+  virtual void end(const event_end& event) = 0;
 
   /// Receives a log line written during an event. `failure` means that the node
   /// cannot continue.
@@ -175,7 +175,7 @@ public:
 
   /// Receives a snapshot of the run after the last event.
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void keep(run_snapshot /*x*/) {}
+  virtual void add_run_snapshot(run_snapshot /*x*/) {}
 
   /// Called instead of `keep` if a snapshot was taken but is not stored here.
   /// @param bytes its size; 0 if it was abandoned

@@ -20,18 +20,18 @@ struct edge_traffic {
 /// never reported. Used for edges.csv, the recording and the live status.
 class link_table {
 public:
-  void take(const link_report& x) {
-    for (const auto& y : x.sent) {
-      auto& known = senders_[{y.from, y.to}];
+  void take(const link_report& report) {
+    for (const auto& y : report.sent) {
+      auto& entry = senders_[{y.from, y.to}];
       auto& sent = all_[{y.from, y.to}].sent;
-      if (known.incarnation != x.incarnation)
-        known = {x.incarnation, sent.value_or(sent_on_edge{})};
+      if (entry.incarnation != report.incarnation)
+        entry = {report.incarnation, sent.value_or(sent_on_edge{})};
       sent = y;
-      sent->bytes += known.before.bytes;
-      sent->messages += known.before.messages;
-      sent->replaced += known.before.replaced;
+      sent->bytes += entry.before.bytes;
+      sent->messages += entry.before.messages;
+      sent->replaced += entry.before.replaced;
     }
-    for (const auto& y : x.received)
+    for (const auto& y : report.received)
       all_[{y.from, y.to}].received = y;
   }
 

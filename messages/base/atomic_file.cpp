@@ -16,9 +16,9 @@ namespace caps {
 
 namespace {
 
-error refused(const char* what, const std::filesystem::path& path) {
-  return error(
-    fmt::format("cannot {} {}: {}", what, path.string(), std::strerror(errno)));
+error refused(const char* description, const std::filesystem::path& path) {
+  return error(fmt::format("cannot {} {}: {}", description, path.string(),
+                           std::strerror(errno)));
 }
 
 /// Calls `sync` on a directory. `fsync` makes its entries durable.
@@ -64,14 +64,14 @@ void atomic_file::write(std::span<const std::byte> bytes) {
   }
 }
 
-void atomic_file::commit(fsync_mode when) {
-  if (when == fsync_mode::now && ::fsync(descriptor_) != 0)
+void atomic_file::commit(fsync_mode sync_mode) {
+  if (sync_mode == fsync_mode::now && ::fsync(descriptor_) != 0)
     throw refused("sync", temporary_);
   close();
   if (std::rename(temporary_.c_str(), path_.c_str()) != 0)
     throw refused("rename", temporary_);
   committed_ = true;
-  if (when == fsync_mode::now)
+  if (sync_mode == fsync_mode::now)
     sync_directory(path_.parent_path(), ::fsync);
 }
 
@@ -82,10 +82,10 @@ void atomic_file::close() noexcept {
 }
 
 void write_file(const std::filesystem::path& file, std::string_view content,
-                fsync_mode when) {
+                fsync_mode sync_mode) {
   atomic_file out{file};
   out.write(std::as_bytes(std::span{content}));
-  out.commit(when);
+  out.commit(sync_mode);
 }
 
 } // namespace caps

@@ -40,7 +40,7 @@ public:
   void write(std::span<const std::byte> bytes);
 
   /// Replaces the destination with the data written so far.
-  void commit(fsync_mode when = fsync_mode::now);
+  void commit(fsync_mode sync_mode = fsync_mode::now);
 
 private:
   void close() noexcept;
@@ -54,6 +54,6 @@ private:
 /// Writes a whole file with `atomic_file`.
 /// @throws error on failure
 void write_file(const std::filesystem::path& file, std::string_view content,
-                fsync_mode when = fsync_mode::now);
+                fsync_mode sync_mode = fsync_mode::now);
 
 } // namespace caps

@@ -40,8 +40,8 @@ csv_table::csv_table(const std::string& path, char delimiter, bool header)
       throw data_error(fmt::format(
         "{}:{}: has {} fields, expected {} as in the first line", path,
         records.line(), records.fields().size(), columns_.size()));
-    for (const auto& x : records.fields()) {
-      text_ += x;
+    for (const auto& field : records.fields()) {
+      text_ += field;
       offsets_.push_back(text_.size());
     }
     lines_.push_back(records.line());
@@ -56,9 +56,10 @@ size_t csv_table::column(const std::string& name) const {
   return static_cast<size_t>(found - columns_.begin());
 }
 
-void csv_table::fail(size_t row, size_t column, const std::string& what) const {
-  throw data_error(
-    fmt::format("{}:{}: {}: {}", path_, line(row), columns_[column], what));
+void csv_table::fail(size_t row, size_t column,
+                     const std::string& description) const {
+  throw data_error(fmt::format("{}:{}: {}: {}", path_, line(row),
+                               columns_[column], description));
 }
 
 } // namespace caps

@@ -37,7 +37,7 @@ public:
 
   /// Throws `data_error` about a field: "iris.csv:12: width: expected ...".
   [[noreturn]] void fail(size_t row, size_t column,
-                         const std::string& what) const;
+                         const std::string& description) const;
 
 private:
   std::string path_;

@@ -28,8 +28,9 @@ enum class exit_code : int {
 /// one line that states what failed, where, and what was expected.
 class error : public std::runtime_error {
 public:
-  explicit error(const std::string& what, exit_code code = exit_code::failure)
-    : std::runtime_error(what), code_(code) {}
+  explicit error(const std::string& message,
+                 exit_code code = exit_code::failure)
+    : std::runtime_error(message), code_(code) {}
 
   /// The process exit code for this error.
   exit_code code() const noexcept { return code_; }
@@ -42,22 +43,22 @@ private:
 /// another.
 class input_error : public error {
 public:
-  explicit input_error(const std::string& what)
-    : error(what, exit_code::bad_input) {}
+  explicit input_error(const std::string& message)
+    : error(message, exit_code::bad_input) {}
 };
 
 /// A data file is missing, truncated or corrupt.
 class data_error : public error {
 public:
-  explicit data_error(const std::string& what)
-    : error(what, exit_code::bad_data) {}
+  explicit data_error(const std::string& message)
+    : error(message, exit_code::bad_data) {}
 };
 
 /// Training produced a number that is NaN or infinite.
 class diverged_error : public error {
 public:
-  explicit diverged_error(const std::string& what)
-    : error(what, exit_code::diverged) {}
+  explicit diverged_error(const std::string& message)
+    : error(message, exit_code::diverged) {}
 };
 
 /// Returns an exception's message without LibTorch's stack trace.

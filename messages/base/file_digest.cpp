@@ -25,7 +25,7 @@ void file_digest::describe(option_visitor& visitor, std::string_view name,
                            "empty: accept any content",
                            file_option));
   if (file.empty())
-    visitor.contradicts(name, fmt::format("{} is not set", file_option));
+    visitor.mark_conflicting(name, fmt::format("{} is not set", file_option));
 }
 
 void file_digest::check(std::string_view content,

@@ -125,12 +125,13 @@ public:
   /// Marks the already declared option `name` as having no effect with the
   /// current values, and gives the reason ("momentum is 0"). The parser warns
   /// if it has a non-default value.
-  virtual void idle(std::string_view /*name*/, std::string_view /*why*/) {}
+  virtual void mark_ineffective(std::string_view /*name*/,
+                                std::string_view /*reason*/) {}
 
-  /// Like `idle`, for an option that conflicts with another: a non-default
-  /// value is an error.
-  virtual void contradicts(std::string_view /*name*/,
-                           std::string_view /*why*/) {}
+  /// Like `mark_ineffective`, for an option that conflicts with another: a
+  /// non-default value is an error.
+  virtual void mark_conflicting(std::string_view /*name*/,
+                                std::string_view /*reason*/) {}
 };
 
 /// A configurable factory for `Product`. Options are set through `describe`

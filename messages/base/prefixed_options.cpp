@@ -74,13 +74,14 @@ void prefixed_options::texts(std::string_view name,
   visitor_.texts(full(name), value, doc);
 }
 
-void prefixed_options::idle(std::string_view name, std::string_view why) {
-  visitor_.idle(full(name), why);
+void prefixed_options::mark_ineffective(std::string_view name,
+                                        std::string_view reason) {
+  visitor_.mark_ineffective(full(name), reason);
 }
 
-void prefixed_options::contradicts(std::string_view name,
-                                   std::string_view why) {
-  visitor_.contradicts(full(name), why);
+void prefixed_options::mark_conflicting(std::string_view name,
+                                        std::string_view reason) {
+  visitor_.mark_conflicting(full(name), reason);
 }
 
 std::string prefixed_options::full(std::string_view name) const {

@@ -53,9 +53,11 @@ public:
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view doc) override;
 
-  void idle(std::string_view name, std::string_view why) override;
+  void mark_ineffective(std::string_view name,
+                        std::string_view reason) override;
 
-  void contradicts(std::string_view name, std::string_view why) override;
+  void mark_conflicting(std::string_view name,
+                        std::string_view reason) override;
 
 private:
   std::string full(std::string_view name) const;

@@ -27,11 +27,11 @@ size_t edit_distance(std::string_view a, std::string_view b) {
 } // namespace
 
 std::string nearest(std::string_view word,
-                    const std::vector<std::string>& known) {
+                    const std::vector<std::string>& valid_names) {
   std::string result;
   // A third of the letters may differ: "topolgy" finds "topology", "x" nothing.
   auto best = std::max<size_t>(word.size() / 3, 1) + 1;
-  for (const auto& candidate : known) {
+  for (const auto& candidate : valid_names) {
     auto distance = edit_distance(word, candidate);
     if (distance < best) {
       best = distance;

@@ -14,7 +14,7 @@ namespace caps {
 /// Returns the known word with the smallest edit distance to `word`, or an
 /// empty string if none is a plausible correction.
 std::string nearest(std::string_view word,
-                    const std::vector<std::string>& known);
+                    const std::vector<std::string>& valid_names);
 
 /// Joins `words` with `separator`.
 std::string join(const std::vector<std::string>& words,
@@ -54,12 +54,12 @@ public:
   const entry& at(std::string_view name) const {
     if (auto x = find(name))
       return *x;
-    auto known = names();
-    auto close = nearest(name, known);
+    auto valid_names = names();
+    auto close = nearest(name, valid_names);
     throw input_error(
       "unknown " + kind_ + " '" + std::string{name} + "'"
       + (close.empty() ? "" : " (did you mean '" + close + "'?)")
-      + "; known: " + join(known));
+      + "; known: " + join(valid_names));
   }
 
   const std::string& kind() const noexcept { return kind_; }

@@ -21,14 +21,15 @@ public:
 registry<stream_compressor_factory> built_in_stream_compressors() {
   registry<stream_compressor_factory> result{"compressor"};
   auto compressors = built_in_compressors();
-  for (const auto& x : compressors.entries()) {
-    if (x.name == "none")
-      result.add({x.name, "no compression", [] {
+  for (const auto& entry : compressors.entries()) {
+    if (entry.name == "none")
+      result.add({entry.name, "no compression", [] {
                     return std::make_unique<no_stream_compressor_factory>();
                   }});
     else
-      result.add({x.name, x.doc,
-                  [make = x.factory] { return with_error_feedback(make()); }});
+      result.add({entry.name, entry.doc, [make = entry.factory] {
+                    return with_error_feedback(make());
+                  }});
   }
   result.add(
     {"powersgd",

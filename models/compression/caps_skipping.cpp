@@ -68,17 +68,18 @@ public:
     return select(now, before, options_.precision());
   }
 
-  /// The same, with `now` rounded as `how` specifies.
+  /// The same, with `now` rounded as `precision` specifies.
   std::vector<bool> select(const at::Tensor& now, const at::Tensor& before,
-                           wire_precision how) {
+                           wire_precision precision) {
     auto digits = options_.digits();
-    auto unchanged = samples_.empty()
-                       ? unchanged_percent(now, before, parts_, digits, how)
-                       : unchanged_percent(now, before, samples_, digits, how);
+    auto unchanged
+      = samples_.empty()
+          ? unchanged_percent(now, before, parts_, digits, precision)
+          : unchanged_percent(now, before, samples_, digits, precision);
     if (options_.detection == "history") {
       if (!changes_.defined())
         changes_ = at::zeros({numel_}, now.options().dtype(at::kInt));
-      count_changes(now, before, digits, changes_, how);
+      count_changes(now, before, digits, changes_, precision);
     }
     return regions_to_send(unchanged, threshold_);
   }
@@ -111,13 +112,14 @@ public:
 
 private:
   void adjust() {
-    const auto& how = options_.threshold;
-    metrics_.push_back(metric_sum_ / static_cast<double>(how.scheduling_freq));
+    const auto& threshold = options_.threshold;
+    metrics_.push_back(metric_sum_
+                       / static_cast<double>(threshold.scheduling_freq));
     metric_sum_ = 0;
-    if (metrics_.size() > static_cast<size_t>(how.history_length))
+    if (metrics_.size() > static_cast<size_t>(threshold.history_length))
       metrics_.erase(metrics_.begin());
-    if (how.adjust_rate > 0)
-      threshold_ = next_threshold(how, threshold_, metrics_);
+    if (threshold.adjust_rate > 0)
+      threshold_ = next_threshold(threshold, threshold_, metrics_);
     if (changes_.defined())
       samples_ = most_changed_samples(changes_, parts_, options_.sample);
   }
@@ -285,13 +287,13 @@ public:
                     "error feedback: send skipped values later; otherwise drop "
                     "them, as published");
     if (x.detection == "all")
-      visitor.idle("sample", "detection is \"all\"");
+      visitor.mark_ineffective("sample", "detection is \"all\"");
     if (x.threshold.adjust_rate != 0)
       return;
     for (auto name : {"lower_bound", "max_bound", "history_length", "metric"})
-      visitor.idle(name, "adjust_rate is 0");
+      visitor.mark_ineffective(name, "adjust_rate is 0");
     if (x.detection != "history") // it also redraws the sample
-      visitor.idle("scheduling_freq", "adjust_rate is 0");
+      visitor.mark_ineffective("scheduling_freq", "adjust_rate is 0");
   }
 
   std::unique_ptr<stream_compressor>

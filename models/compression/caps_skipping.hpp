@@ -14,8 +14,8 @@ namespace caps {
 /// equals w - lr r, where r is the accumulated unsent gradient. Skipped
 /// gradients are added to the block's next transmission (error feedback).
 ///
-/// With `precision` = "half", values are sent as float16. Gradient rounding errors
-/// stay in r; parameters are compared after rounding.
+/// With `precision` = "half", values are sent as float16. Gradient rounding
+/// errors stay in r; parameters are compared after rounding.
 ///
 /// With `error_feedback` = false as published: parameters are compared with
 /// those of the step before, and the next gradient of an unchanged part is

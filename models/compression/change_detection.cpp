@@ -27,7 +27,7 @@ double rounding_scale(double digits) {
 /// Calls `f` with an equality predicate on elements or tensors. It converts its
 /// first argument to the wire precision and rounds both to `digits`.
 template <class F>
-auto with_equality(rounding_digits digits, wire_precision how, F f) {
+auto with_equality(rounding_digits digits, wire_precision precision, F f) {
   auto compare = [&](auto arriving) {
     if (!digits)
       return f([=](auto x, auto y) { return arriving(x) == y; });
@@ -35,7 +35,7 @@ auto with_equality(rounding_digits digits, wire_precision how, F f) {
       return nearbyint(c * arriving(x)) == nearbyint(c * y);
     });
   };
-  return how == wire_precision::half
+  return precision == wire_precision::half
            ? compare([](auto x) { return nearest_half(x); })
            : compare([](auto x) { return x; });
 }
@@ -117,8 +117,8 @@ std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       std::span<const element_range> regions,
                                       rounding_digits digits,
-                                      wire_precision how) {
-  return with_equality(digits, how, [&](auto equal) {
+                                      wire_precision precision) {
+  return with_equality(digits, precision, [&](auto equal) {
     return percents(regions, into(), from(now, before), equal);
   });
 }
@@ -142,13 +142,13 @@ std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const at::Tensor& before,
                                       const element_samples& samples,
                                       rounding_digits digits,
-                                      wire_precision how) {
+                                      wire_precision precision) {
   flat_view x{now};
   flat_view y{before};
   fused::check({0, x.numel()}, x, &y, &y + 1);
   std::vector<double> result;
   result.reserve(samples.size());
-  with_equality(digits, how, [&](auto equal) {
+  with_equality(digits, precision, [&](auto equal) {
     for (const auto& indices : samples)
       result.push_back(percent(count_equal_at(x, y, indices, equal),
                                static_cast<int64_t>(indices.size())));
@@ -174,7 +174,7 @@ element_samples random_samples(std::span<const element_range> regions,
 
 void count_changes(const at::Tensor& now, const at::Tensor& before,
                    rounding_digits digits, const at::Tensor& counts,
-                   wire_precision how) {
+                   wire_precision precision) {
   flat_view x{now};
   flat_view y{before};
   auto n = x.numel();
@@ -187,7 +187,7 @@ void count_changes(const at::Tensor& now, const at::Tensor& before,
                             totals.numel(), c10::toString(counts.scalar_type()),
                             counts.device().str(), n, now.device().str()));
   fused::mark_written(totals);
-  with_equality(digits, how, [&](auto equal) {
+  with_equality(digits, precision, [&](auto equal) {
     auto total = totals.elements<int32_t>();
     auto count_elements = [&](auto* p, auto* q) {
       fused::loop(n, [=](int64_t i) { total[i] += equal(p[i], q[i]) ? 0 : 1; });

@@ -43,7 +43,7 @@ std::vector<double>
 unchanged_percent(const at::Tensor& now, const at::Tensor& before,
                   std::span<const element_range> regions,
                   rounding_digits digits = {},
-                  wire_precision how = wire_precision::exact);
+                  wire_precision precision = wire_precision::exact);
 
 /// Inputs of the hypothetical SGD step in `add_unsent`.
 struct unsent_step {
@@ -69,7 +69,7 @@ using element_samples = std::vector<std::vector<int64_t>>;
 std::vector<double>
 unchanged_percent(const at::Tensor& now, const at::Tensor& before,
                   const element_samples& samples, rounding_digits digits = {},
-                  wire_precision how = wire_precision::exact);
+                  wire_precision precision = wire_precision::exact);
 
 /// Samples the fraction `share` of each region without replacement, in
 /// ascending order. The sample size is rounded down, as in CaPS-Learn.
@@ -81,7 +81,7 @@ element_samples random_samples(std::span<const element_range> regions,
 /// differ, in one pass. The counts are the input of `most_changed_samples`.
 void count_changes(const at::Tensor& now, const at::Tensor& before,
                    rounding_digits digits, const at::Tensor& counts,
-                   wire_precision how = wire_precision::exact);
+                   wire_precision precision = wire_precision::exact);
 
 /// Returns the fraction `share` (rounded down) of each region with the highest
 /// counts, in ascending index order. Ties favor lower indices.

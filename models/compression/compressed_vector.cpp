@@ -70,9 +70,12 @@ at::Tensor host_vector(const at::Tensor& x) {
   return x.cpu();
 }
 
-size_t size_bytes(const compressed_vector& x) {
-  size_t result = x.kind == compression_kind::random_k ? sizeof(x.seed) : 0;
-  for (const auto& part : {x.values, x.indices, x.scales})
+size_t size_bytes(const compressed_vector& compressed) {
+  size_t result = compressed.kind == compression_kind::random_k
+                    ? sizeof(compressed.seed)
+                    : 0;
+  for (const auto& part :
+       {compressed.values, compressed.indices, compressed.scales})
     if (part.defined())
       result += part.nbytes();
   return result;
@@ -87,16 +90,17 @@ namespace {
 }
 
 /// Throws unless `part` is a contiguous 1-D host tensor of `type`.
-void check_part(const compressed_vector& x, const char* name,
+void check_part(const compressed_vector& compressed, const char* name,
                 const at::Tensor& part, at::ScalarType type) {
   if (!part.defined())
-    refuse(x, fmt::format("its {} are missing", name));
+    refuse(compressed, fmt::format("its {} are missing", name));
   if (part.dim() != 1 || !part.is_contiguous() || !part.device().is_cpu()
       || part.scalar_type() != type)
-    refuse(x, fmt::format("its {} are {} with {} dimensions on {}, expected a "
-                          "flat vector of {} in host memory",
-                          name, c10::toString(part.scalar_type()), part.dim(),
-                          part.device().str(), c10::toString(type)));
+    refuse(compressed,
+           fmt::format("its {} are {} with {} dimensions on {}, expected a "
+                       "flat vector of {} in host memory",
+                       name, c10::toString(part.scalar_type()), part.dim(),
+                       part.device().str(), c10::toString(type)));
 }
 
 void check_length(const compressed_vector& x, const char* name,
@@ -113,12 +117,13 @@ void check_elements(const compressed_vector& x, at::ScalarType type) {
 }
 
 /// Throws if there are more values than elements.
-void check_selection(const compressed_vector& x, at::ScalarType type) {
-  check_elements(x, type);
-  if (x.values.numel() > x.numel)
-    refuse(x, fmt::format("too many values ({})", x.values.numel()));
-  if (x.numel > selection_numel_max)
-    refuse(x, "too long for 32-bit indices");
+void check_selection(const compressed_vector& compressed, at::ScalarType type) {
+  check_elements(compressed, type);
+  if (compressed.values.numel() > compressed.numel)
+    refuse(compressed,
+           fmt::format("too many values ({})", compressed.values.numel()));
+  if (compressed.numel > selection_numel_max)
+    refuse(compressed, "too long for 32-bit indices");
 }
 
 int64_t blocks_of(const compressed_vector& x) {
@@ -126,47 +131,50 @@ int64_t blocks_of(const compressed_vector& x) {
 }
 
 template <class T>
-void check_scales(const compressed_vector& x) {
-  auto scale = x.scales.data_ptr<T>();
-  for (int64_t b = 0; b < x.scales.numel(); ++b)
+void check_scales(const compressed_vector& compressed) {
+  auto scale = compressed.scales.data_ptr<T>();
+  for (int64_t b = 0; b < compressed.scales.numel(); ++b)
     if (!(scale[b] >= 0) || std::isinf(scale[b]))
       refuse(
-        x, fmt::format("scale {} is {}, expected a finite non-negative number",
-                       b, scale[b]));
+        compressed,
+        fmt::format("scale {} is {}, expected a finite non-negative number", b,
+                    scale[b]));
 }
 
 /// Validates levels of `bits` bits each. Blocks must be byte-aligned.
-void check_levels(const compressed_vector& x, int bits, at::ScalarType type) {
-  check_part(x, "values", x.values, at::kByte);
+void check_levels(const compressed_vector& compressed, int bits,
+                  at::ScalarType type) {
+  check_part(compressed, "values", compressed.values, at::kByte);
   auto in_byte = 8 / bits;
-  check_length(x, "values", x.values,
-               x.numel / in_byte + (x.numel % in_byte == 0 ? 0 : 1));
-  check_part(x, "scales", x.scales, type);
-  if (x.block < 1 || x.block % in_byte != 0)
-    refuse(x, fmt::format("invalid block size {}", x.block));
-  check_length(x, "scales", x.scales, blocks_of(x));
+  check_length(compressed, "values", compressed.values,
+               compressed.numel / in_byte
+                 + (compressed.numel % in_byte == 0 ? 0 : 1));
+  check_part(compressed, "scales", compressed.scales, type);
+  if (compressed.block < 1 || compressed.block % in_byte != 0)
+    refuse(compressed, fmt::format("invalid block size {}", compressed.block));
+  check_length(compressed, "scales", compressed.scales, blocks_of(compressed));
   if (type == at::kFloat)
-    check_scales<float>(x);
+    check_scales<float>(compressed);
   else
-    check_scales<double>(x);
+    check_scales<double>(compressed);
 }
 
-void check_matrices(const compressed_vector& x, at::ScalarType type) {
-  check_part(x, "values", x.values, type);
-  check_part(x, "indices", x.indices, at::kByte);
+void check_matrices(const compressed_vector& compressed, at::ScalarType type) {
+  check_part(compressed, "values", compressed.values, type);
+  check_part(compressed, "indices", compressed.indices, at::kByte);
   int64_t factors = 0;
-  for (const auto& y : unpack_shapes(x.indices, x.numel))
+  for (const auto& y : unpack_shapes(compressed.indices, compressed.numel))
     factors += y.factors_numel();
-  check_length(x, "values", x.values, factors);
+  check_length(compressed, "values", compressed.values, factors);
 }
 
-void check_parts(const compressed_vector& x, at::ScalarType type) {
-  check_elements(x, type);
-  check_part(x, "indices", x.indices, at::kByte);
+void check_parts(const compressed_vector& compressed, at::ScalarType type) {
+  check_elements(compressed, type);
+  check_part(compressed, "indices", compressed.indices, at::kByte);
   int64_t named = 0;
-  for (const auto& range : unpack_ranges(x.indices, x.numel))
+  for (const auto& range : unpack_ranges(compressed.indices, compressed.numel))
     named += range.numel;
-  check_length(x, "values", x.values, named);
+  check_length(compressed, "values", compressed.values, named);
 }
 
 /// Returns the value of a level in units of scale/127.
@@ -177,28 +185,31 @@ T steps_of(uint8_t level) {
 
 /// Calls `f(range, step)` for each block with its quantization step.
 template <class T, class F>
-void for_each_scale(const compressed_vector& x, F f) {
-  auto scale = x.scales.data_ptr<T>();
-  for (int64_t b = 0; b < x.scales.numel(); ++b) {
-    auto offset = b * x.block;
-    f(element_range{offset, std::min(x.block, x.numel - offset)},
+void for_each_scale(const compressed_vector& compressed, F f) {
+  auto scale = compressed.scales.data_ptr<T>();
+  for (int64_t b = 0; b < compressed.scales.numel(); ++b) {
+    auto offset = b * compressed.block;
+    f(element_range{offset,
+                    std::min(compressed.block, compressed.numel - offset)},
       scale[b] / T{127});
   }
 }
 
 /// Like `decode`, for sub-byte quantization.
 template <int Bits, class T>
-void decode_few_bits(const compressed_vector& x, bool add, T weight,
+void decode_few_bits(const compressed_vector& compressed, bool add, T weight,
                      T* target) {
-  auto packed = x.values.data_ptr<uint8_t>();
-  auto scale = x.scales.data_ptr<T>();
-  for (int64_t first = 0; first < x.numel; first += x.block, ++scale) {
+  auto packed = compressed.values.data_ptr<uint8_t>();
+  auto scale = compressed.scales.data_ptr<T>();
+  for (int64_t first = 0; first < compressed.numel;
+       first += compressed.block, ++scale) {
     auto out = target + first;
     auto in = packed + first * Bits / 8;
     auto unit = weight * (*scale / T{low_bit_max_level<Bits>});
-    fused::loop(std::min(x.block, x.numel - first), [=](int64_t i) {
-      out[i] = (add ? out[i] : T{0}) + unit * low_bit_value<Bits, T>(in, i);
-    });
+    fused::loop(
+      std::min(compressed.block, compressed.numel - first), [=](int64_t i) {
+        out[i] = (add ? out[i] : T{0}) + unit * low_bit_value<Bits, T>(in, i);
+      });
   }
 }
 
@@ -221,9 +232,9 @@ std::vector<element_range> ranges_of(const compressed_vector& x) {
 
 /// Calls `f(range, values)` for each transmitted range.
 template <class T, class F>
-void for_each_part(const compressed_vector& x, F f) {
-  with_values<T>(x, [&](auto value) {
-    for (const auto& range : ranges_of(x)) {
+void for_each_part(const compressed_vector& compressed, F f) {
+  with_values<T>(compressed, [&](auto value) {
+    for (const auto& range : ranges_of(compressed)) {
       f(range, value);
       value += range.numel;
     }
@@ -232,19 +243,20 @@ void for_each_part(const compressed_vector& x, F f) {
 
 /// target = weight * decompressed x, plus target if `add`.
 template <class T>
-void decode(const compressed_vector& x, bool add, T weight, T* target) {
-  if (x.kind == compression_kind::none) {
-    with_values<T>(x, [&](auto value) {
-      fused::loop(x.numel, [=](int64_t i) {
+void decode(const compressed_vector& compressed, bool add, T weight,
+            T* target) {
+  if (compressed.kind == compression_kind::none) {
+    with_values<T>(compressed, [&](auto value) {
+      fused::loop(compressed.numel, [=](int64_t i) {
         target[i]
           = (add ? target[i] : T{0}) + weight * static_cast<T>(value[i]);
       });
     });
     return;
   }
-  if (x.kind == compression_kind::quantize8) {
-    auto level = x.values.data_ptr<uint8_t>();
-    for_each_scale<T>(x, [=](element_range block, T step) {
+  if (compressed.kind == compression_kind::quantize8) {
+    auto level = compressed.values.data_ptr<uint8_t>();
+    for_each_scale<T>(compressed, [=](element_range block, T step) {
       auto out = target + block.offset;
       auto in = level + block.offset;
       auto unit = weight * step;
@@ -257,16 +269,16 @@ void decode(const compressed_vector& x, bool add, T weight, T* target) {
     });
     return;
   }
-  if (x.kind == compression_kind::quantize4)
-    return decode_few_bits<4>(x, add, weight, target);
-  if (x.kind == compression_kind::sign)
-    return decode_few_bits<1>(x, add, weight, target);
+  if (compressed.kind == compression_kind::quantize4)
+    return decode_few_bits<4>(compressed, add, weight, target);
+  if (compressed.kind == compression_kind::sign)
+    return decode_few_bits<1>(compressed, add, weight, target);
   if (!add)
-    std::fill_n(target, x.numel, T{0});
-  if (x.kind == compression_kind::low_rank)
-    return add_products(x, weight, target);
-  if (x.kind == compression_kind::parts) {
-    for_each_part<T>(x, [=](element_range range, auto value) {
+    std::fill_n(target, compressed.numel, T{0});
+  if (compressed.kind == compression_kind::low_rank)
+    return add_products(compressed, weight, target);
+  if (compressed.kind == compression_kind::parts) {
+    for_each_part<T>(compressed, [=](element_range range, auto value) {
       auto out = target + range.offset;
       fused::loop(range.numel, [=](int64_t i) {
         out[i] += weight * static_cast<T>(value[i]);
@@ -274,26 +286,26 @@ void decode(const compressed_vector& x, bool add, T weight, T* target) {
     });
     return;
   }
-  with_values<T>(x, [&](auto value) {
-    for (auto i : indices_of(x))
+  with_values<T>(compressed, [&](auto value) {
+    for (auto i : indices_of(compressed))
       target[i] += weight * static_cast<T>(*value++);
   });
 }
 
-void decode(const compressed_vector& x, bool add, double weight,
+void decode(const compressed_vector& compressed, bool add, double weight,
             const at::Tensor& target) {
   flat_view view{target};
-  check(x, view.numel(), target.scalar_type());
-  if (x.numel == 0)
+  check(compressed, view.numel(), target.scalar_type());
+  if (compressed.numel == 0)
     return;
   fused::mark_written(view);
   if (auto p = view.elements<float>())
-    return decode(x, add, static_cast<float>(weight), p);
+    return decode(compressed, add, static_cast<float>(weight), p);
   if (auto p = view.elements<double>())
-    return decode(x, add, weight, p);
+    return decode(compressed, add, weight, p);
   // Device memory is not directly addressable.
-  auto here = at::empty({x.numel}, target.options().device(at::kCPU));
-  decode(x, false, weight, here);
+  auto here = at::empty({compressed.numel}, target.options().device(at::kCPU));
+  decode(compressed, false, weight, here);
   if (add)
     target.add_(here.to(target.device()));
   else
@@ -302,41 +314,43 @@ void decode(const compressed_vector& x, bool add, double weight,
 
 } // namespace
 
-void check(const compressed_vector& x, int64_t numel, at::ScalarType type) {
+void check(const compressed_vector& compressed, int64_t numel,
+           at::ScalarType type) {
   check_type(type);
-  if (x.numel != numel)
-    refuse(x, fmt::format("expected {} elements", numel));
-  switch (x.kind) {
+  if (compressed.numel != numel)
+    refuse(compressed, fmt::format("expected {} elements", numel));
+  switch (compressed.kind) {
     case compression_kind::none:
-      check_elements(x, type);
-      check_length(x, "values", x.values, numel);
+      check_elements(compressed, type);
+      check_length(compressed, "values", compressed.values, numel);
       return;
     case compression_kind::top_k:
-      check_selection(x, type);
-      check_part(x, "indices", x.indices, at::kByte);
-      check_packed_indices(x.indices, x.values.numel(), numel);
+      check_selection(compressed, type);
+      check_part(compressed, "indices", compressed.indices, at::kByte);
+      check_packed_indices(compressed.indices, compressed.values.numel(),
+                           numel);
       return;
     case compression_kind::random_k:
-      check_selection(x, type);
+      check_selection(compressed, type);
       return;
     case compression_kind::quantize8:
-      check_levels(x, 8, type);
+      check_levels(compressed, 8, type);
       return;
     case compression_kind::quantize4:
-      check_levels(x, 4, type);
+      check_levels(compressed, 4, type);
       return;
     case compression_kind::sign:
-      check_levels(x, 1, type);
+      check_levels(compressed, 1, type);
       return;
     case compression_kind::low_rank:
-      check_matrices(x, type);
+      check_matrices(compressed, type);
       return;
     case compression_kind::parts:
-      check_parts(x, type);
+      check_parts(compressed, type);
       return;
   }
-  refuse(
-    x, fmt::format("unknown compression kind ({})", static_cast<int>(x.kind)));
+  refuse(compressed, fmt::format("unknown compression kind ({})",
+                                 static_cast<int>(compressed.kind)));
 }
 
 std::vector<int32_t> indices_of(const compressed_vector& x) {
@@ -349,14 +363,16 @@ void decompress(const compressed_vector& x, const at::Tensor& target) {
   decode(x, false, 1, target);
 }
 
-void place_decompressed(const compressed_vector& x, const at::Tensor& target) {
+void place_decompressed(const compressed_vector& compressed,
+                        const at::Tensor& target) {
   flat_view view{target};
-  check(x, view.numel(), target.scalar_type());
-  if (x.kind != compression_kind::parts && x.kind != compression_kind::none)
-    refuse(x, "this kind cannot overwrite elements in place");
+  check(compressed, view.numel(), target.scalar_type());
+  if (compressed.kind != compression_kind::parts
+      && compressed.kind != compression_kind::none)
+    refuse(compressed, "this kind cannot overwrite elements in place");
   fused::mark_written(view);
   auto place = [&]<class T>(T* out) {
-    for_each_part<T>(x, [=](element_range range, auto value) {
+    for_each_part<T>(compressed, [=](element_range range, auto value) {
       auto to = out + range.offset;
       fused::loop(range.numel,
                   [=](int64_t i) { to[i] = static_cast<T>(value[i]); });
@@ -367,9 +383,9 @@ void place_decompressed(const compressed_vector& x, const at::Tensor& target) {
   if (auto p = view.elements<double>())
     return place(p);
   int64_t first = 0;
-  for (const auto& range : ranges_of(x)) {
+  for (const auto& range : ranges_of(compressed)) {
     target.narrow(0, range.offset, range.numel)
-      .copy_(x.values.narrow(0, first, range.numel));
+      .copy_(compressed.values.narrow(0, first, range.numel));
     first += range.numel;
   }
 }

@@ -66,14 +66,16 @@ void check_vector(const at::Tensor& x);
 at::Tensor host_vector(const at::Tensor& x);
 
 /// Total size of the tensors and, if used, the seed.
-size_t size_bytes(const compressed_vector& x);
+size_t size_bytes(const compressed_vector& compressed);
 
-/// Validates the kind, dtypes, lengths, indices and scales of `x`, in time
-/// linear in the indices and scales. Data from another process must pass this
-/// check before use.
-/// @throws error unless `x` encodes `numel` elements of `type` (float or
+/// Validates the kind, dtypes, lengths, indices and scales of `compressed`, in
+/// time linear in the indices and scales. Data from another process must pass
+/// this check before use.
+/// @throws error unless `compressed` encodes `numel` elements of `type` (float
+/// or
 ///   double)
-void check(const compressed_vector& x, int64_t numel, at::ScalarType type);
+void check(const compressed_vector& compressed, int64_t numel,
+           at::ScalarType type);
 
 /// Returns the indices of the transmitted elements in ascending order.
 /// @pre `x` is valid and of kind `top_k` or `random_k`
@@ -87,7 +89,8 @@ void decompress(const compressed_vector& x, const at::Tensor& target);
 /// Overwrites only the transmitted elements of `target`.
 /// @throws error like `decompress`, or if the kind is neither `none` nor
 ///   `parts`
-void place_decompressed(const compressed_vector& x, const at::Tensor& target);
+void place_decompressed(const compressed_vector& compressed,
+                        const at::Tensor& target);
 
 /// Adds `factor` times the decompressed `x` to `target`, touching only the
 /// transmitted elements.

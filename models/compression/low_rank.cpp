@@ -14,8 +14,8 @@ namespace caps {
 
 at::Tensor pack_shapes(std::span<const matrix_factors> matrices) {
   std::vector<uint8_t> bytes;
-  for (const auto& x : matrices)
-    for (auto number : {x.rows, x.columns, x.rank})
+  for (const auto& matrix : matrices)
+    for (auto number : {matrix.rows, matrix.columns, matrix.rank})
       write_leb128(static_cast<uint64_t>(number),
                    [&](uint8_t group) { bytes.push_back(group); });
   return byte_tensor(bytes);
@@ -45,9 +45,9 @@ std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
 }
 
 template <class T>
-void add_products(const compressed_vector& x, T weight, T* target) {
-  auto value = static_cast<const T*>(x.values.data_ptr<T>());
-  for (const auto& y : unpack_shapes(x.indices, x.numel)) {
+void add_products(const compressed_vector& compressed, T weight, T* target) {
+  auto value = static_cast<const T*>(compressed.values.data_ptr<T>());
+  for (const auto& y : unpack_shapes(compressed.indices, compressed.numel)) {
     if (y.rank == 0)
       fused::loop(y.numel(),
                   [=](int64_t i) { target[i] += weight * value[i]; });

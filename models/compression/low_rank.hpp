@@ -35,10 +35,10 @@ at::Tensor pack_shapes(std::span<const matrix_factors> matrices);
 std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
                                           int64_t numel);
 
-/// Adds `weight` times the decompressed `x` to `target`.
-/// @pre `x` is valid, of kind `low_rank`, and has values of type `T`
+/// Adds `weight` times the decompressed `compressed` to `target`.
+/// @pre `compressed` is valid, of kind `low_rank`, and has values of type `T`
 template <class T>
-void add_products(const compressed_vector& x, T weight, T* target);
+void add_products(const compressed_vector& compressed, T weight, T* target);
 
 extern template void add_products(const compressed_vector&, float, float*);
 extern template void add_products(const compressed_vector&, double, double*);

@@ -27,17 +27,17 @@ struct powersgd_segments {
 powersgd_segments segments_of(const parameter_layout& layout, int64_t rank) {
   std::vector<matrix_factors> result;
   std::vector<std::string> names;
-  for (const auto& x : layout.entries()) {
-    auto [count, rows, columns] = x.matrices();
+  for (const auto& entry : layout.entries()) {
+    auto [count, rows, columns] = entry.matrices();
     matrix_factors thin{rows, columns, std::min({rank, rows, columns})};
-    if (is_weight(x.role) && thin.factors_numel() < thin.numel())
+    if (is_weight(entry.role) && thin.factors_numel() < thin.numel())
       result.insert(result.end(), static_cast<size_t>(count), thin);
     else if (!result.empty() && result.back().rank == 0)
-      result.back().columns += x.numel;
+      result.back().columns += entry.numel;
     else
-      result.push_back({1, x.numel, 0});
+      result.push_back({1, entry.numel, 0});
     for (size_t i = 0; names.size() < result.size(); ++i)
-      names.push_back(x.name + ' ' + std::to_string(i));
+      names.push_back(entry.name + ' ' + std::to_string(i));
   }
   return {std::move(result), std::move(names)};
 }
@@ -84,10 +84,11 @@ public:
   /// more than their share of the squared norm: about twice as much for noise.
   double retained_fraction() const override {
     double result = 1;
-    for (const auto& x : matrices_)
-      if (x.rank > 0) {
-        auto share = static_cast<double>(x.rank)
-                     / static_cast<double>(std::min(x.rows, x.columns));
+    for (const auto& matrix : matrices_)
+      if (matrix.rank > 0) {
+        auto share
+          = static_cast<double>(matrix.rank)
+            / static_cast<double>(std::min(matrix.rows, matrix.columns));
         result = std::min({result, 2 * share, (1 + share) / 2});
       }
     return result;

@@ -19,14 +19,14 @@ constexpr size_t replica_reorder_window = 8;
 
 replica::replica(const at::Tensor& start) : whole_(at::clone(start)) {}
 
-void replica::apply(int64_t step, const compressed_vector& x) {
-  apply_to_replica(x, whole_);
-  if (x.kind != compression_kind::parts)
+void replica::apply(int64_t step, const compressed_vector& compressed) {
+  apply_to_replica(compressed, whole_);
+  if (compressed.kind != compression_kind::parts)
     return; // deltas commute
   for (const auto& [newer, parts] : recent_)
     if (newer > step)
       apply_to_replica(parts, whole_);
-  recent_.emplace_back(step, x);
+  recent_.emplace_back(step, compressed);
   std::ranges::stable_sort(recent_, {}, [](const auto& y) { return y.first; });
   if (recent_.size() > replica_reorder_window)
     recent_.pop_front();

@@ -28,7 +28,7 @@ public:
   /// Applies the update sent at `step`. A `compression_kind::parts` update
   /// overwrites elements; other kinds are added as deltas. An update delayed by
   /// up to eight messages does not overwrite newer values.
-  void apply(int64_t step, const compressed_vector& x);
+  void apply(int64_t step, const compressed_vector& compressed);
 
   void visit_state(state_visitor& visitor);
 

@@ -64,13 +64,13 @@ compressor_choice::compressor_choice()
   : factory_(built_in_stream_compressors().at(name_).factory()) {}
 
 void compressor_choice::describe(option_visitor& visitor) {
-  auto known = built_in_stream_compressors();
-  auto names = known.names();
+  auto factories = built_in_stream_compressors();
+  auto names = factories.names();
   auto before = name_;
   visitor.choice("compressor", name_, {names.begin(), names.end()},
                  "message compressor; see `caps_runtime list compressors`");
   if (name_ != before)
-    factory_ = known.at(name_).factory();
+    factory_ = factories.at(name_).factory();
   factory_->describe(visitor);
 }
 

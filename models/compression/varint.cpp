@@ -17,15 +17,16 @@ constexpr int groups_max = 9;
 
 } // namespace
 
-varint_reader::varint_reader(const at::Tensor& bytes, std::string_view what)
-  : byte_(bytes.data_ptr<uint8_t>()), end_(byte_ + bytes.numel()), what_(what) {
-}
+varint_reader::varint_reader(const at::Tensor& bytes,
+                             std::string_view description)
+  : byte_(bytes.data_ptr<uint8_t>()), end_(byte_ + bytes.numel()),
+    subject_(description) {}
 
 int64_t varint_reader::next() {
   auto result = read_leb128(byte_, end_, groups_max);
   if (!result)
     throw error(
-      fmt::format("truncated or overlong varint in the packed {}", what_));
+      fmt::format("truncated or overlong varint in the packed {}", subject_));
   return static_cast<int64_t>(*result);
 }
 

@@ -42,8 +42,8 @@ inline std::optional<uint64_t> read_leb128(const uint8_t*& byte,
 /// Reads consecutive varints from a Byte tensor, which must outlive the reader.
 class varint_reader {
 public:
-  /// @param what name of the data in error messages, such as "ranges"
-  varint_reader(const at::Tensor& bytes, std::string_view what);
+  /// @param description name of the data in error messages, such as "ranges"
+  varint_reader(const at::Tensor& bytes, std::string_view description);
 
   bool at_end() const noexcept { return byte_ == end_; }
 
@@ -54,7 +54,7 @@ public:
 private:
   const uint8_t* byte_;
   const uint8_t* end_;
-  std::string_view what_;
+  std::string_view subject_;
 };
 
 /// Copies `bytes` into a 1-D Byte tensor.

@@ -67,7 +67,7 @@ public:
                     "integer labels are regression targets; floating-point "
                     "labels are by default, unless classes is set");
     if (regression_)
-      visitor.contradicts("classes", "regression has no classes");
+      visitor.mark_conflicting("classes", "regression has no classes");
     visitor.choice(
       "channels", channels_, {"auto", "first", "last"},
       "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 "
@@ -130,14 +130,14 @@ private:
     return result;
   }
 
-  bool has_channels_last(const file_array& x) const {
+  bool has_channels_last(const file_array& array) const {
     if (channels_ == "auto")
-      return x.shape.size() == 4 && x.shape[3] <= channels_max
-             && x.shape[1] > channels_max;
-    if (x.shape.size() != 4)
+      return array.shape.size() == 4 && array.shape[3] <= channels_max
+             && array.shape[1] > channels_max;
+    if (array.shape.size() != 4)
       throw input_error(fmt::format("data.channels: applies to arrays with 4 "
                                     "dimensions, but {} has the shape {}",
-                                    x.origin, shape_text(x.shape)));
+                                    array.origin, shape_text(array.shape)));
     return channels_ == "last";
   }
 

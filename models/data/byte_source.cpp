@@ -59,27 +59,28 @@ byte_source::byte_source(std::string path)
 
 byte_source::~byte_source() = default;
 
-void byte_source::expect(int64_t count, std::string_view what) const {
+void byte_source::expect(int64_t count, std::string_view description) const {
   auto left = file_size_ - file_offset_ + static_cast<int64_t>(input_.size());
   if (inflater_ == nullptr && count > left)
     throw data_error(fmt::format("'{}' is truncated: {} of {} bytes should "
                                  "follow byte {}, but the file ends at byte {}",
-                                 path_, what, count, position_, file_size_));
+                                 path_, description, count, position_,
+                                 file_size_));
   if (inflater_ != nullptr && count / inflate_ratio_max > file_size_)
     throw data_error(
       fmt::format("'{}' is truncated or its header is corrupt: {} of {} bytes "
                   "cannot come from {} compressed bytes",
-                  path_, what, count, file_size_));
+                  path_, description, count, file_size_));
 }
 
-void byte_source::read(std::span<uint8_t> out, std::string_view what) {
+void byte_source::read(std::span<uint8_t> out, std::string_view description) {
   size_t done = 0;
   while (done < out.size()) {
     auto count = read_some(out.subspan(done));
     if (count == 0)
       throw data_error(fmt::format("'{}' is truncated: {} needs {} bytes at "
                                    "offset {}, but the data ends at byte {}",
-                                   path_, what, out.size(), position_,
+                                   path_, description, out.size(), position_,
                                    position_ + static_cast<int64_t>(done)));
     done += count;
   }
@@ -110,7 +111,7 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
   auto& stream = inflater_->stream;
   auto offset
     = [this] { return file_offset_ - static_cast<int64_t>(input_.size()); };
-  auto wanted = static_cast<uInt>(
+  auto requested = static_cast<uInt>(
     std::min<size_t>(out.size(), std::numeric_limits<uInt>::max()));
   for (;;) {
     auto has_input = !input_.empty() || refill();
@@ -131,7 +132,7 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
     stream.next_in = const_cast<Bytef*>(input_.data()); // zlib only reads
     stream.avail_in = static_cast<uInt>(input_.size());
     stream.next_out = out.data();
-    stream.avail_out = wanted;
+    stream.avail_out = requested;
     auto status = inflate(&stream, Z_NO_FLUSH);
     input_ = input_.last(stream.avail_in);
     if (status == Z_STREAM_END)
@@ -140,8 +141,8 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
       throw data_error(fmt::format(
         "'{}' is corrupt: zlib reports \"{}\" at byte {} of the file", path_,
         stream.msg != nullptr ? stream.msg : "error", offset()));
-    if (stream.avail_out < wanted)
-      return wanted - stream.avail_out;
+    if (stream.avail_out < requested)
+      return requested - stream.avail_out;
   }
 }
 

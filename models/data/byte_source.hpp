@@ -35,13 +35,13 @@ public:
   /// CRC-32 of the decoded bytes read so far.
   uint32_t checksum() const noexcept { return checksum_; }
 
-  /// Throws if the file is too small for `count` more decoded bytes of `what`.
-  /// Call this before allocating a size read from a header. Assumes the maximum
-  /// compression ratio for gzip.
-  void expect(int64_t count, std::string_view what) const;
+  /// Throws if the file is too small for `count` more decoded bytes of
+  /// `description`. Call this before allocating a size read from a header.
+  /// Assumes the maximum compression ratio for gzip.
+  void expect(int64_t count, std::string_view description) const;
 
-  /// Fills `out`; throws if the data of `what` ends early.
-  void read(std::span<uint8_t> out, std::string_view what);
+  /// Fills `out`; throws if the data of `description` ends early.
+  void read(std::span<uint8_t> out, std::string_view description);
 
   /// Throws if there is trailing data or the gzip checksum is wrong.
   void expect_end();

@@ -56,14 +56,14 @@ token_sequence encode_characters(const std::string& path,
   for (uint32_t i = 0; i < vocabulary.size(); ++i)
     id_of.emplace(vocabulary[i], i);
   std::vector<uint32_t> ids;
-  for_each_character(path, [&](std::string_view x, int64_t line) {
-    auto id = id_of.find(x);
+  for_each_character(path, [&](std::string_view text, int64_t line) {
+    auto id = id_of.find(text);
     if (id == id_of.end())
       throw data_error(
         fmt::format("{}:{}: the character {:?} is not in the "
                     "vocabulary of the saved weights; remove it, or train a "
                     "model with data.format = \"bytes\"",
-                    path, line, x));
+                    path, line, text));
     ids.push_back(id->second);
   });
   return {std::move(ids), path};

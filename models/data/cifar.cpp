@@ -26,7 +26,7 @@ struct label_kind {
 };
 
 struct cifar_layout {
-  dataset_search wanted;
+  dataset_search search;
   /// The bytes before the pixels, in order.
   std::vector<label_kind> labels;
   std::vector<std::string> class_names;
@@ -50,7 +50,7 @@ int64_t count_records(const byte_source& source, const cifar_layout& layout) {
     throw data_error(fmt::format(
       "'{}' is truncated or not a {} file: its size, {} bytes, is not a "
       "positive multiple of {}; record {} ends early at byte {}",
-      source.path(), layout.wanted.dataset, size, record, size / record, size));
+      source.path(), layout.search.dataset, size, record, size / record, size));
   return size / record;
 }
 
@@ -87,7 +87,7 @@ image_set load(const data_directory& folder, const cifar_layout& layout,
       throw data_error(fmt::format(
         "'{}' has {} images, but the official {} file has {}; set data.path to "
         "its directory to use it anyway",
-        source.path(), count, layout.wanted.dataset, published_records));
+        source.path(), count, layout.search.dataset, published_records));
     // The other files are most likely of the same size.
     auto expected = static_cast<size_t>(result.size() + files_left * count);
     result.labels.reserve(expected);
@@ -100,7 +100,7 @@ image_set load(const data_directory& folder, const cifar_layout& layout,
 
 dataset_pair load(const data_source& source, const cifar_layout& layout,
                   size_t label) {
-  auto folder = find_data(source, layout.wanted);
+  auto folder = find_data(source, layout.search);
   auto train
     = load(folder, layout, layout.train_files, layout.train_records, label);
   auto test
@@ -113,7 +113,7 @@ class cifar10_factory : public dataset_factory {
 public:
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
-    layout.wanted = {"CIFAR-10",
+    layout.search = {"CIFAR-10",
                      "cifar10",
                      {"cifar-10-batches-bin"},
                      {"data_batch_1.bin"},
@@ -139,7 +139,7 @@ public:
 
   dataset_pair make(const data_source& source) const override {
     cifar_layout layout;
-    layout.wanted
+    layout.search
       = {"CIFAR-100", "cifar100", {"cifar-100-binary"}, {"train.bin"}, ""};
     layout.labels = {{"coarse", 20}, {"fine", 100}};
     layout.train_files = {"train.bin"};

@@ -19,11 +19,11 @@ using label_set = std::set<std::string>;
 /// Labels that imply more classes are regression targets or identifiers.
 constexpr int64_t classes_max = 1'000'000;
 
-label_set labels_at(const labeled_samples& x,
+label_set labels_at(const labeled_samples& samples,
                     const std::vector<int64_t>& rows) {
   label_set result;
   for (auto row : rows)
-    result.insert(x.labels[static_cast<size_t>(row)]);
+    result.insert(samples.labels[static_cast<size_t>(row)]);
   return result;
 }
 
@@ -33,12 +33,12 @@ std::vector<std::string> only_in_first(const label_set& a, const label_set& b) {
   return result;
 }
 
-void check_label_range(const labeled_samples& x, int64_t count) {
-  for (size_t i = 0; i < x.labels.size(); ++i)
-    if (auto label = std::stoll(x.labels[i]); label < 0 || label >= count)
+void check_label_range(const labeled_samples& samples, int64_t count) {
+  for (size_t i = 0; i < samples.labels.size(); ++i)
+    if (auto label = std::stoll(samples.labels[i]); label < 0 || label >= count)
       throw data_error(
         fmt::format("{}: sample {} has label {}, expected 0 to {}",
-                    x.samples->numbers().origin, i, label, count - 1));
+                    samples.samples->numbers().origin, i, label, count - 1));
 }
 
 std::vector<std::string> order_classes(const raw_data& data,

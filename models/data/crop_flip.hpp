@@ -15,16 +15,16 @@ struct crop_flip {
 };
 
 /// Samples a random crop offset and flip.
-inline crop_flip draw(const augmentation& change, random_stream& stream) {
+inline crop_flip draw(const augmentation& augmentation, random_stream& stream) {
   crop_flip result;
-  if (change.crop_padding > 0) {
-    auto places = static_cast<uint64_t>(2 * change.crop_padding + 1);
+  if (augmentation.crop_padding > 0) {
+    auto places = static_cast<uint64_t>(2 * augmentation.crop_padding + 1);
     result.down
-      = static_cast<int64_t>(stream.below(places)) - change.crop_padding;
+      = static_cast<int64_t>(stream.below(places)) - augmentation.crop_padding;
     result.right
-      = static_cast<int64_t>(stream.below(places)) - change.crop_padding;
+      = static_cast<int64_t>(stream.below(places)) - augmentation.crop_padding;
   }
-  if (change.flip)
+  if (augmentation.flip)
     result.mirrored = stream.below(2) == 1;
   return result;
 }
@@ -34,21 +34,21 @@ inline crop_flip draw(const augmentation& change, random_stream& stream) {
 /// @param value returns the input pixel at a row-major index
 template <class Real, class Value>
 void apply_crop_flip(Real* out, int64_t height, int64_t width, Real black,
-                     const crop_flip& where, const Value& value) {
-  auto first = std::clamp<int64_t>(-where.right, 0, width);
-  auto last = std::clamp<int64_t>(width - where.right, first, width);
+                     const crop_flip& crop, const Value& value) {
+  auto first = std::clamp<int64_t>(-crop.right, 0, width);
+  auto last = std::clamp<int64_t>(width - crop.right, first, width);
   for (int64_t y = 0; y < height; ++y, out += width) {
-    auto from = y + where.down;
+    auto from = y + crop.down;
     if (from < 0 || from >= height) {
       std::fill_n(out, width, black);
       continue;
     }
-    auto row = from * width + where.right;
+    auto row = from * width + crop.right;
     std::fill(out, out + first, black);
     for (auto x = first; x < last; ++x)
       out[x] = value(row + x);
     std::fill(out + last, out + width, black);
-    if (where.mirrored)
+    if (crop.mirrored)
       std::reverse(out, out + width);
   }
 }

@@ -21,7 +21,7 @@ public:
     table_.describe(visitor);
     options_.describe(visitor);
     if (table_.regression)
-      visitor.contradicts("classes", "regression has no classes");
+      visitor.mark_conflicting("classes", "regression has no classes");
   }
 
   dataset_pair make(const data_source& source) const override {

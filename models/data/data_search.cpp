@@ -12,11 +12,11 @@ namespace caps {
 namespace {
 
 std::vector<data_directory> places(const data_source& source,
-                                   const dataset_search& wanted) {
+                                   const dataset_search& search) {
   std::vector<data_directory> result;
   auto add = [&](const std::filesystem::path& base, bool chosen) {
-    result.push_back({(base / wanted.name).string(), chosen});
-    for (const auto& subfolder : wanted.subdirectories)
+    result.push_back({(base / search.name).string(), chosen});
+    for (const auto& subfolder : search.subdirectories)
       result.push_back({(base / subfolder).string(), chosen});
     result.push_back({base.string(), chosen});
   };
@@ -25,27 +25,27 @@ std::vector<data_directory> places(const data_source& source,
     return result;
   }
   add(data_folder(), false);
-  if (!wanted.system_directory.empty())
-    result.push_back({wanted.system_directory, false});
+  if (!search.system_directory.empty())
+    result.push_back({search.system_directory, false});
   return result;
 }
 
 } // namespace
 
 data_directory find_data(const data_source& source,
-                         const dataset_search& wanted) {
-  auto candidates = places(source, wanted);
+                         const dataset_search& search) {
+  auto candidates = places(source, search);
   for (const auto& place : candidates)
-    if (find_file(place.path, wanted.probe))
+    if (find_file(place.path, search.probe))
       return place;
   std::vector<std::string> searched;
   for (const auto& place : candidates)
     searched.push_back(place.path);
   throw data_error(fmt::format(
     "no {} data: {} not found in {}; {}run 'caps_runtime download {}'; {}",
-    wanted.dataset, wanted.probe.front(), join(searched),
+    search.dataset, search.probe.front(), join(searched),
     source.path.empty() ? "" : "correct data.path, or remove it and ",
-    wanted.name, offline_instructions(wanted.name)));
+    search.name, offline_instructions(search.name)));
 }
 
 std::optional<std::string> find_file(const std::string& folder,

@@ -34,7 +34,7 @@ struct data_directory {
 /// `data_folder()`, then in the system directory.
 /// @throws data_error with the searched directories and how to get the data
 data_directory find_data(const data_source& source,
-                         const dataset_search& wanted);
+                         const dataset_search& search);
 
 /// The first of `names` that is a file in `folder`.
 std::optional<std::string> find_file(const std::string& folder,

@@ -14,19 +14,20 @@ namespace caps {
 dataset::dataset() : copies_(std::make_shared<device_copies>()) {}
 
 batch dataset::gather_on(c10::Device device, std::span<const int64_t> indices,
-                         at::ScalarType dtype, const augmentation& change,
+                         at::ScalarType dtype, const augmentation& augmentation,
                          random_stream* stream) const {
   if (device.is_cpu())
-    return gather(indices, dtype, change, stream);
+    return gather(indices, dtype, augmentation, stream);
   auto copy = is_decoded() ? copies_->find(*this, dtype, device) : nullptr;
   // Leave invalid augmentation to the host path, which reports the error.
   if (copy != nullptr
-      && (!change.enabled() || (stream != nullptr && copy->has_images()))) {
+      && (!augmentation.enabled()
+          || (stream != nullptr && copy->has_images()))) {
     for (auto i : indices)
       check_sample(i);
-    return copy->gather(indices, change, stream);
+    return copy->gather(indices, augmentation, stream);
   }
-  auto here = gather(indices, dtype, change, stream);
+  auto here = gather(indices, dtype, augmentation, stream);
   return {here.input.to(device), here.target.to(device)};
 }
 

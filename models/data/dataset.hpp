@@ -72,8 +72,8 @@ public:
   /// batch of type `dtype` in host memory. `stream` feeds the augmentation
   /// and may be null when that is not enabled.
   virtual batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-                       const augmentation& change, random_stream* stream) const
-    = 0;
+                       const augmentation& transform,
+                       random_stream* stream) const = 0;
 
   /// Gathers without augmentation.
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype) const {
@@ -83,7 +83,7 @@ public:
   /// Gathers a batch on `device`. The first call for a non-CPU device caches
   /// the whole dataset there, if it is decoded and small enough.
   batch gather_on(c10::Device device, std::span<const int64_t> indices,
-                  at::ScalarType dtype, const augmentation& change = {},
+                  at::ScalarType dtype, const augmentation& augmentation = {},
                   random_stream* stream = nullptr) const;
 
   /// Normalized value of a black padding pixel per channel; empty for non-image

@@ -31,38 +31,38 @@ int64_t device_samples::bytes(const dataset& samples, at::ScalarType type) {
 }
 
 batch device_samples::gather(std::span<const int64_t> indices,
-                             const augmentation& change,
+                             const augmentation& augmentation,
                              random_stream* stream) const {
   auto device = all_.input.device();
   auto chosen
     = at::tensor(at::IntArrayRef{indices.data(), indices.size()}).to(device);
   batch result{all_.input.index_select(0, chosen),
                all_.target.index_select(0, chosen)};
-  if (!change.enabled())
+  if (!augmentation.enabled())
     return result;
-  std::vector<int64_t> places;
+  std::vector<int64_t> positions;
   for (size_t i = 0; i < indices.size(); ++i) {
-    auto place = draw(change, *stream);
-    places.insert(places.end(),
-                  {place.down, place.right, place.mirrored ? 1 : 0});
+    auto place = draw(augmentation, *stream);
+    positions.insert(positions.end(),
+                     {place.down, place.right, place.mirrored ? 1 : 0});
   }
-  result.input
-    = crop_and_flip(result.input, at::tensor(places).view({-1, 3}).to(device));
+  result.input = crop_and_flip(result.input,
+                               at::tensor(positions).view({-1, 3}).to(device));
   return result;
 }
 
 at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
-                                         const at::Tensor& places) const {
+                                         const at::Tensor& positions) const {
   auto count = images.size(0);
   auto channels = images.size(1);
   auto height = images.size(2);
   auto width = images.size(3);
-  auto whole = places.options();
+  auto whole = positions.options();
   // Source row and column of each output pixel.
-  auto row = at::arange(height, whole) + places.narrow(1, 0, 1);
+  auto row = at::arange(height, whole) + positions.narrow(1, 0, 1);
   auto column = at::arange(width, whole).expand({count, width});
-  column = at::where(places.narrow(1, 2, 1) == 1, width - 1 - column, column)
-           + places.narrow(1, 1, 1);
+  column = at::where(positions.narrow(1, 2, 1) == 1, width - 1 - column, column)
+           + positions.narrow(1, 1, 1);
   auto is_inside = ((row >= 0) & (row < height)).unsqueeze(2)
                    & ((column >= 0) & (column < width)).unsqueeze(1);
   auto pixel = row.clamp(0, height - 1).unsqueeze(2) * width

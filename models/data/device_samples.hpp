@@ -31,14 +31,14 @@ public:
 
   /// Like `dataset::gather`.
   /// @pre the indices are valid, and augmentation is enabled only for images
-  batch gather(std::span<const int64_t> indices, const augmentation& change,
+  batch gather(std::span<const int64_t> indices, const augmentation& transform,
                random_stream* stream) const;
 
 private:
   /// Shifts and flips each image.
-  /// @param places shape [n, 3]: row offset, column offset, flip
+  /// @param positions shape [n, 3]: row offset, column offset, flip
   at::Tensor crop_and_flip(const at::Tensor& images,
-                           const at::Tensor& places) const;
+                           const at::Tensor& positions) const;
 
   batch all_;
   /// Padding value of shape [channels, 1]; undefined for non-image data.

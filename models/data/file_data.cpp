@@ -56,10 +56,10 @@ void check_sizes(const labeled_samples& x) {
                                  numbers.origin, numbers.size(), x.size()));
 }
 
-split_rows split_each_client(const labeled_samples& x, double test_fraction,
-                             random_stream& stream) {
+split_rows split_each_client(const labeled_samples& samples,
+                             double test_fraction, random_stream& stream) {
   client_table clients;
-  auto client_of = clients.add(x.clients);
+  auto client_of = clients.add(samples.clients);
   auto train = group_by_client(client_of, clients.ids.size());
   auto test = hold_out_per_client(train, test_fraction, stream);
   auto merged = [](const shards& parts) {
@@ -77,12 +77,12 @@ split_rows split_each_client(const labeled_samples& x, double test_fraction,
 }
 
 /// Returns the client ids of `rows`; empty if the samples have none.
-std::vector<std::string> clients_of(const labeled_samples& x,
+std::vector<std::string> clients_of(const labeled_samples& samples,
                                     const std::vector<int64_t>& rows) {
   std::vector<std::string> result;
-  if (!x.clients.empty())
+  if (!samples.clients.empty())
     for (auto row : rows)
-      result.push_back(x.clients[static_cast<size_t>(row)]);
+      result.push_back(samples.clients[static_cast<size_t>(row)]);
   return result;
 }
 
@@ -117,11 +117,11 @@ std::vector<std::string> feature_names(const preprocessing& transform) {
   if (transform.columns.empty())
     return index_names(std::ssize(transform.statistics));
   std::vector<std::string> result;
-  for (const auto& x : transform.columns) {
-    if (x.categories.empty())
-      result.push_back(x.name);
-    for (const auto& category : x.categories)
-      result.push_back(fmt::format("{}={}", x.name, category));
+  for (const auto& column : transform.columns) {
+    if (column.categories.empty())
+      result.push_back(column.name);
+    for (const auto& category : column.categories)
+      result.push_back(fmt::format("{}={}", column.name, category));
   }
   return result;
 }

@@ -190,13 +190,14 @@ std::vector<double> file_dataset::black() const {
 }
 
 batch file_dataset::gather(std::span<const int64_t> indices,
-                           at::ScalarType dtype, const augmentation& change,
+                           at::ScalarType dtype,
+                           const augmentation& augmentation,
                            random_stream* stream) const {
-  if (change.enabled() && shape_.sample.size() != 3)
+  if (augmentation.enabled() && shape_.sample.size() != 3)
     throw input_error(
       fmt::format("crop and flip require images, but the samples have shape {}",
                   shape_text(shape_.sample)));
-  if (change.enabled() && stream == nullptr)
+  if (augmentation.enabled() && stream == nullptr)
     throw error("augmentation needs a random stream");
   for (auto i : indices)
     check_sample(i);
@@ -206,10 +207,10 @@ batch file_dataset::gather(std::span<const int64_t> indices,
   auto is_double = dtype == at::kDouble;
   batch result{at::empty(extents, is_double ? at::kDouble : at::kFloat), {}};
   if (is_double)
-    gather_into(result.input.data_ptr<double>(), indices, doubles_, change,
-                stream);
+    gather_into(result.input.data_ptr<double>(), indices, doubles_,
+                augmentation, stream);
   else
-    gather_into(result.input.data_ptr<float>(), indices, floats_, change,
+    gather_into(result.input.data_ptr<float>(), indices, floats_, augmentation,
                 stream);
   result.input = result.input.to(dtype); // nothing to do for float and double
   if (shape_.classes > 0) {
@@ -230,18 +231,18 @@ batch file_dataset::gather(std::span<const int64_t> indices,
 template <class Real>
 void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                const byte_tables<Real>& tables,
-                               const augmentation& change,
+                               const augmentation& augmentation,
                                random_stream* stream) const {
   channel_strides walk{*source_};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
   std::vector<std::byte> scratch;
   auto fill
-    = [&](int64_t c, Real black, const crop_flip& where, const auto& value) {
+    = [&](int64_t c, Real black, const crop_flip& crop, const auto& value) {
         auto first = walk.first(c);
         auto step = walk.step();
-        if (change.enabled())
-          apply_crop_flip(out, height, width, black, where, [&](int64_t pixel) {
+        if (augmentation.enabled())
+          apply_crop_flip(out, height, width, black, crop, [&](int64_t pixel) {
             return value(first + pixel * step);
           });
         else if (step == 1)
@@ -254,12 +255,13 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
       };
   for (auto i : indices) {
     auto begin = source_->read(rows_[static_cast<size_t>(i)], scratch);
-    auto where = change.enabled() ? draw(change, *stream) : crop_flip{};
+    auto crop
+      = augmentation.enabled() ? draw(augmentation, *stream) : crop_flip{};
     if (!tables.empty()) {
       auto bytes = reinterpret_cast<const uint8_t*>(begin);
       for (int64_t c = 0; c < walk.channels; ++c) {
         const auto& table = tables[static_cast<size_t>(c)];
-        fill(c, table[0], where, [&](int64_t k) { return table[bytes[k]]; });
+        fill(c, table[0], crop, [&](int64_t k) { return table[bytes[k]]; });
       }
       continue;
     }
@@ -269,7 +271,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
         auto normalized = [&](double x) {
           return static_cast<Real>((x - own.mean) / own.deviation);
         };
-        fill(c, normalized(0), where, [&](int64_t k) {
+        fill(c, normalized(0), crop, [&](int64_t k) {
           return normalized(
             static_cast<double>(element_at<decltype(type)>(begin, k)));
         });

@@ -39,7 +39,7 @@ public:
   std::span<const int64_t> labels() const override { return classes_; }
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& transform,
                random_stream* stream) const override;
 
   std::vector<double> black() const override;
@@ -53,7 +53,8 @@ public:
 private:
   template <class Real>
   void gather_into(Real* out, std::span<const int64_t> indices,
-                   const byte_tables<Real>& tables, const augmentation& change,
+                   const byte_tables<Real>& tables,
+                   const augmentation& augmentation,
                    random_stream* stream) const;
 
   std::shared_ptr<const sample_source> source_;

@@ -86,9 +86,10 @@ uint64_t image_dataset::digest() const {
 }
 
 batch image_dataset::gather(std::span<const int64_t> indices,
-                            at::ScalarType dtype, const augmentation& change,
+                            at::ScalarType dtype,
+                            const augmentation& augmentation,
                             random_stream* stream) const {
-  if (change.enabled() && stream == nullptr)
+  if (augmentation.enabled() && stream == nullptr)
     throw error("augmentation needs a random stream");
   auto count = static_cast<int64_t>(indices.size());
   batch result;
@@ -97,10 +98,10 @@ batch image_dataset::gather(std::span<const int64_t> indices,
                 dtype == at::kDouble ? at::kDouble : at::kFloat);
   result.target = at::empty({count}, at::kLong);
   if (dtype == at::kDouble)
-    gather_into(result.input.data_ptr<double>(), indices, doubles_, change,
-                stream);
+    gather_into(result.input.data_ptr<double>(), indices, doubles_,
+                augmentation, stream);
   else
-    gather_into(result.input.data_ptr<float>(), indices, floats_, change,
+    gather_into(result.input.data_ptr<float>(), indices, floats_, augmentation,
                 stream);
   result.input = result.input.to(dtype); // nothing to do for float and double
   auto target = result.target.data_ptr<int64_t>();
@@ -112,16 +113,17 @@ batch image_dataset::gather(std::span<const int64_t> indices,
 template <class Real>
 void image_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                 const byte_tables<Real>& values,
-                                const augmentation& change,
+                                const augmentation& augmentation,
                                 random_stream* stream) const {
   auto plane = images_.plane();
   for (auto i : indices) {
     check_sample(i);
     auto in = images_.pixels.data() + i * images_.channels * plane;
-    auto where = change.enabled() ? draw(change, *stream) : crop_flip{};
+    auto crop
+      = augmentation.enabled() ? draw(augmentation, *stream) : crop_flip{};
     for (const auto& table : values) {
-      if (change.enabled())
-        apply_crop_flip(out, images_.height, images_.width, table[0], where,
+      if (augmentation.enabled())
+        apply_crop_flip(out, images_.height, images_.width, table[0], crop,
                         [&](int64_t pixel) { return table[in[pixel]]; });
       else
         std::transform(in, in + plane, out,

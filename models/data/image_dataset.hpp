@@ -66,7 +66,7 @@ public:
   std::span<const int64_t> labels() const override { return images_.labels; }
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& transform,
                random_stream* stream) const override;
 
   std::vector<double> black() const override;
@@ -79,7 +79,8 @@ public:
 private:
   template <class Real>
   void gather_into(Real* out, std::span<const int64_t> indices,
-                   const byte_tables<Real>& values, const augmentation& change,
+                   const byte_tables<Real>& values,
+                   const augmentation& augmentation,
                    random_stream* stream) const;
 
   image_set images_;

@@ -86,10 +86,10 @@ private:
     auto entries = folder_entries(root_);
     auto lower = [](unsigned char c) { return std::tolower(c); };
     for (auto name : names)
-      for (const auto& x : entries)
-        if (std::ranges::equal(x.filename().string(), name, {}, lower)
-            && is_folder(x))
-          return x;
+      for (const auto& entry : entries)
+        if (std::ranges::equal(entry.filename().string(), name, {}, lower)
+            && is_folder(entry))
+          return entry;
     return {};
   }
 
@@ -130,14 +130,14 @@ private:
     if (!visited_.insert(fs::canonical(folder)).second)
       throw data_error(fmt::format(
         "{}: a symbolic link leads to this folder twice", folder.string()));
-    for (const auto& x : folder_entries(folder)) {
-      if (is_folder(x)) {
-        note(nested_, x);
-        collect(x, files);
-      } else if (has_image_extension(x) && !is_hidden(x)) {
-        files.push_back(x.string());
+    for (const auto& entry : folder_entries(folder)) {
+      if (is_folder(entry)) {
+        note(nested_, entry);
+        collect(entry, files);
+      } else if (has_image_extension(entry) && !is_hidden(entry)) {
+        files.push_back(entry.string());
       } else {
-        note(skipped_, x);
+        note(skipped_, entry);
       }
     }
   }

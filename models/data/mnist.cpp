@@ -38,9 +38,9 @@ std::vector<std::string> names_of(const part& x) {
 
 class mnist_factory : public dataset_factory {
 public:
-  mnist_factory(dataset_search wanted, bool fashion)
-    : wanted_(std::move(wanted)), fashion_(fashion) {
-    wanted_.probe = names_of(train_images);
+  mnist_factory(dataset_search search, bool fashion)
+    : search_(std::move(search)), fashion_(fashion) {
+    search_.probe = names_of(train_images);
   }
 
   void describe(option_visitor& visitor) override {
@@ -50,7 +50,7 @@ public:
   }
 
   dataset_pair make(const data_source& source) const override {
-    auto folder = find_data(source, wanted_);
+    auto folder = find_data(source, search_);
     auto train = load(folder, train_images, train_labels);
     auto test = load(folder, test_images, test_labels);
     std::vector<std::string> class_names;
@@ -74,35 +74,35 @@ private:
                     mnist_classes);
   }
 
-  idx_content read(const data_directory& folder, const part& x) const {
-    auto path = require_file(folder.path, names_of(x));
-    auto result = read_idx(path, x.extents.size());
+  idx_content read(const data_directory& folder, const part& part) const {
+    auto path = require_file(folder.path, names_of(part));
+    auto result = read_idx(path, part.extents.size());
     // The two datasets use the same file names; mixing them up would show
     // only as odd accuracies.
-    if (!fashion_ && result.checksum == x.fashion_checksum)
+    if (!fashion_ && result.checksum == part.fashion_checksum)
       throw data_error(
         fmt::format("'{}' belongs to Fashion-MNIST, not MNIST", path));
     if (!folder.chosen)
-      check_published(path, x, result);
+      check_published(path, part, result);
     return result;
   }
 
-  void check_published(const std::string& path, const part& x,
+  void check_published(const std::string& path, const part& part,
                        const idx_content& content) const {
-    if (content.extents != x.extents)
+    if (content.extents != part.extents)
       throw data_error(
         fmt::format("'{}' has shape {}, but {} has {}; set data.path to its "
                     "directory to use it anyway",
-                    path, shape_text(content.extents), wanted_.dataset,
-                    shape_text(x.extents)));
-    if (fashion_ && content.checksum != x.fashion_checksum)
+                    path, shape_text(content.extents), search_.dataset,
+                    shape_text(part.extents)));
+    if (fashion_ && content.checksum != part.fashion_checksum)
       throw data_error(fmt::format(
         "'{}' is not the official file: its checksum is {:08x}, {}'s is "
         "{:08x}; set data.path to its directory to use it anyway",
-        path, content.checksum, wanted_.dataset, x.fashion_checksum));
+        path, content.checksum, search_.dataset, part.fashion_checksum));
   }
 
-  dataset_search wanted_;
+  dataset_search search_;
   bool fashion_;
   bool standardize_ = true;
 };
@@ -110,20 +110,20 @@ private:
 } // namespace
 
 std::unique_ptr<dataset_factory> make_mnist_factory() {
-  dataset_search wanted;
-  wanted.dataset = "MNIST";
-  wanted.name = "mnist";
-  wanted.subdirectories = {"MNIST"};
-  return std::make_unique<mnist_factory>(std::move(wanted), false);
+  dataset_search search;
+  search.dataset = "MNIST";
+  search.name = "mnist";
+  search.subdirectories = {"MNIST"};
+  return std::make_unique<mnist_factory>(std::move(search), false);
 }
 
 std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
-  dataset_search wanted;
-  wanted.dataset = "Fashion-MNIST";
-  wanted.name = "fashion_mnist";
-  wanted.subdirectories = {"fashion-mnist", "FashionMNIST"};
-  wanted.system_directory = std::string{system_data_folder} + "/fashion-mnist";
-  return std::make_unique<mnist_factory>(std::move(wanted), true);
+  dataset_search search;
+  search.dataset = "Fashion-MNIST";
+  search.name = "fashion_mnist";
+  search.subdirectories = {"fashion-mnist", "FashionMNIST"};
+  search.system_directory = std::string{system_data_folder} + "/fashion-mnist";
+  return std::make_unique<mnist_factory>(std::move(search), true);
 }
 
 } // namespace caps

@@ -22,9 +22,9 @@ bool classes_match(const std::vector<std::string>& a,
   return a.size() == b.size() && (a == b || a == indices || b == indices);
 }
 
-std::string column_list(const preprocessing& x) {
+std::string column_list(const preprocessing& preprocessing) {
   std::vector<std::string> names;
-  for (const auto& column : x.columns)
+  for (const auto& column : preprocessing.columns)
     names.push_back(column.name
                     + (column.categories.empty() ? "" : " (categorical)"));
   return name_list(names, 20);

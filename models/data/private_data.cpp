@@ -90,9 +90,9 @@ client_table match_clients(std::vector<std::string> node_ids,
   return result;
 }
 
-std::string describe_features(const preprocessing& x) {
+std::string describe_features(const preprocessing& preprocessing) {
   std::vector<std::string> names;
-  for (const auto& column : x.columns)
+  for (const auto& column : preprocessing.columns)
     names.push_back(column.name
                     + (column.categories.empty() ? "" : " (categorical)"));
   return names.empty() ? "no columns" : "the columns " + name_list(names, 20);
@@ -179,7 +179,7 @@ public:
   }
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& augmentation,
                random_stream* stream) const override {
     std::vector<at::Tensor> inputs;
     std::vector<at::Tensor> targets;
@@ -188,7 +188,7 @@ public:
       std::vector<int64_t> rows;
       for (; i != indices.end() && node_of(*i) == node; ++i)
         rows.push_back(*i - (ends_[node] - sizes_[node]));
-      auto x = part_of(node).samples->gather(rows, dtype, change, stream);
+      auto x = part_of(node).samples->gather(rows, dtype, augmentation, stream);
       if (rows.size() == indices.size())
         return x;
       inputs.push_back(x.input);

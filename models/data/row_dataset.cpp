@@ -33,9 +33,10 @@ row_dataset::row_dataset(const at::Tensor& rows, const at::Tensor& targets) {
 }
 
 batch row_dataset::gather(std::span<const int64_t> indices,
-                          at::ScalarType dtype, const augmentation& change,
+                          at::ScalarType dtype,
+                          const augmentation& augmentation,
                           random_stream*) const {
-  if (change.enabled())
+  if (augmentation.enabled())
     throw input_error(
       "crop and flip require images, but the samples are rows of features");
   auto count = static_cast<int64_t>(indices.size());

@@ -28,7 +28,7 @@ public:
 
   /// Throws `input_error` if augmentation is enabled, which requires images.
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& transform,
                random_stream* stream) const override;
 
 private:

@@ -23,8 +23,7 @@ public:
   /// Returns the bytes of a sample. They may be stored in the scratch buffer
   /// `scratch`, and then stay valid until it is reused.
   virtual const std::byte* read(int64_t sample,
-                                std::vector<std::byte>& scratch) const
-    = 0;
+                                std::vector<std::byte>& scratch) const = 0;
 
   /// Whether samples are stored as plain arrays, unlike JPEG or PNG files. Only
   /// such samples are cached on a GPU.

@@ -390,26 +390,26 @@ bool table_split::fits(const std::vector<column_encoding>& columns) const {
             });
 }
 
-void table_split::encode_numeric(const column_encoding& x, double* out,
+void table_split::encode_numeric(const column_encoding& encoding, double* out,
                                  size_t stride) const {
-  auto c = table_.column(x.name);
+  auto c = table_.column(encoding.name);
   size_t imputed = 0;
   for (size_t i = 0; i < rows_.size(); ++i) {
     auto is_missing = value(rows_[i], c).empty();
-    out[i * stride] = is_missing ? x.fill : number(rows_[i], c);
+    out[i * stride] = is_missing ? encoding.fill : number(rows_[i], c);
     imputed += is_missing;
   }
   if (imputed > 0)
-    warn(fmt::format("column {:?}: imputed {} of {} values as {:g}", x.name,
-                     imputed, rows_.size(), x.fill));
+    warn(fmt::format("column {:?}: imputed {} of {} values as {:g}",
+                     encoding.name, imputed, rows_.size(), encoding.fill));
 }
 
-void table_split::encode_one_hot(const column_encoding& x, double* out,
+void table_split::encode_one_hot(const column_encoding& encoding, double* out,
                                  size_t stride) const {
-  auto c = table_.column(x.name);
+  auto c = table_.column(encoding.name);
   std::map<std::string_view, size_t> index;
-  for (size_t k = 0; k < x.categories.size(); ++k)
-    index.emplace(x.categories[k], k);
+  for (size_t k = 0; k < encoding.categories.size(); ++k)
+    index.emplace(encoding.categories[k], k);
   std::set<std::string> unseen;
   for (size_t i = 0; i < rows_.size(); ++i) {
     auto category = value(rows_[i], c);
@@ -421,7 +421,7 @@ void table_split::encode_one_hot(const column_encoding& x, double* out,
   if (!unseen.empty())
     warn(fmt::format("column {:?}: categories not seen in training are encoded "
                      "as all zeros: {}",
-                     x.name, name_list({unseen.begin(), unseen.end()})));
+                     encoding.name, name_list({unseen.begin(), unseen.end()})));
 }
 
 std::shared_ptr<const sample_source>
@@ -431,12 +431,12 @@ table_split::encode(const std::vector<column_encoding>& columns) const {
     width += feature_count(x);
   auto matrix = std::make_shared<std::vector<double>>(rows_.size() * width);
   auto out = matrix->data();
-  for (const auto& x : columns) {
-    if (x.categories.empty())
-      encode_numeric(x, out, width);
+  for (const auto& column : columns) {
+    if (column.categories.empty())
+      encode_numeric(column, out, width);
     else
-      encode_one_hot(x, out, width);
-    out += feature_count(x);
+      encode_one_hot(column, out, width);
+    out += feature_count(column);
   }
   file_array array{table_.path(),
                    at::kDouble,

@@ -79,9 +79,9 @@ private:
   double fill_value(size_t column, const std::vector<int64_t>& samples) const;
 
   /// Write the features of one column; rows of `out` are `stride` apart.
-  void encode_numeric(const column_encoding& x, double* out,
+  void encode_numeric(const column_encoding& encoding, double* out,
                       size_t stride) const;
-  void encode_one_hot(const column_encoding& x, double* out,
+  void encode_one_hot(const column_encoding& encoding, double* out,
                       size_t stride) const;
 
   csv_table table_;

@@ -17,8 +17,9 @@ token_dataset::token_dataset(token_sequence tokens, int64_t length,
                         std::array{tokens_.size(), length, vocabulary})) {}
 
 batch token_dataset::gather(std::span<const int64_t> indices, at::ScalarType,
-                            const augmentation& change, random_stream*) const {
-  if (change.enabled())
+                            const augmentation& augmentation,
+                            random_stream*) const {
+  if (augmentation.enabled())
     throw input_error("crop and flip require images, but the samples are text");
   auto windows = at::empty({std::ssize(indices), length_ + 1}, at::kLong);
   auto out = windows.data_ptr<int64_t>();

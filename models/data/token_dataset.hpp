@@ -28,7 +28,7 @@ public:
   /// Inputs and targets are int64 [n, length] for every `dtype`.
   /// @throws input_error if augmentation is enabled
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& transform,
                random_stream* stream) const override;
 
   /// Ids are widened batch by batch, which keeps the corpus off the device.

@@ -48,8 +48,8 @@ T element_at(const std::byte* begin, int64_t index) {
 
 /// Calls `f(T{})` with the array's element type.
 template <class F>
-auto with_type_of(const file_array& x, F&& f) {
-  switch (x.type) {
+auto with_type_of(const file_array& array, F&& f) {
+  switch (array.type) {
     case at::kByte:
     case at::kBool:
       return f(uint8_t{});
@@ -74,7 +74,7 @@ auto with_type_of(const file_array& x, F&& f) {
 
 /// Reinterprets an int16, int32 or int64 array as unsigned and converts it to a
 /// type that holds its values: a signed one, or float64 from 2^63.
-file_array widen_unsigned(file_array x);
+file_array widen_unsigned(file_array array);
 
 /// Reads the arrays of an .npz file (`numpy.savez` or `savez_compressed`) or a
 /// directory of .npy files. Uncompressed arrays are memory-mapped.

@@ -20,9 +20,9 @@ int open_cache(const fs::path& path, uint64_t content) {
     auto file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (file < 0)
       return -1;
-    uint64_t known = 0;
-    auto count = ::pread(file, &known, sizeof known, 0);
-    if (count == sizeof known && known == content)
+    uint64_t stored = 0;
+    auto count = ::pread(file, &stored, sizeof stored, 0);
+    if (count == sizeof stored && stored == content)
       return file;
     if (count == 0
         && ::pwrite(file, &content, sizeof content, 0) == sizeof content)

@@ -138,13 +138,13 @@ at::Tensor resize_and_crop(at::Tensor image, const image_size& size) {
 } // namespace
 
 bool has_image_extension(const std::filesystem::path& file) {
-  static const std::set<std::string> known{".jpg", ".jpeg", ".png", ".webp",
-                                           ".bmp"};
+  static const std::set<std::string> extensions{".jpg", ".jpeg", ".png",
+                                                ".webp", ".bmp"};
   auto extension = file.extension().string();
   std::ranges::transform(extension, extension.begin(), [](unsigned char c) {
     return static_cast<char>(std::tolower(c));
   });
-  return known.contains(extension);
+  return extensions.contains(extension);
 }
 
 decoded_image decode_image(std::span<const std::byte> file,

@@ -22,8 +22,9 @@ namespace {
 
 constexpr std::string_view npy_magic{"\x93NUMPY"};
 
-[[noreturn]] void fail_npy(const std::string& origin, const std::string& what) {
-  throw data_error(fmt::format("{}: {}", origin, what));
+[[noreturn]] void fail_npy(const std::string& origin,
+                           const std::string& description) {
+  throw data_error(fmt::format("{}: {}", origin, description));
 }
 
 /// Returns the header text that follows `key`.
@@ -40,15 +41,15 @@ std::string_view value_of(std::string_view header, std::string_view key,
 
 /// Converts an array with elements of type `From` to `To`.
 template <class From, class To>
-void convert_npy(file_array& x) {
+void convert_npy(file_array& array) {
   auto values
-    = std::make_shared<std::vector<To>>(x.bytes.size() / sizeof(From));
+    = std::make_shared<std::vector<To>>(array.bytes.size() / sizeof(From));
   int64_t i = 0;
   for (auto& value : *values)
-    value = static_cast<To>(element_at<From>(x.bytes.data(), i++));
-  x.type = c10::CppTypeToScalarType<To>::value;
-  x.bytes = std::as_bytes(std::span{*values});
-  x.owner = std::move(values);
+    value = static_cast<To>(element_at<From>(array.bytes.data(), i++));
+  array.type = c10::CppTypeToScalarType<To>::value;
+  array.bytes = std::as_bytes(std::span{*values});
+  array.owner = std::move(values);
 }
 
 /// Keeps uint64 values as int64 if they all fit.
@@ -83,27 +84,27 @@ constexpr npy_dtype npy_dtypes[] = {
 };
 
 /// Copies an array into C order and little-endian byte order.
-void reorder_npy(file_array& x, size_t element_size, bool fortran_order,
+void reorder_npy(file_array& array, size_t element_size, bool fortran_order,
                  bool big_endian) {
-  auto bytes = std::make_shared<std::vector<std::byte>>(x.bytes.size());
+  auto bytes = std::make_shared<std::vector<std::byte>>(array.bytes.size());
   auto out = bytes->data();
   auto fortran_index = [&](size_t c_index) {
     size_t result = 0;
-    for (auto axis = x.shape.rbegin(); axis != x.shape.rend(); ++axis) {
+    for (auto axis = array.shape.rbegin(); axis != array.shape.rend(); ++axis) {
       auto extent = static_cast<size_t>(*axis);
       result = result * extent + c_index % extent;
       c_index /= extent;
     }
     return result;
   };
-  for (size_t i = 0; i < x.bytes.size() / element_size; ++i) {
-    auto in
-      = x.bytes.data() + (fortran_order ? fortran_index(i) : i) * element_size;
+  for (size_t i = 0; i < array.bytes.size() / element_size; ++i) {
+    auto in = array.bytes.data()
+              + (fortran_order ? fortran_index(i) : i) * element_size;
     out = big_endian ? std::reverse_copy(in, in + element_size, out)
                      : std::copy_n(in, element_size, out);
   }
-  x.bytes = *bytes;
-  x.owner = std::move(bytes);
+  array.bytes = *bytes;
+  array.owner = std::move(bytes);
 }
 
 npy_dtype dtype_from(std::string_view text, const std::string& origin) {
@@ -111,10 +112,10 @@ npy_dtype dtype_from(std::string_view text, const std::string& origin) {
   auto name = text.starts_with('\'') && end != std::string_view::npos
                 ? text.substr(1, end - 1)
                 : text.substr(0, 20);
-  for (const auto& x : npy_dtypes)
+  for (const auto& dtype : npy_dtypes)
     if (name.find_first_of("<>|=") == 0
-        && name.substr(1) == fmt::format("{}{}", x.kind, x.size))
-      return x;
+        && name.substr(1) == fmt::format("{}{}", dtype.kind, dtype.size))
+      return dtype;
   fail_npy(origin, fmt::format("unsupported dtype '{}'; expected booleans, "
                                "integers or real floating-point numbers",
                                name));
@@ -159,13 +160,13 @@ int64_t file_array::numel() const {
                          std::multiplies<>{});
 }
 
-file_array widen_unsigned(file_array x) {
+file_array widen_unsigned(file_array array) {
   for (const auto& dtype : npy_dtypes)
-    if (dtype.kind == 'u' && dtype.size == c10::elementSize(x.type)) {
-      dtype.convert(x);
+    if (dtype.kind == 'u' && dtype.size == c10::elementSize(array.type)) {
+      dtype.convert(array);
       break;
     }
-  return x;
+  return array;
 }
 
 file_array parse_npy(std::span<const std::byte> content, std::string origin,

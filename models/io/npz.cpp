@@ -61,8 +61,8 @@ public:
   }
 
 private:
-  [[noreturn]] void fail(const std::string& what) const {
-    throw data_error(fmt::format("{}: {}", path_, what));
+  [[noreturn]] void fail(const std::string& description) const {
+    throw data_error(fmt::format("{}: {}", path_, description));
   }
 
   file_array read_member(const std::string& name, const unz_file_info64& info,

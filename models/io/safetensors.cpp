@@ -146,9 +146,9 @@ private:
 class reader {
 public:
   /// `source` must outlive the reader. `name` is used in errors.
-  reader(safetensors_source& source, std::string name, checksums how)
+  reader(safetensors_source& source, std::string name, checksums verification)
     : name_(std::move(name)), source_(source) {
-    read_header(how);
+    read_header(verification);
   }
 
   const std::string& name() const noexcept { return name_; }
@@ -172,7 +172,7 @@ public:
   uint64_t data_bytes() const noexcept { return data_bytes_; }
 
 private:
-  void read_header(checksums how) {
+  void read_header(checksums verification) {
     auto size = source_.size();
     if (size < header_length_bytes)
       throw data_error(fmt::format(
@@ -192,14 +192,14 @@ private:
     data_bytes_ = rest - length;
     data_start_ = header_length_bytes + length;
     header_ = parse_header(text, name_, data_bytes_);
-    load_checksums(text, how);
+    load_checksums(text, verification);
   }
 
   /// Verifies the header checksum and stores the block checksums.
-  void load_checksums(const std::string& text, checksums how) {
+  void load_checksums(const std::string& text, checksums verification) {
     auto i = header_.metadata.find(checksum_key);
     if (i == header_.metadata.end()) {
-      if (how == checksums::required)
+      if (verification == checksums::required)
         throw data_error(fmt::format("{}: byte {}: the header has no "
                                      "checksums ({})",
                                      name_, header_length_bytes, checksum_key));
@@ -342,12 +342,12 @@ tensor_file read_all(reader in) {
 } // namespace
 
 void write_safetensors(const std::filesystem::path& path,
-                       const tensor_file& contents, fsync_mode when) {
+                       const tensor_file& contents, fsync_mode sync_mode) {
   atomic_file file{path};
   format(
     contents, path.string(), [](size_t) {},
     [&](std::span<const std::byte> bytes) { file.write(bytes); });
-  file.commit(when);
+  file.commit(sync_mode);
 }
 
 std::string to_safetensors(const tensor_file& contents) {
@@ -360,31 +360,33 @@ std::string to_safetensors(const tensor_file& contents) {
   return result;
 }
 
-tensor_file read_safetensors(const std::filesystem::path& path, checksums how) {
+tensor_file read_safetensors(const std::filesystem::path& path,
+                             checksums verification) {
   file_source source{path};
-  return read_all({source, path.string(), how});
+  return read_all({source, path.string(), verification});
 }
 
 tensor_file from_safetensors(std::string_view bytes, const std::string& name,
-                             checksums how) {
-  return from_safetensors(std::span{&bytes, 1}, name, how);
+                             checksums verification) {
+  return from_safetensors(std::span{&bytes, 1}, name, verification);
 }
 
 tensor_file from_safetensors(std::span<const std::string_view> pieces,
-                             const std::string& name, checksums how) {
+                             const std::string& name, checksums verification) {
   memory_source source{pieces};
-  return read_all({source, name, how});
+  return read_all({source, name, verification});
 }
 
 safetensors_header read_safetensors_header(const std::filesystem::path& path,
-                                           checksums how) {
+                                           checksums verification) {
   file_source source{path};
-  return reader{source, path.string(), how}.header();
+  return reader{source, path.string(), verification}.header();
 }
 
-void verify_safetensors(const std::filesystem::path& path, checksums how) {
+void verify_safetensors(const std::filesystem::path& path,
+                        checksums verification) {
   file_source source{path};
-  reader in{source, path.string(), how};
+  reader in{source, path.string(), verification};
   std::vector<std::byte> buffer(checksum_block_bytes);
   for (auto left = in.data_bytes(); left > 0;) {
     auto n = std::min<uint64_t>(left, buffer.size());

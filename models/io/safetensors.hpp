@@ -38,13 +38,14 @@ enum class checksums : uint8_t { verified_if_present, required };
 /// @throws input_error for duplicate names or unsupported dtypes
 void write_safetensors(const std::filesystem::path& path,
                        const tensor_file& contents,
-                       fsync_mode when = fsync_mode::now);
+                       fsync_mode sync_mode = fsync_mode::now);
 
 /// Reads a safetensors file into host memory.
 /// @throws data_error with the file name and byte offset if the file is
 ///   missing, truncated or corrupt
 tensor_file read_safetensors(const std::filesystem::path& path,
-                             checksums how = checksums::verified_if_present);
+                             checksums verification
+                             = checksums::verified_if_present);
 
 /// Serializes `contents` in memory. Throws `input_error` like
 /// `write_safetensors`.
@@ -53,19 +54,20 @@ std::string to_safetensors(const tensor_file& contents);
 /// Parses a file in memory. Throws like `read_safetensors`, with `name` as the
 /// file name.
 tensor_file from_safetensors(std::string_view bytes, const std::string& name,
-                             checksums how = checksums::required);
+                             checksums verification = checksums::required);
 
 /// Overload for data split into consecutive chunks.
 tensor_file from_safetensors(std::span<const std::string_view> pieces,
                              const std::string& name,
-                             checksums how = checksums::required);
+                             checksums verification = checksums::required);
 
 /// Reads and validates only the header.
 safetensors_header read_safetensors_header(const std::filesystem::path& path,
-                                           checksums how);
+                                           checksums verification);
 
 /// Validates a file like `read_safetensors`, without loading its tensors into
 /// memory.
-void verify_safetensors(const std::filesystem::path& path, checksums how);
+void verify_safetensors(const std::filesystem::path& path,
+                        checksums verification);
 
 } // namespace caps

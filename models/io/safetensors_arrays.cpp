@@ -14,12 +14,13 @@ file_arrays map_safetensors(const std::string& path) {
   auto end = header.tensors.empty() ? 0 : header.tensors.back().end;
   auto data = file->bytes().last(static_cast<size_t>(end));
   file_arrays result;
-  for (const auto& x : header.tensors) {
-    file_array array{fmt::format("{}: {}", path, x.name), x.dtype, x.shape,
-                     data.subspan(static_cast<size_t>(x.begin),
-                                  static_cast<size_t>(x.end - x.begin)),
-                     file};
-    result[x.name] = [array, widen = x.needs_widening] {
+  for (const auto& tensor : header.tensors) {
+    file_array array{
+      fmt::format("{}: {}", path, tensor.name), tensor.dtype, tensor.shape,
+      data.subspan(static_cast<size_t>(tensor.begin),
+                   static_cast<size_t>(tensor.end - tensor.begin)),
+      file};
+    result[tensor.name] = [array, widen = tensor.needs_widening] {
       return widen ? widen_unsigned(array) : array;
     };
   }

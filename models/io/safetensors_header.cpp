@@ -195,17 +195,19 @@ private:
     fail_expected(consume_token(), names[static_cast<size_t>(expected_)]);
   }
 
-  [[noreturn]] void fail_expected(size_t offset, std::string_view what) const {
+  [[noreturn]] void fail_expected(size_t offset,
+                                  std::string_view description) const {
     auto found = text_.at(offset - header_length_bytes);
     auto code = static_cast<unsigned char>(found);
-    fail(offset,
-         code > 0x20 && code < 0x7f
-           ? fmt::format("expected {}, found '{}'", what, found)
-           : fmt::format("expected {}, found byte 0x{:02x}", what, code));
+    fail(offset, code > 0x20 && code < 0x7f
+                   ? fmt::format("expected {}, found '{}'", description, found)
+                   : fmt::format("expected {}, found byte 0x{:02x}",
+                                 description, code));
   }
 
-  [[noreturn]] void fail(size_t offset, const std::string& what) const {
-    throw data_error(fmt::format("{}: byte {}: {}", file_, offset, what));
+  [[noreturn]] void fail(size_t offset, const std::string& description) const {
+    throw data_error(
+      fmt::format("{}: byte {}: {}", file_, offset, description));
   }
 
   void finish_slot() {

@@ -44,11 +44,11 @@ void refuse(element_range range, const flat_view& first, const flat_view* begin,
 void store(element_range range, std::span<const flat_view> outs,
            std::vector<at::Tensor> results) {
   // A rule may return an input unchanged, which another output overwrites.
-  for (auto& x : results)
+  for (auto& result : results)
     if (std::ranges::any_of(outs, [&](const flat_view& out) {
-          return x.is_alias_of(out.tensor());
+          return result.is_alias_of(out.tensor());
         }))
-      x = x.clone();
+      result = result.clone();
   for (size_t i = 0; i < outs.size(); ++i)
     part_of(outs[i], range).copy_(results[i]);
 }

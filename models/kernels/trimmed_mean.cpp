@@ -104,10 +104,10 @@ void trimmed_mean_on_host(std::span<const at::Tensor> vectors, int64_t trim,
 void trimmed_mean(std::span<const at::Tensor> vectors, int64_t trim,
                   const at::Tensor& target) {
   std::vector<at::Tensor> inputs;
-  for (const auto& x : vectors) {
-    if (x.sizes() != target.sizes() || x.dtype() != target.dtype())
+  for (const auto& vector : vectors) {
+    if (vector.sizes() != target.sizes() || vector.dtype() != target.dtype())
       throw error("cannot aggregate vectors of different shapes or dtypes");
-    inputs.push_back(x.cpu().contiguous());
+    inputs.push_back(vector.cpu().contiguous());
   }
   auto result = at::empty(target.sizes(), target.options().device(at::kCPU));
   if (target.scalar_type() == at::kDouble)

@@ -38,7 +38,7 @@ adjacency reversed(const adjacency& graph) {
   return result;
 }
 
-void check_reached(const adjacency& graph, const char* what) {
+void check_reached(const adjacency& graph, const char* description) {
   auto seen = reached_from(graph, 0);
   auto missing = std::count(seen.begin(), seen.end(), false);
   if (missing == 0)
@@ -46,7 +46,7 @@ void check_reached(const adjacency& graph, const char* what) {
   auto first = std::find(seen.begin(), seen.end(), false) - seen.begin();
   throw input_error(fmt::format("the graph is not connected: node {} {} node 0 "
                                 "({} of {} nodes are cut off)",
-                                first, what, missing, graph.size()));
+                                first, description, missing, graph.size()));
 }
 
 } // namespace
@@ -175,14 +175,14 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
       columns[index(weights.graph[i][k])] += weights.neighbors[i][k];
     }
   }
-  auto check = [&](const std::vector<double>& sums, const char* what) {
+  auto check = [&](const std::vector<double>& sums, const char* description) {
     auto worse
       = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
     auto worst = std::max_element(sums.begin(), sums.end(), worse);
     if (worst != sums.end() && !(std::abs(*worst - 1) <= tolerance))
       throw input_error(fmt::format(
         "the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
-        what, worst - sums.begin(), *worst));
+        description, worst - sums.begin(), *worst));
   };
   check(rows, "row");
   check(columns, "column");

@@ -23,15 +23,18 @@ constexpr double gpt_initial_std = 0.02;
 class transformer_block {
 public:
   transformer_block(parameter_layout& layout, const std::string& name,
-                    const gpt_options& x)
-    : heads_(x.heads), dropout_(x.dropout),
-      attention_norm_(layout, name + ".ln_1", x.width, x.bias),
-      attention_in_(layout, name + ".attn.c_attn", x.width, 3 * x.width,
-                    x.bias),
-      attention_out_(layout, name + ".attn.c_proj", x.width, x.width, x.bias),
-      mlp_norm_(layout, name + ".ln_2", x.width, x.bias),
-      mlp_in_(layout, name + ".mlp.c_fc", x.width, 4 * x.width, x.bias),
-      mlp_out_(layout, name + ".mlp.c_proj", 4 * x.width, x.width, x.bias) {}
+                    const gpt_options& options)
+    : heads_(options.heads), dropout_(options.dropout),
+      attention_norm_(layout, name + ".ln_1", options.width, options.bias),
+      attention_in_(layout, name + ".attn.c_attn", options.width,
+                    3 * options.width, options.bias),
+      attention_out_(layout, name + ".attn.c_proj", options.width,
+                     options.width, options.bias),
+      mlp_norm_(layout, name + ".ln_2", options.width, options.bias),
+      mlp_in_(layout, name + ".mlp.c_fc", options.width, 4 * options.width,
+              options.bias),
+      mlp_out_(layout, name + ".mlp.c_proj", 4 * options.width, options.width,
+               options.bias) {}
 
   /// @param x shape [n, length, width], like the result
   /// @param mask shape [length, length], added to the attention logits
@@ -102,28 +105,30 @@ void set_gpt_initialization(parameter_layout& layout, int64_t layers) {
   }
 }
 
-int64_t gpt_multiply_adds(const data_shape& data, const gpt_options& x) {
+int64_t gpt_multiply_adds(const data_shape& data, const gpt_options& options) {
   auto length = data.sample[0];
-  auto projections = 12 * x.width * x.width;
-  auto attention = 2 * length * x.width;
+  auto projections = 12 * options.width * options.width;
+  auto attention = 2 * length * options.width;
   return length
-         * (x.layers * (projections + attention) + x.width * data.vocabulary);
+         * (options.layers * (projections + attention)
+            + options.width * data.vocabulary);
 }
 
 class gpt final : public net {
 public:
   /// @param parameters an empty layout to fill
   gpt(const std::shared_ptr<parameter_layout>& parameters,
-      const data_shape& data, const gpt_options& x)
+      const data_shape& data, const gpt_options& options)
     : net(parameters), tokens_(add_embedding(*parameters, "transformer.wte",
-                                             data.vocabulary, x.width)),
-      positions_(
-        add_embedding(*parameters, "transformer.wpe", data.sample[0], x.width)),
-      dropout_(x.dropout), blocks_(add_transformer_blocks(*parameters, x)),
-      norm_(*parameters, "transformer.ln_f", x.width, x.bias),
-      multiply_adds_(gpt_multiply_adds(data, x)) {
+                                             data.vocabulary, options.width)),
+      positions_(add_embedding(*parameters, "transformer.wpe", data.sample[0],
+                               options.width)),
+      dropout_(options.dropout),
+      blocks_(add_transformer_blocks(*parameters, options)),
+      norm_(*parameters, "transformer.ln_f", options.width, options.bias),
+      multiply_adds_(gpt_multiply_adds(data, options)) {
     parameters->add_alias("lm_head.weight", tokens_);
-    set_gpt_initialization(*parameters, x.layers);
+    set_gpt_initialization(*parameters, options.layers);
   }
 
   at::Tensor forward(const forward_pass& pass,

@@ -14,7 +14,7 @@ namespace {
 /// Initializes one parameter in host memory. `uniform_fan_in` matches
 /// LibTorch's layers, whose Kaiming initialization with a = sqrt(5) has the
 /// bound 1/sqrt(fan_in).
-void draw(const parameter_entry& entry, initialization how,
+void draw(const parameter_entry& entry, initialization scheme,
           const at::Generator& generator, at::Tensor& x) {
   if (entry.initial_std) {
     x.normal_(0, *entry.initial_std, generator);
@@ -22,7 +22,7 @@ void draw(const parameter_entry& entry, initialization how,
   }
   auto fan_in = static_cast<double>(entry.fan_in);
   auto role = entry.default_role;
-  auto is_he = how == initialization::he;
+  auto is_he = scheme == initialization::he;
   if (role == parameter_role::norm_weight)
     x.fill_(1);
   else if (role == parameter_role::norm_bias || (is_he && !is_weight(role)))
@@ -35,7 +35,7 @@ void draw(const parameter_entry& entry, initialization how,
 
 } // namespace
 
-void initialize(const parameter_layout& layout, initialization how,
+void initialize(const parameter_layout& layout, initialization scheme,
                 const at::Generator& generator, const at::Tensor& weights,
                 const at::Tensor& buffers) {
   if (!generator.defined()) // LibTorch would use its global generator
@@ -49,7 +49,7 @@ void initialize(const parameter_layout& layout, initialization how,
   auto flat = host(weights);
   auto parameters = parameter_views(layout, flat);
   for (size_t i = 0; i < parameters.size(); ++i)
-    draw(layout.entries()[i], how, generator, parameters[i]);
+    draw(layout.entries()[i], scheme, generator, parameters[i]);
   weights.copy_(flat);
   auto flat_buffers = host(buffers);
   auto views = buffer_views(layout, flat_buffers);

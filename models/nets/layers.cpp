@@ -65,16 +65,17 @@ at::Tensor linear::operator()(const forward_pass& pass,
 }
 
 conv2d::conv2d(parameter_layout& layout, const std::string& name,
-               const image_shape& in, const options& how)
-  : kernel_(how.kernel), out_{how.filters, kernel_.positions(in.height),
-                              kernel_.positions(in.width)},
-    weight_(layout.add(name + ".weight",
-                       {how.filters, in.channels, kernel_.size, kernel_.size},
-                       parameter_role::convolution)),
-    bias_(how.bias
-            ? layout.add(name + ".bias", {how.filters}, parameter_role::bias)
+               const image_shape& in, const options& config)
+  : kernel_(config.kernel), out_{config.filters, kernel_.positions(in.height),
+                                 kernel_.positions(in.width)},
+    weight_(
+      layout.add(name + ".weight",
+                 {config.filters, in.channels, kernel_.size, kernel_.size},
+                 parameter_role::convolution)),
+    bias_(config.bias
+            ? layout.add(name + ".bias", {config.filters}, parameter_role::bias)
             : 0),
-    has_bias_(how.bias),
+    has_bias_(config.bias),
     multiply_adds_(out_.numel() * in.channels * kernel_.size * kernel_.size) {}
 
 at::Tensor conv2d::operator()(const forward_pass& pass,
@@ -145,7 +146,7 @@ at::Tensor dropout::operator()(const forward_pass& pass,
   if (!pass.generator.defined())
     throw error(fmt::format(
       "dropout with rate {} needs a random generator and got none", rate_));
-  auto keep = 1 - rate_;
+  auto keep_probability = 1 - rate_;
   auto shape = x.sizes().vec();
   if (unit_ == unit::channel)
     std::fill(shape.begin() + 2, shape.end(), 1);
@@ -153,8 +154,8 @@ at::Tensor dropout::operator()(const forward_pass& pass,
   // devices. `bernoulli_` takes more than twice as long.
   auto mask
     = at::empty(shape, at::device(pass.generator.device()).dtype(at::kFloat));
-  mask.uniform_(0, 1, pass.generator).lt_(keep);
-  return at::mul(x, mask.to(x.options()).div_(keep));
+  mask.uniform_(0, 1, pass.generator).lt_(keep_probability);
+  return at::mul(x, mask.to(x.options()).div_(keep_probability));
 }
 
 } // namespace caps

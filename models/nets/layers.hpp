@@ -72,7 +72,7 @@ public:
 
   /// @pre the kernel fits into `in`
   conv2d(parameter_layout& layout, const std::string& name,
-         const image_shape& in, const options& how);
+         const image_shape& in, const options& config);
 
   at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
 

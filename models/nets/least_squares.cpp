@@ -73,8 +73,8 @@ void least_squares_options::describe(option_visitor& visitor) {
                    "dimension is added; [] for one row");
   visitor.boolean("intercept", intercept, "add fc.bias to the prediction");
   if (!weight.empty())
-    visitor.idle("intercept",
-                 "with model.weight, every parameter multiplies a feature");
+    visitor.mark_ineffective(
+      "intercept", "with model.weight, every parameter multiplies a feature");
 }
 
 std::shared_ptr<const net>

@@ -62,7 +62,8 @@ void loss_options::describe(option_visitor& visitor) {
   visitor.real("label_smoothing", label_smoothing, between_open(0, 1),
                "label smoothing factor (Szegedy et al. 2016)");
   if (kind == "mse" || kind == "binary_cross_entropy")
-    visitor.contradicts("label_smoothing", "it applies only to cross entropy");
+    visitor.mark_conflicting("label_smoothing",
+                             "it applies only to cross entropy");
 }
 
 std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,

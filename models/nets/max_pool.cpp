@@ -66,24 +66,24 @@ void for_row(int64_t n, Body body) {
 /// Calls `body(first, upper)` for each output row, with its offset and that of
 /// its upper input row.
 template <class Body>
-void for_each_row(const pool_2x2_sizes& x, Body body) {
+void for_each_row(const pool_2x2_sizes& sizes, Body body) {
   fused::with_best_instructions([=] {
-    for (int64_t plane = 0; plane < x.planes; ++plane)
-      for (int64_t row = 0; row < x.rows; ++row)
-        body((plane * x.rows + row) * x.columns,
-             (plane * x.height + 2 * row) * x.width);
+    for (int64_t plane = 0; plane < sizes.planes; ++plane)
+      for (int64_t row = 0; row < sizes.rows; ++row)
+        body((plane * sizes.rows + row) * sizes.columns,
+             (plane * sizes.height + 2 * row) * sizes.width);
   });
 }
 
 /// Writes each window's maximum to `out` and its row-major position (0 to 3) to
 /// `choice`. The first of equal values wins, but the last NaN wins over all.
 template <class Real>
-void pool(const pool_2x2_sizes& x, const Real* in, Real* out,
+void pool(const pool_2x2_sizes& sizes, const Real* in, Real* out,
           place<Real>* choice) {
-  for_each_row(x, [=](int64_t first, int64_t top) {
+  for_each_row(sizes, [=](int64_t first, int64_t top) {
     auto upper = in + top;
-    auto lower = upper + x.width;
-    for_row(x.columns, [=](int64_t i) {
+    auto lower = upper + sizes.width;
+    for_row(sizes.columns, [=](int64_t i) {
       auto best = upper[2 * i];
       place<Real> where = 0;
       auto offer = [&](Real value, place<Real> here) {
@@ -102,14 +102,14 @@ void pool(const pool_2x2_sizes& x, const Real* in, Real* out,
 
 /// Backward pass: routes each gradient to its window's maximum.
 template <class Real>
-void unpool(const pool_2x2_sizes& x, const Real* in, const place<Real>* choice,
-            Real* out) {
-  if (x.height != 2 * x.rows || x.width != 2 * x.columns)
-    std::fill_n(out, x.planes * x.height * x.width, Real{0});
-  for_each_row(x, [=](int64_t first, int64_t top) {
+void unpool(const pool_2x2_sizes& sizes, const Real* in,
+            const place<Real>* choice, Real* out) {
+  if (sizes.height != 2 * sizes.rows || sizes.width != 2 * sizes.columns)
+    std::fill_n(out, sizes.planes * sizes.height * sizes.width, Real{0});
+  for_each_row(sizes, [=](int64_t first, int64_t top) {
     auto upper = out + top;
-    auto lower = upper + x.width;
-    for_row(x.columns, [=](int64_t i) {
+    auto lower = upper + sizes.width;
+    for_row(sizes.columns, [=](int64_t i) {
       auto bits = std::bit_cast<place<Real>>(in[first + i]);
       auto where = choice[first + i];
       // Use a bit mask, because a conditional compiles to a branch.
@@ -169,13 +169,14 @@ public:
 
 } // namespace
 
-at::Tensor max_pool(const at::Tensor& x, const window& how) {
+at::Tensor max_pool(const at::Tensor& x, const window& geometry) {
   auto type = x.scalar_type();
-  if (how.size == 2 && how.stride == 2 && how.padding == 0
+  if (geometry.size == 2 && geometry.stride == 2 && geometry.padding == 0
       && x.device().is_cpu() && (type == at::kFloat || type == at::kDouble))
     return max_pool_2x2::apply(x);
-  return at::max_pool2d(x, {how.size, how.size}, {how.stride, how.stride},
-                        {how.padding, how.padding});
+  return at::max_pool2d(x, {geometry.size, geometry.size},
+                        {geometry.stride, geometry.stride},
+                        {geometry.padding, geometry.padding});
 }
 
 } // namespace caps

@@ -45,7 +45,7 @@ void mlp_options::describe(option_visitor& visitor) {
                   "2015)");
   if (hidden.empty())
     for (auto name : {"dropout", "batch_norm"})
-      visitor.idle(name, "there are no hidden layers");
+      visitor.mark_ineffective(name, "there are no hidden layers");
 }
 
 std::shared_ptr<const net> make_mlp(const data_shape& data,

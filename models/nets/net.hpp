@@ -140,7 +140,7 @@ enum class initialization : uint8_t {
 
 /// Initializes `weights` randomly and `buffers` to their initial values. The
 /// same generator state gives the same weights on every device.
-void initialize(const parameter_layout& layout, initialization how,
+void initialize(const parameter_layout& layout, initialization scheme,
                 const at::Generator& generator, const at::Tensor& weights,
                 const at::Tensor& buffers);
 

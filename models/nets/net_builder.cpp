@@ -70,10 +70,10 @@ net_builder& net_builder::expect_images(int64_t side_min) {
 }
 
 net_builder& net_builder::conv(std::string_view name,
-                               const conv2d::options& how) {
+                               const conv2d::options& options) {
   std::string full{name};
-  expect_fit(full, how.kernel);
-  conv2d x{*layout_, full, in(), how};
+  expect_fit(full, options.kernel);
+  conv2d x{*layout_, full, in(), options};
   shape_ = {x.out().channels, x.out().height, x.out().width};
   multiply_adds_ += x.multiply_adds();
   return append(x, true);
@@ -108,17 +108,19 @@ net_builder& net_builder::relu() {
   return *this;
 }
 
-net_builder& net_builder::max_pool(const window& how) {
-  expect_fit("max pooling", how);
-  shape_[1] = how.positions(shape_[1]);
-  shape_[2] = how.positions(shape_[2]);
+net_builder& net_builder::max_pool(const window& geometry) {
+  expect_fit("max pooling", geometry);
+  shape_[1] = geometry.positions(shape_[1]);
+  shape_[2] = geometry.positions(shape_[2]);
   // ReLU commutes with max pooling and is cheaper on the pooled output.
   auto then_relu = after_relu_;
   if (then_relu)
     layers_.pop_back();
-  append([how](const forward_pass&,
-               const at::Tensor& x) { return caps::max_pool(x, how); },
-         true);
+  append(
+    [geometry](const forward_pass&, const at::Tensor& x) {
+      return caps::max_pool(x, geometry);
+    },
+    true);
   return then_relu ? relu() : *this;
 }
 
@@ -210,13 +212,14 @@ image_shape net_builder::in() const {
   return {shape_[0], shape_[1], shape_[2]};
 }
 
-void net_builder::expect_fit(const std::string& what, const window& how) const {
+void net_builder::expect_fit(const std::string& description,
+                             const window& geometry) const {
   auto x = in();
-  if (how.positions(x.height) < 1 || how.positions(x.width) < 1)
+  if (geometry.positions(x.height) < 1 || geometry.positions(x.width) < 1)
     throw input_error(fmt::format(
       "model '{0}' does not fit the data: {1} has a window of {2} x {2} and "
       "its input is only {3}",
-      model_, what, how.size, to_text(x)));
+      model_, description, geometry.size, to_text(x)));
 }
 
 } // namespace caps

@@ -29,7 +29,7 @@ public:
   /// @pre no layer was appended yet
   net_builder& expect_images(int64_t side_min);
 
-  net_builder& conv(std::string_view name, const conv2d::options& how);
+  net_builder& conv(std::string_view name, const conv2d::options& options);
   net_builder& batch_norm(std::string_view name);
 
   /// Appends group normalization with `group_channels` channels per group, or
@@ -42,7 +42,7 @@ public:
 
   /// Appends max pooling. A directly preceding ReLU is moved after it, which
   /// gives identical results.
-  net_builder& max_pool(const window& how);
+  net_builder& max_pool(const window& geometry);
 
   /// Appends global average pooling, which flattens the samples.
   net_builder& global_average();
@@ -80,7 +80,7 @@ private:
 
   net_builder& append(layer x, bool fresh);
   image_shape in() const;
-  void expect_fit(const std::string& what, const window& how) const;
+  void expect_fit(const std::string& description, const window& geometry) const;
 
   std::string model_;
   std::shared_ptr<parameter_layout> layout_;

@@ -44,26 +44,26 @@ void block(net_builder& b, const std::string& name, int64_t channels,
       };
   auto changes_shape = stride != 1 || b.channels() != out;
   b.sum(
-    [&](net_builder& x) {
+    [&](net_builder& builder) {
       window first{.size = 3, .stride = stride, .padding = 1};
       if (bottleneck) {
-        step(x, 1, channels, {.size = 1});
-        x.relu();
-        step(x, 2, channels, first);
-        x.relu();
-        step(x, 3, out, {.size = 1});
+        step(builder, 1, channels, {.size = 1});
+        builder.relu();
+        step(builder, 2, channels, first);
+        builder.relu();
+        step(builder, 3, out, {.size = 1});
       } else {
-        step(x, 1, channels, first);
-        x.relu();
-        step(x, 2, out, {.size = 3, .padding = 1});
+        step(builder, 1, channels, first);
+        builder.relu();
+        step(builder, 2, out, {.size = 3, .padding = 1});
       }
     },
-    [&](net_builder& x) {
+    [&](net_builder& builder) {
       if (!changes_shape)
         return;
       auto prefix = fmt::format("{}.{}", name, style.shortcut);
-      conv(x, prefix + ".0", out, {.size = 1, .stride = stride});
-      style.normalize(x, prefix + ".1");
+      conv(builder, prefix + ".0", out, {.size = 1, .stride = stride});
+      style.normalize(builder, prefix + ".1");
     });
   b.relu();
 }

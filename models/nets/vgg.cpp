@@ -24,9 +24,9 @@ void vgg_options::describe(option_visitor& visitor) {
   visitor.real("dropout", dropout, between_open(0, 1),
                "dropout probability after each hidden layer");
   if (norm != "group")
-    visitor.idle("group_channels", "norm is not \"group\"");
+    visitor.mark_ineffective("group_channels", "norm is not \"group\"");
   if (hidden.empty())
-    visitor.idle("dropout", "there are no hidden layers");
+    visitor.mark_ineffective("dropout", "there are no hidden layers");
 }
 
 std::shared_ptr<const net> make_vgg(const std::string& model,

@@ -96,7 +96,7 @@ void adam_factory::describe(option_visitor& visitor) {
                   "correct the moment estimates for starting at zero; FedAdam "
                   "does not");
   if (options_.weight_decay == 0)
-    visitor.contradicts("decay_weights_only", "weight_decay is 0");
+    visitor.mark_conflicting("decay_weights_only", "weight_decay is 0");
 }
 
 std::unique_ptr<optimizer>

@@ -68,7 +68,7 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
                             w.numel(), layout_->numel()));
   if (options_.momentum != 0 && !velocity_.defined())
     velocity_ = at::zeros_like(weights);
-  auto known = norms_cached_for(weights);
+  auto is_cached = norms_cached_for(weights);
   written_.reset();
   const auto& entries = layout_->entries();
   std::vector<double> gradient_norms;
@@ -80,12 +80,12 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
       ranges.push_back({entry.offset, entry.numel});
     norms_ = norms(w, ranges);
     gradient_norms = norms(g, ranges);
-    known = true;
+    is_cached = true;
   }
   for (size_t i = 0; i < entries.size(); ++i) {
     const auto& entry = entries[i];
     element_range range{entry.offset, entry.numel};
-    auto before = known ? norms_[i] : norm(w, range);
+    auto before = is_cached ? norms_[i] : norm(w, range);
     double local = 1;
     if (!is_excluded(entry))
       local = local_rate(before, gradient_norms.empty() ? norm(g, range)

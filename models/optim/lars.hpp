@@ -85,7 +85,7 @@ public:
 
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions like) const override;
+       at::TensorOptions tensor_options) const override;
 
 private:
   lars_options options_;

@@ -47,11 +47,11 @@ muon_matrices(const parameter_layout& model,
   for (const auto& pattern : adamw_patterns)
     for (auto i : model.matching(pattern, "optimizer.adamw_parameters"))
       result[i].role = parameter_role::other;
-  std::erase_if(result, [&](const parameter_entry& x) {
-    auto is_hidden
-      = x.role != parameter_role::embedding && x.role != parameter_role::output;
-    auto shape = x.matrices();
-    return !is_weight(x.role) || (!is_hidden && adamw_patterns.empty())
+  std::erase_if(result, [&](const parameter_entry& entry) {
+    auto is_hidden = entry.role != parameter_role::embedding
+                     && entry.role != parameter_role::output;
+    auto shape = entry.matrices();
+    return !is_weight(entry.role) || (!is_hidden && adamw_patterns.empty())
            || shape.rows < 2 || shape.columns < 2;
   });
   if (result.empty())
@@ -113,27 +113,28 @@ void muon_factory::describe(option_visitor& visitor) {
   prefixed_options adamw{"adamw_", visitor};
   adamw_.describe(adamw);
   if (options_.momentum == 0)
-    visitor.idle("nesterov", "momentum is 0");
+    visitor.mark_ineffective("nesterov", "momentum is 0");
 }
 
 std::unique_ptr<optimizer>
 muon_factory::make(std::shared_ptr<const parameter_layout> layout,
-                   at::TensorOptions like) const {
+                   at::TensorOptions tensor_options) const {
   auto matrices = muon_matrices(layout->unsharded(), adamw_parameters_);
   auto result = std::make_unique<per_tensor_optimizer>(options_.learning_rate);
-  for (const auto& x : layout->entries()) {
-    auto matrix = std::ranges::find(matrices, x.name, &parameter_entry::name);
+  for (const auto& entry : layout->entries()) {
+    auto matrix
+      = std::ranges::find(matrices, entry.name, &parameter_entry::name);
     if (matrix == matrices.end()) {
       auto single = std::make_shared<parameter_layout>();
-      single->add(x.name, x.shape, x.role);
-      result->add(x, adamw_.make(single, like));
-    } else if (matrix->numel == x.numel) {
-      result->add(x, std::make_unique<muon>(options_, x.matrices()));
+      single->add(entry.name, entry.shape, entry.role);
+      result->add(entry, adamw_.make(single, tensor_options));
+    } else if (matrix->numel == entry.numel) {
+      result->add(entry, std::make_unique<muon>(options_, entry.matrices()));
     } else {
       throw input_error(
         fmt::format("muon needs whole matrices, but '{}' is split "
                     "across servers; set protocol.servers = 1",
-                    x.name));
+                    entry.name));
     }
   }
   return result;

@@ -57,7 +57,7 @@ public:
   ///   no parameter, or `layout` is a shard that splits such a matrix
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions like) const override;
+       at::TensorOptions tensor_options) const override;
 
 private:
   muon_options options_;

@@ -26,10 +26,10 @@ public:
 
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions like) const;
+       at::TensorOptions tensor_options) const;
 
 private:
-  registry<optimizer_factory> known_;
+  registry<optimizer_factory> registry_;
   std::string name_;
   std::shared_ptr<optimizer_factory> factory_;
 };

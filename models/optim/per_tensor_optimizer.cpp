@@ -20,18 +20,18 @@ bool is_missing_gradient(const at::Tensor& gradient, double first) {
 
 per_tensor_optimizer::per_tensor_optimizer(const optimizer_factory& rule,
                                            const parameter_layout& layout,
-                                           at::TensorOptions like)
+                                           at::TensorOptions tensor_options)
   : optimizer(0) {
   // The parts of a part share one copy of the unsharded layout.
   auto whole = part_of(layout, 0, layout.numel());
   std::vector<int64_t> offsets;
-  for (const auto& x : layout.entries()) {
-    auto part
-      = std::make_shared<parameter_layout>(part_of(whole, x.offset, x.numel));
-    members_.push_back({x, 1, rule.make(std::move(part), like)});
-    offsets.push_back(x.offset);
+  for (const auto& entry : layout.entries()) {
+    auto part = std::make_shared<parameter_layout>(
+      part_of(whole, entry.offset, entry.numel));
+    members_.push_back({entry, 1, rule.make(std::move(part), tensor_options)});
+    offsets.push_back(entry.offset);
   }
-  offsets_ = at::tensor(offsets).to(like.device());
+  offsets_ = at::tensor(offsets).to(tensor_options.device());
   learning_rate(members_.front().rule->learning_rate());
 }
 

@@ -23,7 +23,8 @@ public:
   /// its terms are, and other code can treat it as zero.
   /// @pre `layout` has at least one parameter, and none is empty
   per_tensor_optimizer(const optimizer_factory& rule,
-                       const parameter_layout& layout, at::TensorOptions like);
+                       const parameter_layout& layout,
+                       at::TensorOptions tensor_options);
 
   /// Call once for every parameter, before changing the learning rate.
   void add(const parameter_entry& parameter, std::unique_ptr<optimizer> rule);

@@ -41,15 +41,15 @@ public:
     visitor.real("warmup_multiplier", start_.multiplier, {.min = 1},
                  "learning rate factor at the end of the warm-up");
     if (start_.length == 0) {
-      visitor.idle("warmup_start", "warmup is 0");
-      visitor.idle("warmup_multiplier", "warmup is 0");
+      visitor.mark_ineffective("warmup_start", "warmup is 0");
+      visitor.mark_ineffective("warmup_multiplier", "warmup is 0");
     } else if (auto start = resolved(); start.start == start.multiplier) {
-      visitor.idle("warmup",
-                   "the warm-up starts and ends at the same rate; set "
-                   "warmup_start below 1 or warmup_multiplier above 1");
+      visitor.mark_ineffective(
+        "warmup", "the warm-up starts and ends at the same rate; set "
+                  "warmup_start below 1 or warmup_multiplier above 1");
     }
     if (start_.length == 0 && is_constant())
-      visitor.idle("unit", "the learning rate is constant");
+      visitor.mark_ineffective("unit", "the learning rate is constant");
   }
 
   schedule make() const final {

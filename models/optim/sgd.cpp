@@ -81,9 +81,9 @@ void sgd_factory::describe(option_visitor& visitor) {
                   "exclude biases and normalization layers from weight decay");
   visitor.boolean("nesterov", options_.nesterov, "use Nesterov momentum");
   if (options_.momentum == 0)
-    visitor.idle("dampening", "momentum is 0");
+    visitor.mark_ineffective("dampening", "momentum is 0");
   if (options_.weight_decay == 0)
-    visitor.contradicts("decay_weights_only", "weight_decay is 0");
+    visitor.mark_conflicting("decay_weights_only", "weight_decay is 0");
 }
 
 std::unique_ptr<optimizer>

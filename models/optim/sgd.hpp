@@ -73,7 +73,7 @@ public:
 
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
-       at::TensorOptions like) const override;
+       at::TensorOptions tensor_options) const override;
 
 private:
   sgd_options options_;

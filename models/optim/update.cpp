@@ -16,10 +16,10 @@ void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
   rule.learning_rate(rate);
 }
 
-void step_direction(optimizer& how, const at::Tensor& weights,
+void step_direction(optimizer& rule, const at::Tensor& weights,
                     const at::Tensor& gradient, const at::Tensor& direction) {
-  how.step(weights, gradient, direction);
-  auto scale = 1 / how.learning_rate();
+  rule.step(weights, gradient, direction);
+  auto scale = 1 / rule.learning_rate();
   std::array terms{linear_term{-scale, flat_view{direction}},
                    linear_term{scale, flat_view{weights}}};
   linear_sum(element_range{0, weights.numel()}, flat_view{direction}, terms);

@@ -14,7 +14,7 @@ void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
 /// is the result of its step. This lets rules with their own step (PDMM, ADMM)
 /// use momentum, weight decay or Adam.
 /// @param direction output of shape [P]; must not alias an input
-void step_direction(optimizer& how, const at::Tensor& weights,
+void step_direction(optimizer& rule, const at::Tensor& weights,
                     const at::Tensor& gradient, const at::Tensor& direction);
 
 } // namespace caps

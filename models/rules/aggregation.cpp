@@ -47,12 +47,12 @@ void aggregation_rule::describe(option_visitor& visitor) {
                "center to this radius");
   visitor.integer("clip_iterations", clip_iterations_, {.min = 1, .max = 1000},
                   "iterations of centered_clipping");
-  auto why = fmt::format("aggregation is \"{}\"", name_);
+  auto reason = fmt::format("aggregation is \"{}\"", name_);
   if (name_ != "trimmed_mean")
-    visitor.idle("trim", why);
+    visitor.mark_ineffective("trim", reason);
   if (!needs_center())
     for (auto key : {"clip_radius", "clip_iterations"})
-      visitor.idle(key, why);
+      visitor.mark_ineffective(key, reason);
 }
 
 aggregation_rule aggregation_rule::for_buffers() const {
@@ -67,13 +67,13 @@ int64_t aggregation_rule::min_inputs() const noexcept {
   return name_ == "trimmed_mean" ? 2 * trim_ + 1 : name_ == "median" ? 3 : 1;
 }
 
-void aggregation_rule::check(int64_t inputs, std::string_view who) const {
+void aggregation_rule::check(int64_t inputs, std::string_view caller) const {
   if (!is_order_statistic() || inputs >= min_inputs())
     return;
   throw input_error(fmt::format(
     "protocol.aggregation: {} needs at least {} vectors, but {} aggregates {}; "
     "{}use more nodes or neighbors, or use centered_clipping",
-    name_, min_inputs(), who, inputs,
+    name_, min_inputs(), caller, inputs,
     min_inputs() > 3 ? "lower protocol.trim, " : ""));
 }
 

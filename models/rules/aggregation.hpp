@@ -48,9 +48,9 @@ public:
   int64_t min_inputs() const noexcept;
 
   /// @param inputs the number of vectors that are aggregated if none is lost
-  /// @param who names the aggregating node in the error, such as "node 3"
+  /// @param caller names the aggregating node in the error, such as "node 3"
   /// @throws input_error if that is too few for the rule to reject any
-  void check(int64_t inputs, std::string_view who) const;
+  void check(int64_t inputs, std::string_view caller) const;
 
   /// Writes the aggregate of `vectors`, at least one, to `next`.
   /// @param weights one per vector; they sum to 1

@@ -8,10 +8,11 @@ namespace caps {
 
 namespace {
 
-void require(bool holds, const char* name, double value, const char* what) {
+void require(bool holds, const char* name, double value,
+             const char* description) {
   if (!holds || !std::isfinite(value))
-    throw input_error(
-      fmt::format("pdmm_sgd: {} is {}, but must be {}", name, value, what));
+    throw input_error(fmt::format("pdmm_sgd: {} is {}, but must be {}", name,
+                                  value, description));
 }
 
 /// Calls `f(range, fan_in)` for each run of parameters with equal fan-in, such

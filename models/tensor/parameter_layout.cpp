@@ -61,10 +61,10 @@ std::vector<size_t> parameter_layout::matching(const std::string& pattern,
   };
   std::vector<size_t> result;
   std::vector<std::string> names;
-  for (const auto& x : entries_) {
-    if (matches(x.name) || std::ranges::any_of(x.aliases, matches))
+  for (const auto& entry : entries_) {
+    if (matches(entry.name) || std::ranges::any_of(entry.aliases, matches))
       result.push_back(names.size());
-    names.push_back(x.name);
+    names.push_back(entry.name);
   }
   if (result.empty())
     throw input_error(

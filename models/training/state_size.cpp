@@ -21,11 +21,11 @@ std::shared_ptr<const parameter_layout>
 miniature_of(const parameter_layout& model) {
   constexpr int64_t extent_max = 16;
   auto result = std::make_shared<parameter_layout>();
-  for (auto x : model.entries()) {
-    for (auto& extent : x.shape)
+  for (auto entry : model.entries()) {
+    for (auto& extent : entry.shape)
       extent = std::min(extent, extent_max);
-    auto index = result->add(x.name, x.shape, x.role);
-    for (const auto& alias : x.aliases)
+    auto index = result->add(entry.name, entry.shape, entry.role);
+    for (const auto& alias : entry.aliases)
       result->add_alias(alias, index);
   }
   return result;

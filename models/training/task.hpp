@@ -34,15 +34,16 @@ struct gradient_request {
   const dataset& data;
   /// Indices into `data`; not empty.
   std::span<const int64_t> samples;
-  augmentation change{};
+  caps::augmentation augmentation{};
   uint64_t augmentation_seed = 0;
   uint64_t dropout_seed = 0;
 
-  /// Gathers the augmented batch with the dtype and device of `like`.
-  batch gather(const at::TensorOptions& like) const {
+  /// Gathers the augmented batch with the dtype and device of `tensor_options`.
+  batch gather(const at::TensorOptions& tensor_options) const {
     random_stream stream{augmentation_seed};
-    return data.gather_on(like.device(), samples, like.dtype().toScalarType(),
-                          change, &stream);
+    return data.gather_on(tensor_options.device(), samples,
+                          tensor_options.dtype().toScalarType(), augmentation,
+                          &stream);
   }
 };
 

@@ -210,15 +210,15 @@ at::Tensor method_call::copy_from_arena(at::ScalarType type,
 /// A value that Python only passes back needs no copy.
 named_values method_call::unpack(const nlohmann::json& values) {
   named_values unpacked;
-  for (const auto& x : values) {
-    auto type = dtype_of_name(x.at(1).get_ref<const std::string&>());
-    auto shape = x.at(2).get<std::vector<int64_t>>();
-    auto offset = x.at(3).get<size_t>();
+  for (const auto& value : values) {
+    auto type = dtype_of_name(value.at(1).get_ref<const std::string&>());
+    auto shape = value.at(2).get<std::vector<int64_t>>();
+    auto offset = value.at(3).get<size_t>();
     auto lent = std::ranges::find(loans_, offset, &loan::offset);
     auto is_lent = lent != loans_.end() && lent->host.scalar_type() == type
                    && lent->host.sizes() == shape;
     unpacked.set(
-      {x.at(0).get<std::string>(),
+      {value.at(0).get<std::string>(),
        is_lent ? lent->original : copy_from_arena(type, shape, offset)});
   }
   return unpacked;

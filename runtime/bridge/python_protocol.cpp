@@ -6,7 +6,7 @@
 
 namespace caps {
 
-components with_python_protocol(components known,
+components with_python_protocol(components components,
                                 const python_protocol_source& source) {
   auto worker = protocol_worker::of(source.entry_point, source.timeout);
   auto digest = worker->description().at("digest").get<std::string>();
@@ -17,16 +17,16 @@ components with_python_protocol(components known,
       "is {}",
       source.entry_point, digest, source.digest));
   python_protocol_source defaults{source.entry_point, digest};
-  known.protocols
-    = std::make_shared<registry<protocol_factory>>(*known.protocols);
-  known.protocols->add(
+  components.protocols
+    = std::make_shared<registry<protocol_factory>>(*components.protocols);
+  components.protocols->add(
     {entry_point_name(source.entry_point), "written in Python", [=] {
        auto code = std::make_unique<protocol_class>(worker, defaults);
        return worker->description().at("kind") == "peer"
                 ? make_python_peer(std::move(code))
                 : make_python_federated(std::move(code));
      }});
-  return known;
+  return components;
 }
 
 } // namespace caps

@@ -8,10 +8,10 @@
 
 namespace caps {
 
-/// Imports a class in a Python worker and returns `known` extended with it,
-/// under the name `entry_point_name(source.entry_point)`.
+/// Imports a class in a Python worker and returns `components` extended with
+/// it, under the name `entry_point_name(source.entry_point)`.
 /// @throws error if the class cannot be loaded or does not match the digest
-components with_python_protocol(components known,
+components with_python_protocol(components components,
                                 const python_protocol_source& source);
 
 } // namespace caps

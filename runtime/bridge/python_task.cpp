@@ -188,22 +188,22 @@ task_description describe_worker_task(const python_worker& worker,
           .is_fork_safe = false};
 }
 
-python_worker_config common_worker_config(const scenario& x) {
-  return {.settings = {{"seed", x.seed},
-                       {"nodes", x.nodes},
-                       {"batch_size", x.batch_size},
-                       {"dtype", x.dtype},
-                       {"autocast", x.task.autocast},
-                       {"init_from", x.init_from}},
-          .timeout = x.task.timeout};
+python_worker_config common_worker_config(const scenario& scenario) {
+  return {.settings = {{"seed", scenario.seed},
+                       {"nodes", scenario.nodes},
+                       {"batch_size", scenario.batch_size},
+                       {"dtype", scenario.dtype},
+                       {"autocast", scenario.task.autocast},
+                       {"init_from", scenario.init_from}},
+          .timeout = scenario.task.timeout};
 }
 
-loaded_task adopt_worker(const scenario& x,
+loaded_task adopt_worker(const scenario& scenario,
                          std::unique_ptr<python_worker> first,
                          python_worker_config config, dataset_pair data) {
   for (const auto& text : first->description().fields.at("warnings"))
     data.warnings.push_back(text);
-  auto description = describe_worker_task(*first, x);
+  auto description = describe_worker_task(*first, scenario);
   auto needs_float64 = first->weights().scalar_type() == at::kDouble;
   return {std::make_shared<python_task>(std::move(description),
                                         std::move(config), std::move(first)),
@@ -221,27 +221,27 @@ std::string inline_table_to_json(const std::string& text) {
 
 } // namespace
 
-loaded_task start_python_task(const scenario& x) {
-  auto config = common_worker_config(x);
-  config.settings["entry_point"] = x.task.python;
-  config.settings["options"] = inline_table_to_json(x.task.arguments);
-  config.settings["node_sizes"] = x.node_sizes;
+loaded_task start_python_task(const scenario& scenario) {
+  auto config = common_worker_config(scenario);
+  config.settings["entry_point"] = scenario.task.python;
+  config.settings["options"] = inline_table_to_json(scenario.task.arguments);
+  config.settings["node_sizes"] = scenario.node_sizes;
   auto first = start_python_worker(config);
   auto description = first->description();
-  auto result = adopt_worker(x, std::move(first), std::move(config), {});
+  auto result = adopt_worker(scenario, std::move(first), std::move(config), {});
   std::function<node_data_summary(int64_t)> load_node;
-  if (!x.node_sizes.empty())
+  if (!scenario.node_sizes.empty())
     load_node = std::bind_front(
       &python_task::load_node,
       std::static_pointer_cast<const python_task>(result.model));
   auto& data = result.data;
   data.train = std::make_shared<remote_dataset>(
     description, "train",
-    fmt::format("or the code or initial model of {}", x.task.python),
+    fmt::format("or the code or initial model of {}", scenario.task.python),
     std::move(load_node));
   if (description.fields.contains("test"))
-    data.test
-      = std::make_shared<remote_dataset>(description, "test", x.task.python);
+    data.test = std::make_shared<remote_dataset>(description, "test",
+                                                 scenario.task.python);
   description.fields.at("node_sizes").get_to(data.node_sizes);
   for (int64_t size : description.fields.at("test_node_sizes")) {
     auto& [ids, train, test] = data.clients;
@@ -251,26 +251,27 @@ loaded_task start_python_task(const scenario& x) {
   return result;
 }
 
-loaded_task start_torchscript_task(const scenario& x,
+loaded_task start_torchscript_task(const scenario& scenario,
                                    const torchscript_options& script,
                                    dataset_pair data) {
-  auto config = common_worker_config(x);
+  auto config = common_worker_config(scenario);
   auto shape = data.train->shape();
   config.settings["torchscript"]
     = {{"file", script.file},
-       {"initialization", script.fresh ? x.initialization : ""},
+       {"initialization", script.fresh ? scenario.initialization : ""},
        {"classes", shape.classes},
        {"vocabulary", shape.vocabulary},
-       {"loss", x.loss.kind},
-       {"label_smoothing", x.loss.label_smoothing}};
+       {"loss", scenario.loss.kind},
+       {"label_smoothing", scenario.loss.label_smoothing}};
   auto probe = probe_data(data);
   std::vector<int64_t> trial(static_cast<size_t>(
-    std::min(probe->size(), std::max<int64_t>(x.batch_size, 2))));
+    std::min(probe->size(), std::max<int64_t>(scenario.batch_size, 2))));
   std::iota(trial.begin(), trial.end(), 0);
-  config.trial_batch = tensors_of_batch(
-    probe->gather(trial, x.dtype == "float64" ? at::kDouble : at::kFloat));
+  config.trial_batch = tensors_of_batch(probe->gather(
+    trial, scenario.dtype == "float64" ? at::kDouble : at::kFloat));
   auto first = start_python_worker(config);
-  return adopt_worker(x, std::move(first), std::move(config), std::move(data));
+  return adopt_worker(scenario, std::move(first), std::move(config),
+                      std::move(data));
 }
 
 } // namespace caps

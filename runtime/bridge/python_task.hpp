@@ -12,12 +12,12 @@ namespace caps {
 /// Starts a subprocess for `task.python`. The samples stay there, so the
 /// returned datasets have sizes and labels but do not support `gather`.
 /// @throws input_error with the traceback if the task cannot be loaded
-loaded_task start_python_task(const scenario& x);
+loaded_task start_python_task(const scenario& scenario);
 
 /// Starts a subprocess for a TorchScript file, to which batches of `data` are
 /// sent.
 /// @throws input_error if the file is invalid or does not fit the data
-loaded_task start_torchscript_task(const scenario& x,
+loaded_task start_torchscript_task(const scenario& scenario,
                                    const torchscript_options& script,
                                    dataset_pair data);
 

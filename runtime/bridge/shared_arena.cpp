@@ -23,15 +23,15 @@ shared_arena::~shared_arena() {
 std::byte* shared_arena::at(size_t offset, size_t size) {
   // At least one byte, so that the address is never null.
   if (auto end = offset + size + 1; end > size_) {
-    auto wanted = static_cast<off_t>(2 * end);
+    auto requested = static_cast<off_t>(2 * end);
     auto* address = MAP_FAILED;
-    if (::lseek(file(), 0, SEEK_END) >= wanted
-        || ::ftruncate(file(), wanted) == 0)
+    if (::lseek(file(), 0, SEEK_END) >= requested
+        || ::ftruncate(file(), requested) == 0)
       address = ::mmap(nullptr, 2 * end, PROT_READ | PROT_WRITE, MAP_SHARED,
                        file(), 0);
     if (address == MAP_FAILED)
       throw error(fmt::format("cannot share {} bytes with a Python worker: {}",
-                              wanted, std::strerror(errno)));
+                              requested, std::strerror(errno)));
     if (address_ != nullptr)
       ::munmap(address_, size_);
     address_ = address;

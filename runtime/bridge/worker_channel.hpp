@@ -29,9 +29,9 @@ struct worker_message {
 /// A Python worker has crashed, timed out or become unusable.
 class worker_lost_error : public error {
 public:
-  explicit worker_lost_error(const std::string& what,
+  explicit worker_lost_error(const std::string& message,
                              exit_code status = exit_code::lost)
-    : error(what, status) {}
+    : error(message, status) {}
 };
 
 /// A Python worker has exited or was killed.

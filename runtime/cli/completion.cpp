@@ -137,15 +137,15 @@ complete -o default -F _caps_runtime caps_runtime
 std::string zsh_completion(const std::vector<described_command>& commands) {
   std::string list;
   std::string cases;
-  for (const auto& x : commands) {
-    if (x.name.empty())
+  for (const auto& command : commands) {
+    if (command.name.empty())
       continue;
-    fmt::format_to(std::back_inserter(list), "    '{}:{}'\n", x.name,
-                   zsh_text(x.doc));
+    fmt::format_to(std::back_inserter(list), "    '{}:{}'\n", command.name,
+                   zsh_text(command.doc));
     fmt::format_to(std::back_inserter(cases),
                    "    {})\n      shift words\n      (( CURRENT-- ))\n"
                    "      {}\n      return ;;\n",
-                   x.name, zsh_arguments(x));
+                   command.name, zsh_arguments(command));
   }
   return fmt::format(R"(#compdef caps_runtime
 # zsh completion for caps_runtime (generated).

@@ -79,11 +79,11 @@ void declare_calibrate(CLI::App& app, calibrate_options& options) {
 
 void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
   auto add_sources = [&options](const std::vector<std::string>& sources) {
-    for (const auto& x : sources)
-      if (entry_point_file(x).empty())
-        options.plugins.emplace_back(x);
+    for (const auto& source : sources)
+      if (entry_point_file(source).empty())
+        options.plugins.emplace_back(source);
       else
-        options.protocol = x;
+        options.protocol = source;
   };
   app
     .add_option_function<std::vector<std::string>>(

@@ -76,13 +76,13 @@ std::string manual_page(const std::vector<described_command>& commands,
     fmt::format_to(to, "{}\n.br\n", usage_of(x));
   fmt::format_to(to, ".SH OPTIONS\n{}", options_of(program));
   std::string group;
-  for (const auto& x : commands) {
-    if (x.name.empty())
+  for (const auto& command : commands) {
+    if (command.name.empty())
       continue;
-    if (std::exchange(group, x.group) != x.group)
+    if (std::exchange(group, command.group) != command.group)
       fmt::format_to(to, ".SH COMMANDS: {}\n", group);
-    fmt::format_to(to, ".SS {}\n{}\n{}", troff_text(x.name), troff_text(x.doc),
-                   options_of(x));
+    fmt::format_to(to, ".SS {}\n{}\n{}", troff_text(command.name),
+                   troff_text(command.doc), options_of(command));
   }
   fmt::format_to(to, ".SH NOTES\n.nf\n{}\n.fi\n", troff_text(footer));
   return result;

@@ -17,29 +17,31 @@ struct document_arguments : common_options {
   std::string document = "scenario";
 };
 
-exit_code list_command(const list_arguments& options, const components& known) {
-  print_text(options.json ? list_components_json(known, options.kind)
-                          : list_components(known, options.kind));
+exit_code list_command(const list_arguments& options,
+                       const components& registry) {
+  print_text(options.json ? list_components_json(registry, options.kind)
+                          : list_components(registry, options.kind));
   flush_standard_output();
   return exit_code::success;
 }
 
-std::string document_text(const std::string& what, const components& known) {
-  if (what == "scenario")
-    return document_scenario(known);
+std::string document_text(const std::string& description,
+                          const components& registry) {
+  if (description == "scenario")
+    return document_scenario(registry);
   command_line cli;
   const auto& app = cli.parser();
   auto commands = describe_commands(app);
-  if (what == "bash")
+  if (description == "bash")
     return bash_completion(commands);
-  if (what == "zsh")
+  if (description == "zsh")
     return zsh_completion(commands);
   return manual_page(commands, version_text(), app.get_footer());
 }
 
 exit_code document_command(const document_arguments& options,
-                           const components& known) {
-  print_text(document_text(options.document, known));
+                           const components& registry) {
+  print_text(document_text(options.document, registry));
   flush_standard_output();
   return exit_code::success;
 }

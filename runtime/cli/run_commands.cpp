@@ -13,13 +13,14 @@ namespace caps {
 
 namespace {
 
-void reject_conflicting_shorthands(const run_options& x) {
-  if (x.seed)
-    reject_settings(x.settings, {"seed"}, "conflicts with --seed");
-  if (!x.clock.empty())
-    reject_settings(x.settings, {"clock.kind"}, "conflicts with --clock");
-  if (!x.record.empty())
-    reject_settings(x.settings, {"recording.level"}, "conflicts with --record");
+void reject_conflicting_shorthands(const run_options& options) {
+  if (options.seed)
+    reject_settings(options.settings, {"seed"}, "conflicts with --seed");
+  if (!options.clock.empty())
+    reject_settings(options.settings, {"clock.kind"}, "conflicts with --clock");
+  if (!options.record.empty())
+    reject_settings(options.settings, {"recording.level"},
+                    "conflicts with --record");
 }
 
 void add_placement_options(CLI::App& app, placement_options& options) {
@@ -60,9 +61,9 @@ void add_override_options(CLI::App& app, run_options& options) {
 }
 
 exit_code run_command(const candidate_options& options,
-                      const components& known) {
-  return options.rendezvous.empty() ? run_scenario(options, known)
-                                    : run_as_candidate(options, known);
+                      const components& registry) {
+  return options.rendezvous.empty() ? run_scenario(options, registry)
+                                    : run_as_candidate(options, registry);
 }
 
 void declare_run(CLI::App& app, candidate_options& options) {

@@ -8,7 +8,7 @@
 
 namespace caps {
 
-void plan_client_test_sets(run_plan& plan, const source_map& places) {
+void plan_client_test_sets(run_plan& plan, const source_map& locations) {
   const auto& x = plan.scenario;
   if (!x.evaluation_per_client)
     return;
@@ -24,7 +24,8 @@ void plan_client_test_sets(run_plan& plan, const source_map& places) {
   }
   if (std::ranges::all_of(result.samples, &std::vector<int64_t>::empty))
     throw input_error(fmt::format(
-      "{}: evaluation.per_client: {}", places.where("evaluation.per_client"),
+      "{}: evaluation.per_client: {}",
+      locations.location("evaluation.per_client"),
       x.client_holdout > 0
         ? "no client has a sample to hold out, since each has only one"
         : "the test set has no client ids; set data.client_id, or hold out a "

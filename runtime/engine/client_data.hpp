@@ -8,7 +8,7 @@ namespace caps {
 /// With `evaluation.client_holdout`, moves these samples out of the nodes'
 /// shards.
 /// @throws input_error if no client would have test samples
-void plan_client_test_sets(run_plan& plan, const source_map& places);
+void plan_client_test_sets(run_plan& plan, const source_map& locations);
 
 /// Loads the private data that per-client evaluation reads in this process.
 /// @throws error if it is on another host

@@ -26,12 +26,12 @@ sample_set test_samples(const run_plan& plan) {
   auto& indices = result.indices;
   indices.resize(static_cast<size_t>(plan.data.test->size()));
   std::iota(indices.begin(), indices.end(), int64_t{0});
-  auto wanted = static_cast<size_t>(plan.scenario.test_samples);
-  if (wanted > 0 && wanted < indices.size()) {
+  auto requested = static_cast<size_t>(plan.scenario.test_samples);
+  if (requested > 0 && requested < indices.size()) {
     random_stream stream{static_cast<uint64_t>(plan.scenario.seed), no_node,
                          "test samples"};
     stream.shuffle(std::span{indices});
-    indices.resize(wanted);
+    indices.resize(requested);
     std::ranges::sort(indices);
   }
   return result;

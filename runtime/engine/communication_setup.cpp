@@ -32,16 +32,16 @@ graph directed_ring(int64_t nodes) {
   return result;
 }
 
-graph build_topology(const scenario& x, const source_map& places) {
-  auto servers = x.protocol.factory()->servers().servers;
+graph build_topology(const scenario& scenario, const source_map& locations) {
+  auto servers = scenario.protocol.factory()->servers().servers;
   if (servers > 0)
-    return connect_servers(x.nodes, servers);
-  if (x.protocol.factory()->forms_ring())
-    return directed_ring(x.nodes);
-  return places.locate("topology.kind", [&] {
-    auto seed = static_cast<uint64_t>(x.seed);
+    return connect_servers(scenario.nodes, servers);
+  if (scenario.protocol.factory()->forms_ring())
+    return directed_ring(scenario.nodes);
+  return locations.locate("topology.kind", [&] {
+    auto seed = static_cast<uint64_t>(scenario.seed);
     random_stream stream{seed, no_node, "topology"};
-    auto result = x.topology.factory()->make(x.nodes, stream);
+    auto result = scenario.topology.factory()->make(scenario.nodes, stream);
     if (!is_connected(result))
       throw input_error(fmt::format(
         "the graph is not connected: from node 0 only nodes {} can be reached",
@@ -57,84 +57,87 @@ std::string_view mode_name(communication_mode mode) {
 
 /// Returns the mode of a peer protocol.
 /// @throws input_error if the protocol does not support the scenario's mode
-communication_mode resolve_mode(const scenario& x, const used_settings& used,
-                                const source_map& places) {
-  auto supported = x.protocol.factory()->modes();
+communication_mode resolve_mode(const scenario& scenario,
+                                const used_settings& used,
+                                const source_map& locations) {
+  auto supported = scenario.protocol.factory()->modes();
   // A protocol with its own schedule ignores the settings of a base file.
-  if (x.mode == "auto"
+  if (scenario.mode == "auto"
       || (!used.communication
-          && places.overrides_key("protocol.name", "communication.mode")))
+          && locations.overrides_key("protocol.name", "communication.mode")))
     return supported.at(0);
   std::vector<std::string_view> names;
   for (auto mode : supported)
-    if (names.emplace_back(mode_name(mode)) == x.mode)
+    if (names.emplace_back(mode_name(mode)) == scenario.mode)
       return mode;
   throw input_error(fmt::format("{}: communication.mode: {} as configured does "
                                 "not support \"{}\"; use \"{}\"",
-                                places.where("communication.mode"),
-                                x.protocol.name(), x.mode,
+                                locations.location("communication.mode"),
+                                scenario.protocol.name(), scenario.mode,
                                 fmt::join(names, "\" or \"")));
 }
 
 void require_two_way_edges(const graph& topology,
                            const exchange_schedule& schedule,
-                           const source_map& places) {
+                           const source_map& locations) {
   if (topology.directed || !schedule.symmetric())
     throw input_error(fmt::format(
       "{}: communication.mode: \"async\" needs a reply over every edge, but "
       "this {} sends one way; use \"sync\" or \"overlap\"",
-      places.where("communication.mode"),
+      locations.location("communication.mode"),
       topology.directed ? "topology" : "communication.kind"));
 }
 
-exchange_plan make_exchange_plan(const scenario& x, const graph& topology,
-                                 const source_map& places) {
+exchange_plan make_exchange_plan(const scenario& scenario,
+                                 const graph& topology,
+                                 const source_map& locations) {
   exchange_plan result;
-  auto each = places.locate("communication.kind", [&] {
-    return x.communication.factory()->make(
-      {topology.out, topology.directed, static_cast<uint64_t>(x.seed)});
+  auto each = locations.locate("communication.kind", [&] {
+    return scenario.communication.factory()->make(
+      {topology.out, topology.directed, static_cast<uint64_t>(scenario.seed)});
   });
-  auto factory = x.protocol.factory();
+  auto factory = scenario.protocol.factory();
   result.schedule = with_local_steps(std::move(each), factory->local_steps());
   if (factory->servers().servers == 0)
-    result.mode = resolve_mode(x, factory->uses(result), places);
+    result.mode = resolve_mode(scenario, factory->uses(result), locations);
   if (result.mode == communication_mode::async
       && factory->uses(result).communication)
-    require_two_way_edges(topology, *result.schedule, places);
+    require_two_way_edges(topology, *result.schedule, locations);
   if (result.mode == communication_mode::overlap)
-    result.dual_relaxation = x.dual_relaxation;
-  result.adaptive = x.exchange_timeout == "adaptive";
+    result.dual_relaxation = scenario.dual_relaxation;
+  result.adaptive = scenario.exchange_timeout == "adaptive";
   if (result.adaptive && factory->forms_ring())
     throw input_error(fmt::format(
       "{}: communication.timeout: ring all-reduce cannot continue without a "
       "late message, so it does not support \"adaptive\"; set a duration",
-      places.where("communication.timeout")));
-  result.timeout = x.exchange_timeout_max;
+      locations.location("communication.timeout")));
+  result.timeout = scenario.exchange_timeout_max;
   if (!result.adaptive)
-    places.locate("communication.timeout",
-                  [&] { result.timeout = parse_duration(x.exchange_timeout); });
-  result.missed_max = x.max_missed;
+    locations.locate("communication.timeout", [&] {
+      result.timeout = parse_duration(scenario.exchange_timeout);
+    });
+  result.missed_max = scenario.max_missed;
   return result;
 }
 
 } // namespace
 
-std::pair<graph, exchange_plan> plan_communication(scenario& x,
-                                                   const source_map& places) {
-  auto factory = x.protocol.factory();
+std::pair<graph, exchange_plan>
+plan_communication(scenario& scenario, const source_map& locations) {
+  auto factory = scenario.protocol.factory();
   exchange_plan communication;
   if (factory->servers().servers > 0 || factory->forms_ring())
-    reset_unused_keys(x, factory->uses(communication), places);
-  auto topology = build_topology(x, places);
-  communication = make_exchange_plan(x, topology, places);
-  reset_unused_keys(x, factory->uses(communication), places);
+    reset_unused_keys(scenario, factory->uses(communication), locations);
+  auto topology = build_topology(scenario, locations);
+  communication = make_exchange_plan(scenario, topology, locations);
+  reset_unused_keys(scenario, factory->uses(communication), locations);
   if (factory->servers().servers == 0)
-    x.mode = mode_name(communication.mode);
+    scenario.mode = mode_name(communication.mode);
   return {std::move(topology), std::move(communication)};
 }
 
 void normalize_scenario(loaded_scenario& loaded) {
-  plan_communication(loaded.scenario, loaded.places);
+  plan_communication(loaded.scenario, loaded.locations);
 }
 
 } // namespace caps

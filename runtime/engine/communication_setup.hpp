@@ -11,12 +11,12 @@
 
 namespace caps {
 
-/// Builds a scenario's topology and exchange plan. Modifies `x`: resolves its
-/// communication mode and applies `reset_unused_keys`.
+/// Builds a scenario's topology and exchange plan. Modifies `scenario`:
+/// resolves its communication mode and applies `reset_unused_keys`.
 /// @throws input_error if they are invalid, or for keys that the protocol does
 ///   not use
-std::pair<graph, exchange_plan> plan_communication(scenario& x,
-                                                   const source_map& places);
+std::pair<graph, exchange_plan> plan_communication(scenario& scenario,
+                                                   const source_map& locations);
 
 /// Resolves a scenario's communication mode and resets its unused keys in
 /// place, as `make_plan` would, but without loading data. Used by studies,

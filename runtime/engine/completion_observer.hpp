@@ -85,13 +85,13 @@ private:
       [&](const metrics_row&) { notice_->record_progress(now); });
   }
 
-  void finish(const run_end& x) {
+  void finish(const run_end& end) {
     {
       std::lock_guard lock{mutex_};
       if (end_)
         return;
-      end_ = x;
-      if (!failure_.empty() && x.code == exit_code::success)
+      end_ = end;
+      if (!failure_.empty() && end.code == exit_code::success)
         end_ = {exit_code::failure, failure_};
       try {
         next_.notify(*end_);

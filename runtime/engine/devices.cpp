@@ -7,7 +7,7 @@
 
 namespace caps {
 
-void check_memory_limit(const run_plan& plan, const source_map& places) {
+void check_memory_limit(const run_plan& plan, const source_map& locations) {
   const auto& x = plan.scenario;
   if (x.clock != "virtual") // the nodes may run on other hosts
     return;
@@ -26,7 +26,7 @@ void check_memory_limit(const run_plan& plan, const source_map& places) {
   auto needed
     = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
   auto limit = static_cast<double>(memory_limit_bytes());
-  places.locate("nodes.count", [&] {
+  locations.locate("nodes.count", [&] {
     if (needed > limit)
       throw input_error(
         fmt::format("nodes.count: {} nodes with {} parameters need at least "
@@ -35,7 +35,7 @@ void check_memory_limit(const run_plan& plan, const source_map& places) {
   });
 }
 
-void assign_devices(run_plan& plan, const source_map& places) {
+void assign_devices(run_plan& plan, const source_map& locations) {
   const auto& common = plan.training.options;
   for (auto& node : plan.nodes)
     node.device = common.device();
@@ -43,7 +43,7 @@ void assign_devices(run_plan& plan, const source_map& places) {
   for (size_t i = 0; i < overrides.size(); ++i) {
     if (overrides[i].device.empty())
       continue;
-    places.locate(fmt::format("node[{}].device", i), [&] {
+    locations.locate(fmt::format("node[{}].device", i), [&] {
       plan.nodes[static_cast<size_t>(overrides[i].id)].device
         = find_device(overrides[i].device);
     });

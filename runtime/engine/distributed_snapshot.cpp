@@ -29,9 +29,9 @@ bool duplicates(const run_plan& plan) {
   });
 }
 
-void append(tensor_file& to, tensor_file x) {
-  std::ranges::move(x.tensors, std::back_inserter(to.tensors));
-  for (auto& [key, value] : x.metadata) {
+void append(tensor_file& to, tensor_file file) {
+  std::ranges::move(file.tensors, std::back_inserter(to.tensors));
+  for (auto& [key, value] : file.metadata) {
     auto& all = to.metadata[key];
     all += (all.empty() ? "" : "\n") + value;
   }
@@ -60,46 +60,46 @@ distributed_snapshot::distributed_snapshot(event_sink& next,
 
 void distributed_snapshot::install_hooks(coordinator_config& x) {
   x.observer = &*coordinator_log_;
-  x.keep = [this](coordinator_state& state) {
+  x.save_state = [this](coordinator_state& state) {
     save_head_actor("coordinator", state, *coordinator_log_);
   };
 }
 
 void distributed_snapshot::install_hooks(evaluator_config& x) {
   x.observer = &*evaluator_log_;
-  x.keep = [this](evaluator_state& state) {
+  x.save_state = [this](evaluator_state& state) {
     save_head_actor("evaluator", state, *evaluator_log_);
   };
 }
 
 void distributed_snapshot::install_hooks(membership_config& x) {
   x.observer = &*membership_log_;
-  x.keep = std::bind_front(&distributed_snapshot::save_membership, this);
+  x.save_state = std::bind_front(&distributed_snapshot::save_membership, this);
 }
 
-event_ticket distributed_snapshot::begin(const event_begin& x) {
+event_ticket distributed_snapshot::begin(const event_begin& event) {
   event_ticket result;
   {
     std::lock_guard lock{mutex_};
-    result = next_.begin(x);
+    result = next_.begin(event);
     if (!enabled_)
       return result;
     // The snapshot could wait forever for a node that has left.
-    if (event_kind::is_membership_event(x.origin.kind))
+    if (event_kind::is_membership_event(event.origin.kind))
       abandon_current();
     auto before = result.sequence - 1;
-    if (x.origin.states > states_)
-      open(x.origin.states, before);
+    if (event.origin.states > states_)
+      open(event.origin.states, before);
     else if (!state_ && !submitting_ && next_.wants_run_snapshot())
       open(states_ + 1, before);
     position_ = result.sequence;
     time_ = result.time;
     result.states = states_;
-    in_flight_.erase(in_flight_key_of(x.node, x.origin));
-    if (!state_ || x.origin.stamp.source == no_node
-        || is_local_node(x.origin.stamp.source))
+    in_flight_.erase(in_flight_key_of(event.node, event.origin));
+    if (!state_ || event.origin.stamp.source == no_node
+        || is_local_node(event.origin.stamp.source))
       return result;
-    record_remote_message(x);
+    record_remote_message(event);
     if (!is_complete())
       return result;
   }
@@ -107,14 +107,14 @@ event_ticket distributed_snapshot::begin(const event_begin& x) {
   return result;
 }
 
-void distributed_snapshot::record_remote_message(const event_begin& x) {
-  auto from = x.origin.stamp.source;
-  if (x.origin.states >= state_->number) {
-    state_->edges.erase({from, x.node});
-    state_->drained.emplace(from, x.node);
+void distributed_snapshot::record_remote_message(const event_begin& event) {
+  auto from = event.origin.stamp.source;
+  if (event.origin.states >= state_->number) {
+    state_->edges.erase({from, event.node});
+    state_->drained.emplace(from, event.node);
   } else {
-    state_->in_flight_messages[in_flight_key_of(x.node, x.origin)]
-      = {{x.content, x.origin}, {}};
+    state_->in_flight_messages[in_flight_key_of(event.node, event.origin)]
+      = {{event.content, event.origin}, {}};
   }
 }
 
@@ -142,47 +142,47 @@ void distributed_snapshot::prune_dropped_messages() {
   prune_threshold_ = std::max<size_t>(1024, 2 * in_flight_.size());
 }
 
-bool distributed_snapshot::take(node_id to, const observed_message& x,
+bool distributed_snapshot::take(node_id to, const observed_message& message,
                                 std::chrono::nanoseconds delay) {
-  if (next_.take(to, x, delay))
+  if (next_.take(to, message, delay))
     return true;
   std::lock_guard lock{mutex_};
   if (!enabled_ || !is_local_node(to))
     return false;
-  auto key = in_flight_key_of(to, x.origin);
+  auto key = in_flight_key_of(to, message.origin);
   // Events that started before the cut may still be sending.
-  if (state_ && x.origin.cause <= state_->position)
-    state_->in_flight_messages[key] = {x, delay};
-  in_flight_[key] = {x, delay};
+  if (state_ && message.origin.cause <= state_->position)
+    state_->in_flight_messages[key] = {message, delay};
+  in_flight_[key] = {message, delay};
   if (in_flight_.size() > prune_threshold_)
     prune_dropped_messages();
   return false;
 }
 
-void distributed_snapshot::save_node(saved_node x) {
-  if (x.is_settled && x.state.empty()) {
+void distributed_snapshot::save_node(saved_node saved) {
+  if (saved.is_settled && saved.state.empty()) {
     abandon_snapshots();
     return;
   }
   {
     std::lock_guard lock{mutex_};
-    if (enabled_ && x.number > states_)
-      open(x.number, position_);
-    if (!state_ || state_->number != x.number)
+    if (enabled_ && saved.number > states_)
+      open(saved.number, position_);
+    if (!state_ || state_->number != saved.number)
       return;
-    if (!x.is_settled) {
+    if (!saved.is_settled) {
       abandon_current();
       return;
     }
-    state_->nodes[static_cast<size_t>(x.id)] = std::move(x.state);
-    state_->views[static_cast<size_t>(x.id)] = x.view;
+    state_->nodes[static_cast<size_t>(saved.id)] = std::move(saved.state);
+    state_->views[static_cast<size_t>(saved.id)] = saved.view;
     --state_->nodes_missing;
-    if (x.computes)
-      state_->computing.push_back(x.id);
-    for (auto from : x.senders)
-      if (edge in{from, x.id}; !is_local_node(from)
-                               && !state_->drained.contains(in)
-                               && !ended_edges_.contains(in))
+    if (saved.computes)
+      state_->computing.push_back(saved.id);
+    for (auto from : saved.senders)
+      if (edge in{from, saved.id}; !is_local_node(from)
+                                   && !state_->drained.contains(in)
+                                   && !ended_edges_.contains(in))
         state_->edges.insert(in);
   }
   finish();
@@ -329,7 +329,7 @@ void distributed_snapshot::finish() {
       result.views = std::move(views);
       submit_(std::move(result));
     } else {
-      next_.keep(std::move(result));
+      next_.add_run_snapshot(std::move(result));
     }
   } catch (const std::exception&) {
     abandon_snapshots(); // unregistered timer message type
@@ -338,13 +338,14 @@ void distributed_snapshot::finish() {
   submitting_ = false;
 }
 
-run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
+run_snapshot
+distributed_snapshot::assemble_snapshot(partial_snapshot snapshot) {
   auto on_clock = [](int64_t time) {
     return virtual_start + std::chrono::nanoseconds{time};
   };
-  auto now = on_clock(x.time);
+  auto now = on_clock(snapshot.time);
   std::vector<due_delivery> due;
-  for (auto& [key, item] : x.in_flight_messages) {
+  for (auto& [key, item] : snapshot.in_flight_messages) {
     auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer
                   ? on_clock(item.msg.origin.sent) + item.delay
                   : now;
@@ -354,10 +355,11 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
                    std::move(item.msg),
                    {}});
   }
-  for (auto id : x.computing)
+  for (auto id : snapshot.computing)
     due.push_back({now, id, due_delivery::kind::computation, {}, {}});
   for (const auto& own : plan_.nodes)
-    if (own.crash_at && x.views[static_cast<size_t>(own.id)] != inactive_view)
+    if (own.crash_at
+        && snapshot.views[static_cast<size_t>(own.id)] != inactive_view)
       due.push_back({std::max(virtual_start + *own.crash_at, now),
                      own.id,
                      due_delivery::kind::crash,
@@ -374,16 +376,16 @@ run_snapshot distributed_snapshot::assemble_snapshot(partial_snapshot x) {
   if (submit_ && !hosted_nodes.empty())
     run.integers("hosted_nodes", hosted_nodes);
   auto contents = run.contents();
-  for (auto& head : x.heads)
+  for (auto& head : snapshot.heads)
     append(contents, std::move(head));
   run_snapshot result;
-  result.position = x.position;
+  result.position = snapshot.position;
   if (submit_) {
-    result.number = x.number;
-    result.elapsed = x.time;
+    result.number = snapshot.number;
+    result.elapsed = snapshot.time;
   }
   result.run = to_safetensors(contents);
-  result.nodes = std::move(x.nodes);
+  result.nodes = std::move(snapshot.nodes);
   return result;
 }
 

@@ -65,7 +65,7 @@ public:
 
   // -- implementation of event_sink -------------------------------------------
 
-  event_ticket begin(const event_begin& x) override;
+  event_ticket begin(const event_begin& event) override;
   void end(const event_end& x) override { next_.end(x); }
   void note(node_id node, const event_ticket& event, bool failure,
             const std::string& text) override {
@@ -74,11 +74,11 @@ public:
   std::optional<snapshot_frequency> snapshots() const override {
     return next_.snapshots();
   }
-  void save_node(saved_node x) override;
+  void save_node(saved_node saved) override;
   bool end_node(node_id node) override;
   void end_edge(node_id from, node_id to) override;
   void drain_edge(node_id from, node_id to, int64_t number) override;
-  bool take(node_id to, const observed_message& x,
+  bool take(node_id to, const observed_message& message,
             std::chrono::nanoseconds delay) override;
 
 private:
@@ -116,7 +116,7 @@ private:
   void open(int64_t number, int64_t position);
   /// Saves a remote message as in flight, or completes its edge if it was sent
   /// after the cut.
-  void record_remote_message(const event_begin& x);
+  void record_remote_message(const event_begin& event);
   /// Gives up the snapshot in progress; later ones are unaffected.
   void abandon_current();
   void prune_dropped_messages();
@@ -128,7 +128,7 @@ private:
   bool is_complete() const;
   /// Passes the snapshot to the recorder if it is complete.
   void finish();
-  run_snapshot assemble_snapshot(partial_snapshot x);
+  run_snapshot assemble_snapshot(partial_snapshot snapshot);
   void abandon_snapshots();
 
   event_sink& next_;

@@ -17,22 +17,22 @@ struct run_plan;
 /// the protocol was selected with higher precedence than the file that sets
 /// them.
 /// @throws input_error for any other such key
-void reset_unused_keys(scenario& x, const used_settings& used,
-                       const source_map& places);
+void reset_unused_keys(scenario& scenario, const used_settings& used,
+                       const source_map& locations);
 
 /// Throws `input_error` because entries `first` and `second` of [[table]]
-/// configure the same node or edge, `what`.
+/// configure the same node or edge, `description`.
 [[noreturn]] void throw_duplicate_entry(std::string_view table,
-                                        const std::string& what, size_t first,
-                                        size_t second,
-                                        const source_map& places);
+                                        const std::string& description,
+                                        size_t first, size_t second,
+                                        const source_map& locations);
 
 /// Length of the run in learning rate schedule units; at least 1.
 int64_t schedule_units(const run_plan& plan);
 
 /// Returns a warning for each non-default key that has no effect.
 std::vector<std::string> find_ineffective_keys(const run_plan& plan,
-                                               source_map places);
+                                               source_map locations);
 
 /// Throws `input_error` for an explicit key that other keys would override.
 /// Applies to new runs only, so that existing recordings still load.

@@ -23,51 +23,56 @@ namespace caps {
 namespace {
 
 /// Returns undefined tensors if `model.init_from` is not set.
-preset_weights load_initial_weights(const scenario& x,
+preset_weights load_initial_weights(const scenario& scenario,
                                     const parameter_layout& layout) {
-  if (x.init_from.empty())
+  if (scenario.init_from.empty())
     return {};
-  auto bytes = read_pinned_file(x.init_from, x.init_from_digest,
+  auto bytes = read_pinned_file(scenario.init_from, scenario.init_from_digest,
                                 "a safetensors checkpoint");
-  auto type = x.dtype == "float64" ? at::kDouble : at::kFloat;
+  auto type = scenario.dtype == "float64" ? at::kDouble : at::kFloat;
   preset_weights result{at::zeros({layout.numel()}, type),
                         at::zeros({layout.buffer_numel()}, at::kDouble)};
   import_weights(
     layout,
-    from_safetensors(bytes, x.init_from, checksums::verified_if_present),
-    x.init_from, result.weights, result.buffers);
+    from_safetensors(bytes, scenario.init_from, checksums::verified_if_present),
+    scenario.init_from, result.weights, result.buffers);
   return result;
 }
 
 /// Loads [data] with the preprocessing of the initial weights, if any.
-dataset_pair load_scenario_data(const scenario& x, const source_map& places) {
-  return places.locate("data", [&] {
+dataset_pair load_scenario_data(const scenario& scenario,
+                                const source_map& locations) {
+  return locations.locate("data", [&] {
     std::error_code unknown; // a missing file is reported with the model
-    auto saved = std::filesystem::is_regular_file(x.init_from, unknown)
-                   ? saved_preprocessing(x.init_from)
+    auto saved = std::filesystem::is_regular_file(scenario.init_from, unknown)
+                   ? saved_preprocessing(scenario.init_from)
                    : nullptr;
-    data_source source{
-      x.data_path, static_cast<uint64_t>(x.seed), std::move(saved),
-      [&](int64_t size) { return validation_split(x, size).train; }};
-    if (x.node_path.empty())
-      return x.data.factory()->make(source);
-    return load_private_data(
-      x.data.factory(), {x.node_path, x.nodes, x.node_sizes, x.data_schema},
-      source);
+    data_source source{scenario.data_path, static_cast<uint64_t>(scenario.seed),
+                       std::move(saved), [&](int64_t size) {
+                         return validation_split(scenario, size).train;
+                       }};
+    if (scenario.node_path.empty())
+      return scenario.data.factory()->make(source);
+    return load_private_data(scenario.data.factory(),
+                             {scenario.node_path, scenario.nodes,
+                              scenario.node_sizes, scenario.data_schema},
+                             source);
   });
 }
 
-loaded_task load_native_task(const scenario& x, const source_map& places) {
-  auto data = load_scenario_data(x, places);
-  auto model = places.locate("model", [&] {
+loaded_task load_native_task(const scenario& scenario,
+                             const source_map& locations) {
+  auto data = load_scenario_data(scenario, locations);
+  auto model = locations.locate("model", [&] {
     auto shape = data.train->shape();
-    return with_loss(x.model.factory()->make(shape), x.loss, shape);
+    return with_loss(scenario.model.factory()->make(shape), scenario.loss,
+                     shape);
   });
-  auto start = places.locate("model.init_from", [&] {
-    return load_initial_weights(x, model->layout());
+  auto start = locations.locate("model.init_from", [&] {
+    return load_initial_weights(scenario, model->layout());
   });
-  auto layout = places.locate("model.parameter_roles", [&] {
-    return with_parameter_roles(model->layout(), x.parameter_roles);
+  auto layout = locations.locate("model.parameter_roles", [&] {
+    return with_parameter_roles(model->layout(), scenario.parameter_roles);
   });
   return {
     make_native_task(std::move(model), std::move(start), std::move(layout)),
@@ -78,16 +83,17 @@ const torchscript_options* torchscript_of(const scenario& x) {
   return dynamic_cast<const torchscript_options*>(x.model.factory().get());
 }
 
-loaded_task load_torchscript_task(const scenario& x, const source_map& places) {
-  const auto& script = *torchscript_of(x);
-  auto data = load_scenario_data(x, places);
-  return places.locate("model", [&] {
+loaded_task load_torchscript_task(const scenario& scenario,
+                                  const source_map& locations) {
+  const auto& script = *torchscript_of(scenario);
+  auto data = load_scenario_data(scenario, locations);
+  return locations.locate("model", [&] {
     constexpr auto expected = "a module saved by torch.jit.save";
     if (script.file.empty())
       throw input_error(
         fmt::format("model.file: is not set, expected {}", expected));
     read_pinned_file(script.file, script.digest, expected);
-    return start_torchscript_task(x, script, std::move(data));
+    return start_torchscript_task(scenario, script, std::move(data));
   });
 }
 
@@ -103,22 +109,23 @@ bool uses_python(const scenario& x) {
   return !x.task.python.empty() || torchscript_of(x) != nullptr;
 }
 
-loaded_task load_task(const scenario& x, const source_map& places) {
-  check_private_data_keys(x, places);
-  if (!uses_python(x))
-    return load_native_task(x, places);
-  if (!x.init_from.empty())
-    places.locate("model.init_from", [&] {
-      read_pinned_file(x.init_from, x.init_from_digest, "a state dictionary");
-      if (!is_torch_archive(x.init_from))
-        verify_safetensors(x.init_from, checksums::verified_if_present);
+loaded_task load_task(const scenario& scenario, const source_map& locations) {
+  check_private_data_keys(scenario, locations);
+  if (!uses_python(scenario))
+    return load_native_task(scenario, locations);
+  if (!scenario.init_from.empty())
+    locations.locate("model.init_from", [&] {
+      read_pinned_file(scenario.init_from, scenario.init_from_digest,
+                       "a state dictionary");
+      if (!is_torch_archive(scenario.init_from))
+        verify_safetensors(scenario.init_from, checksums::verified_if_present);
     });
-  if (x.task.python.empty())
-    return load_torchscript_task(x, places);
-  return places.locate("task.python", [&] {
-    if (auto file = entry_point_file(x.task.python); !file.empty())
-      read_pinned_file(file, x.task.digest, "a Python file");
-    return start_python_task(x);
+  if (scenario.task.python.empty())
+    return load_torchscript_task(scenario, locations);
+  return locations.locate("task.python", [&] {
+    if (auto file = entry_point_file(scenario.task.python); !file.empty())
+      read_pinned_file(file, scenario.task.digest, "a Python file");
+    return start_python_task(scenario);
   });
 }
 

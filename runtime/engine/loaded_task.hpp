@@ -16,6 +16,6 @@ bool uses_python(const scenario& x);
 /// executes the code of a Python task or TorchScript file.
 /// @throws input_error with the source location of an invalid key
 /// @throws data_error if data is missing or corrupt
-loaded_task load_task(const scenario& x, const source_map& places);
+loaded_task load_task(const scenario& scenario, const source_map& locations);
 
 } // namespace caps

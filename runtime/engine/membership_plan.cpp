@@ -45,15 +45,15 @@ std::vector<int64_t> nodes_of(const node_fault& x) {
   return x.nodes.empty() ? std::vector{x.node} : x.nodes;
 }
 
-byzantine_attack attack_of(const node_fault& x) {
-  byzantine_attack result{.factor
-                          = x.attack == "sign_flip" ? -x.scale : x.scale};
-  if (x.attack == "noise")
-    result = {.noise = x.scale};
+byzantine_attack attack_of(const node_fault& fault) {
+  byzantine_attack result{.factor = fault.attack == "sign_flip" ? -fault.scale
+                                                                : fault.scale};
+  if (fault.attack == "noise")
+    result = {.noise = fault.scale};
   if (result.factor == 1 && result.noise == 0)
     throw input_error(fmt::format(
       "fault.scale: {} with scale = {} changes nothing; set another scale",
-      x.attack, to_text(x.scale)));
+      fault.attack, to_text(fault.scale)));
   return result;
 }
 
@@ -71,8 +71,8 @@ void add_attack(node_config& node, std::chrono::nanoseconds at,
 
 class fault_reader {
 public:
-  fault_reader(const run_plan& plan, const source_map& places)
-    : plan_(plan), places_(places) {}
+  fault_reader(const run_plan& plan, const source_map& locations)
+    : plan_(plan), locations_(locations) {}
 
   std::vector<fault> read() {
     std::vector<fault> result;
@@ -103,7 +103,7 @@ private:
 
   template <class F>
   auto at_key(const char* key, F f) -> decltype(f()) {
-    return places_.locate(fmt::format("fault[{}].{}", number_, key), f);
+    return locations_.locate(fmt::format("fault[{}].{}", number_, key), f);
   }
 
   node_id checked(int64_t node, const char* key) {
@@ -161,7 +161,7 @@ private:
   }
 
   const run_plan& plan_;
-  const source_map& places_;
+  const source_map& locations_;
   size_t number_ = 0;
 };
 
@@ -177,60 +177,61 @@ void set_crashes(const std::vector<fault>& faults,
 
 /// Each view recomputes the mixing matrix, which would discard per-edge
 /// weights.
-void reject_static_weights(const scenario& x, const source_map& places) {
-  for (size_t i = 0; i < x.link_overrides.size(); ++i)
-    places.locate(fmt::format("edge[{}].weight", i), [&] {
-      if (x.link_overrides[i].weight >= 0)
+void reject_static_weights(const scenario& scenario,
+                           const source_map& locations) {
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
+    locations.locate(fmt::format("edge[{}].weight", i), [&] {
+      if (scenario.link_overrides[i].weight >= 0)
         throw input_error(
           "edge.weight: is not supported with elastic membership, which "
           "recomputes weights from topology.mixing");
     });
-  if (x.mixing == "fastest")
-    places.locate("topology.mixing", [] {
+  if (scenario.mixing == "fastest")
+    locations.locate("topology.mixing", [] {
       throw input_error(
         "elastic membership requires metropolis_hastings or uniform mixing");
     });
 }
 
-void reject_elastic_keys(const source_map& places) {
-  for (const auto& key : places.changed_in("membership"))
+void reject_elastic_keys(const source_map& locations) {
+  for (const auto& key : locations.changed_in("membership"))
     throw input_error(fmt::format("{}: {}: it requires elastic membership "
                                   "(membership.elastic); remove this key",
-                                  places.where(key), key));
+                                  locations.location(key), key));
 }
 
 /// Every node gets the list of all members with each view, which takes 3.6 GB
 /// for this many.
 constexpr int64_t elastic_nodes_max = 30'000;
 
-void reject_large_views(const scenario& x, const source_map& places) {
-  if (x.nodes > elastic_nodes_max)
+void reject_large_views(const scenario& scenario, const source_map& locations) {
+  if (scenario.nodes > elastic_nodes_max)
     throw input_error(fmt::format(
       "{}: nodes.count: elastic membership supports at most {} nodes; disable "
       "it, and use only faults that crash a single node",
-      places.where("nodes.count"), elastic_nodes_max));
+      locations.location("nodes.count"), elastic_nodes_max));
 }
 
 /// Returns why the scenario cannot be assumed to support elastic membership;
 /// empty if it can.
-std::string obstacle_to_elasticity(const scenario& x) {
-  if (x.nodes > elastic_nodes_max)
+std::string obstacle_to_elasticity(const scenario& scenario) {
+  if (scenario.nodes > elastic_nodes_max)
     return fmt::format("there are more than {} nodes", elastic_nodes_max);
-  if (x.mixing == "fastest")
+  if (scenario.mixing == "fastest")
     return "topology.mixing is \"fastest\"";
-  if (std::ranges::any_of(x.link_overrides,
+  if (std::ranges::any_of(scenario.link_overrides,
                           [](const auto& edge) { return edge.weight >= 0; }))
     return "edge.weight is set";
   // Other protocols tell whether they support views only when they enter one.
-  auto factory = x.protocol.factory();
+  auto factory = scenario.protocol.factory();
   auto declares_state
     = dynamic_cast<const peer_algorithm*>(&*factory) != nullptr
       || dynamic_cast<const federated_algorithm*>(&*factory) != nullptr;
-  if (built_in_protocols().find(x.protocol.name()) == nullptr
+  if (built_in_protocols().find(scenario.protocol.name()) == nullptr
       && !declares_state)
     return fmt::format("protocol '{}' is not built in (set it to true if the "
                        "protocol implements neighbors_changed)",
-                       x.protocol.name());
+                       scenario.protocol.name());
   return {};
 }
 
@@ -256,32 +257,33 @@ void exclude_late_joiners(const membership_rules& rules,
   }
 }
 
-void reject_joining_servers(const run_plan& plan, const source_map& places) {
+void reject_joining_servers(const run_plan& plan, const source_map& locations) {
   const auto& faults = plan.scenario.faults;
   for (size_t i = 0; i < faults.size(); ++i)
     for (auto id : nodes_of(faults[i]))
       if (faults[i].kind == "join" && id >= plan.scenario.nodes)
-        places.locate(fmt::format("fault[{}].node", i), [&] {
+        locations.locate(fmt::format("fault[{}].node", i), [&] {
           throw input_error(fmt::format(
             "fault: node {} is a parameter server and cannot join late", id));
         });
 }
 
 /// Appends the absences of the availability trace to `faults`.
-void add_availability(const scenario& x, const source_map& places,
+void add_availability(const scenario& scenario, const source_map& locations,
                       std::vector<fault>& faults) {
-  auto absences = places.locate("availability.file",
-                                [&] { return x.availability.read(x.nodes); });
+  auto absences = locations.locate("availability.file", [&] {
+    return scenario.availability.read(scenario.nodes);
+  });
   std::set<int64_t> traced;
   for (const auto& y : absences)
     traced.insert(y.nodes.front());
-  for (size_t i = 0; i < x.faults.size(); ++i)
-    for (auto id : nodes_of(x.faults[i]))
-      if (x.faults[i].kind == "join" && traced.contains(id))
+  for (size_t i = 0; i < scenario.faults.size(); ++i)
+    for (auto id : nodes_of(scenario.faults[i]))
+      if (scenario.faults[i].kind == "join" && traced.contains(id))
         throw input_error(fmt::format(
           "{}: fault: availability.file already determines when node {} joins; "
           "remove this fault",
-          places.where(fmt::format("fault[{}]", i)), id));
+          locations.location(fmt::format("fault[{}]", i)), id));
   faults.insert(faults.end(), absences.begin(), absences.end());
 }
 
@@ -306,40 +308,41 @@ make_resharding_data(const run_plan& plan) {
 } // namespace
 
 void default_to_elastic_membership(loaded_scenario& loaded) {
-  auto& [x, places] = loaded;
-  if (x.is_elastic() || places.knows("membership.elastic"))
+  auto& [x, locations] = loaded;
+  if (x.is_elastic() || locations.is_set("membership.elastic"))
     return;
-  if (auto why = obstacle_to_elasticity(x); !why.empty()) {
-    places.warn(fmt::format("membership.elastic: defaults to false, so a lost "
-                            "process cannot rejoin, because {}",
-                            why));
+  if (auto reason = obstacle_to_elasticity(x); !reason.empty()) {
+    locations.warn(
+      fmt::format("membership.elastic: defaults to false, so a lost "
+                  "process cannot rejoin, because {}",
+                  reason));
     return;
   }
   x.elastic = true;
   // The adaptive timeout would evict processes that fixed membership waits for.
-  if (!places.knows("membership.failure_timeout"))
+  if (!locations.is_set("membership.failure_timeout"))
     x.failure_timeout = to_text(std::chrono::nanoseconds{heartbeat::limit});
 }
 
-void plan_membership(run_plan& plan, const source_map& places) {
+void plan_membership(run_plan& plan, const source_map& locations) {
   const auto& x = plan.scenario;
-  fault_reader reader{plan, places};
+  fault_reader reader{plan, locations};
   auto faults = reader.read();
   reader.read_attacks(plan.nodes);
   if (std::ranges::none_of(
         plan.nodes, [](const node_config& y) { return y.attacks.empty(); }))
     throw input_error(
-      places.where("fault[0]")
+      locations.location("fault[0]")
       + ": fault: all nodes are Byzantine, so none would report a model");
   if (!x.is_elastic()) {
-    reject_elastic_keys(places);
+    reject_elastic_keys(locations);
     set_crashes(faults, plan.nodes);
     return;
   }
-  reject_large_views(x, places);
-  reject_static_weights(x, places);
-  reject_joining_servers(plan, places);
-  add_availability(x, places, faults);
+  reject_large_views(x, locations);
+  reject_static_weights(x, locations);
+  reject_joining_servers(plan, locations);
+  add_availability(x, locations, faults);
   auto rules = std::make_shared<membership_rules>();
   auto peers = plan.training.servers.empty();
   auto uses_all_edges = plan.training.communication.schedule->uses_all_edges();
@@ -350,7 +353,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
                   x.lazy,
                   x.heals && peers && uses_all_edges,
                   x.protocol.factory()->forms_ring()};
-  places.locate("membership.heal", [&] {
+  locations.locate("membership.heal", [&] {
     if (rules->graph.ring && !x.heals)
       throw input_error("membership.heal: cannot be false, because ring "
                         "all-reduce needs a closed ring; remove this key");
@@ -358,7 +361,7 @@ void plan_membership(run_plan& plan, const source_map& places) {
   for (const auto& y : faults)
     if (y.starts_offline())
       rules->absent.insert(y.nodes.begin(), y.nodes.end());
-  places.locate("membership.min_nodes", [&] {
+  locations.locate("membership.min_nodes", [&] {
     if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))
       throw input_error(fmt::format(
         "membership.min_nodes: exceeds the {} nodes that the run starts with",
@@ -367,12 +370,13 @@ void plan_membership(run_plan& plan, const source_map& places) {
   rules->faults = std::move(faults);
   rules->adaptive = x.failure_timeout == "adaptive";
   if (!rules->adaptive)
-    places.locate("membership.failure_timeout",
-                  [&] { rules->deadline = parse_duration(x.failure_timeout); });
+    locations.locate("membership.failure_timeout", [&] {
+      rules->deadline = parse_duration(x.failure_timeout);
+    });
   rules->min_nodes
     = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
   rules->restore_own_state = x.state_from == "file";
-  places.locate("membership.state_from", [&] {
+  locations.locate("membership.state_from", [&] {
     if (rules->restore_own_state && !peers)
       throw input_error(
         "membership.state_from: is not supported with parameter servers, "

@@ -13,6 +13,6 @@ void default_to_elastic_membership(loaded_scenario& loaded);
 /// crash times. Otherwise, builds the membership rules and the edges of the
 /// initial view.
 /// @throws input_error with the source location of an invalid key
-void plan_membership(run_plan& plan, const source_map& places);
+void plan_membership(run_plan& plan, const source_map& locations);
 
 } // namespace caps

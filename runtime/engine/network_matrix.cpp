@@ -108,9 +108,9 @@ private:
   const std::string& checked_name(const std::string& name) const {
     if (hosts_.contains(name) || sites_.contains(name))
       return name;
-    std::vector<std::string> known{hosts_.begin(), hosts_.end()};
-    known.insert(known.end(), sites_.begin(), sites_.end());
-    auto close = nearest(name, known);
+    std::vector<std::string> valid_names{hosts_.begin(), hosts_.end()};
+    valid_names.insert(valid_names.end(), sites_.begin(), sites_.end());
+    auto close = nearest(name, valid_names);
     throw input_error(fmt::format(
       "unknown host or site '{}'{}; add a [[host]] or [[site]] with this name, "
       "or remove its rows",

@@ -16,8 +16,8 @@ constexpr size_t unplaced = SIZE_MAX;
 /// Builds a `network_description` table by table.
 class network_builder {
 public:
-  network_builder(const network_options& options, const source_map& places)
-    : options_(options), places_(places),
+  network_builder(const network_options& options, const source_map& locations)
+    : options_(options), locations_(locations),
       default_link_(
         access_link_of({options.uplink, options.downlink}, "network")) {}
 
@@ -37,7 +37,7 @@ public:
          options_.queueing == "fair", options_.max_window,
          delay(options_.message_overhead, "network.message_overhead")};
     if (!options_.matrix.empty())
-      places_.locate("network.matrix", [&] {
+      locations_.locate("network.matrix", [&] {
         apply_network_matrix(options_.matrix, options_.matrix_digest, result_);
       });
     return std::move(result_);
@@ -46,7 +46,8 @@ public:
 private:
   [[noreturn]] void fail(const std::string& key,
                          const std::string& text) const {
-    throw input_error(fmt::format("{}: {}: {}", places_.where(key), key, text));
+    throw input_error(
+      fmt::format("{}: {}: {}", locations_.location(key), key, text));
   }
 
   /// Returns the result of `parse`, whose errors are about `key`.
@@ -64,14 +65,15 @@ private:
     return checked(key, [&] { return checked_delay(x); });
   }
 
-  access_link access_link_of(const access_options& x,
+  access_link access_link_of(const access_options& options,
                              const std::string& table) const {
     auto direction = [&](const std::string& capacity, const char* key) {
       return link_properties{
         checked(table + key, [&] { return parse_bandwidth(capacity); }),
-        delay(x.latency, table + ".latency"), x.packet_loss};
+        delay(options.latency, table + ".latency"), options.packet_loss};
     };
-    return {direction(x.uplink, ".uplink"), direction(x.downlink, ".downlink")};
+    return {direction(options.uplink, ".uplink"),
+            direction(options.downlink, ".downlink")};
   }
 
   /// Hosts and sites share one namespace, because the matrix can name both.
@@ -79,7 +81,7 @@ private:
     if (auto [known, is_new] = names_.emplace(name, table); !is_new)
       fail(table + ".name",
            fmt::format("'{}' is also the name of {} ({}); choose another", name,
-                       known->second, places_.where(known->second)));
+                       known->second, locations_.location(known->second)));
   }
 
   void add_site(const site_options& x, const std::string& table) {
@@ -89,11 +91,11 @@ private:
     result_.sites.push_back({x.name, access_link_of(x.link, table)});
   }
 
-  void add_host(const host_options& x, const std::string& table) {
-    if (x.nodes.empty())
+  void add_host(const host_options& options, const std::string& table) {
+    if (options.nodes.empty())
       fail(table + ".nodes", "list the nodes of this host, such as [0]");
     auto& hosts = result_.host_of_node;
-    for (auto id : x.nodes) {
+    for (auto id : options.nodes) {
       if (static_cast<size_t>(id) >= hosts.size())
         fail(table + ".nodes",
              fmt::format("there is no node {}, nodes are 0 to {}", id,
@@ -104,22 +106,23 @@ private:
              fmt::format("node {} is already listed in host[{}]", id, own));
       own = result_.hosts.size();
     }
-    auto name = x.name.empty() ? std::to_string(x.nodes.front()) : x.name;
+    auto name = options.name.empty() ? std::to_string(options.nodes.front())
+                                     : options.name;
     reserve_name(name, table);
     result_.hosts.push_back(
-      {name, access_link_of(x.link, table), site_of(x, table)});
+      {name, access_link_of(options.link, table), site_of(options, table)});
   }
 
-  std::optional<size_t> site_of(const host_options& x,
+  std::optional<size_t> site_of(const host_options& options,
                                 const std::string& table) const {
-    if (x.site.empty())
+    if (options.site.empty())
       return std::nullopt;
     const auto& sites = result_.sites;
-    auto site = std::ranges::find(sites, x.site, &network_site::name);
+    auto site = std::ranges::find(sites, options.site, &network_site::name);
     if (site == sites.end())
       fail(table + ".site",
            fmt::format("unknown site '{}'; add a [[site]] with this name",
-                       x.site));
+                       options.site));
     return site - sites.begin();
   }
 
@@ -139,8 +142,8 @@ private:
       if (result_.host_of_node[id] != unplaced)
         continue;
       auto name = std::to_string(id);
-      if (auto known = names_.find(name); known != names_.end())
-        fail(known->second + ".name",
+      if (auto found = names_.find(name); found != names_.end())
+        fail(found->second + ".name",
              fmt::format("'{}' is the name of the host of node {}; choose "
                          "another",
                          name, id));
@@ -150,7 +153,7 @@ private:
   }
 
   const network_options& options_;
-  const source_map& places_;
+  const source_map& locations_;
   access_link default_link_;
   /// The table that defines each name.
   std::map<std::string, std::string> names_;
@@ -161,9 +164,9 @@ private:
 
 std::shared_ptr<const network_topology>
 plan_network(const network_options& options, int64_t nodes,
-             const source_map& places) {
+             const source_map& locations) {
   return std::make_shared<const network_topology>(
-    network_builder{options, places}.build(nodes));
+    network_builder{options, locations}.build(nodes));
 }
 
 } // namespace caps

@@ -12,6 +12,6 @@ namespace caps {
 /// @throws input_error with the location of an invalid key or matrix entry
 std::shared_ptr<const network_topology>
 plan_network(const network_options& options, int64_t nodes,
-             const source_map& places);
+             const source_map& locations);
 
 } // namespace caps

@@ -15,25 +15,29 @@ bool reads_node_files(const scenario& x) {
   return x.task.python.empty() && !x.node_path.empty();
 }
 
-void check_private_data_keys(const scenario& x, const source_map& places) {
-  auto reject = [&](const std::string& key, bool is_wrong,
-                    std::string_view why) {
-    if (is_wrong)
-      throw input_error(fmt::format("{}: {}: {}", places.where(key), key, why));
-  };
-  if (!reads_node_files(x) && x.node_sizes.empty())
+void check_private_data_keys(const scenario& scenario,
+                             const source_map& locations) {
+  auto reject
+    = [&](const std::string& key, bool is_wrong, std::string_view reason) {
+        if (is_wrong)
+          throw input_error(
+            fmt::format("{}: {}: {}", locations.location(key), key, reason));
+      };
+  if (!reads_node_files(scenario) && scenario.node_sizes.empty())
     return;
-  reject("data.node_sizes", x.task.python.empty() && x.node_path.empty(),
+  reject("data.node_sizes",
+         scenario.task.python.empty() && scenario.node_path.empty(),
          "requires data.node_path or a Python task");
   reject("data.node_sizes",
-         !x.node_sizes.empty() && std::ssize(x.node_sizes) != x.nodes,
+         !scenario.node_sizes.empty()
+           && std::ssize(scenario.node_sizes) != scenario.nodes,
          fmt::format("has {} entries, expected one for each of the {} nodes",
-                     x.node_sizes.size(), x.nodes));
+                     scenario.node_sizes.size(), scenario.nodes));
   constexpr auto on_head = "the head would need the nodes' private samples; "
                            "remove this key";
-  reject("data.validation", x.validation > 0, on_head);
-  reject("data.folds", x.folds > 0, on_head);
-  reject("membership.data", x.departed_data == "redistribute",
+  reject("data.validation", scenario.validation > 0, on_head);
+  reject("data.folds", scenario.folds > 0, on_head);
+  reject("membership.data", scenario.departed_data == "redistribute",
          "private samples cannot move to other nodes; use \"keep\"");
 }
 
@@ -73,12 +77,12 @@ run_plan with_data_schema(run_plan plan) {
   return plan;
 }
 
-void omit_test_set(scenario& x) {
-  if (!reads_node_files(x) || x.data_schema.empty())
+void omit_test_set(scenario& scenario) {
+  if (!reads_node_files(scenario) || scenario.data_schema.empty())
     return;
-  x.data_path.clear();
+  scenario.data_path.clear();
   // A holdout changes the shards, so it must be planned in every process.
-  x.evaluation_per_client = x.client_holdout > 0;
+  scenario.evaluation_per_client = scenario.client_holdout > 0;
 }
 
 } // namespace caps

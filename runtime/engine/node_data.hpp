@@ -18,7 +18,8 @@ bool reads_node_files(const scenario& x);
 /// Rejects keys that are inconsistent with private data or that would move
 /// samples between hosts.
 /// @throws input_error with the source location of the key
-void check_private_data_keys(const scenario& x, const source_map& places);
+void check_private_data_keys(const scenario& scenario,
+                             const source_map& locations);
 
 /// Loads the data of `nodes` now, so that errors surface before training, and
 /// returns its warnings. Skips parameter servers.
@@ -37,6 +38,6 @@ std::vector<std::string> load_all_node_data(const run_plan& plan);
 
 /// Removes the test set from a worker process's scenario if the plan does not
 /// depend on it. Only the head evaluates.
-void omit_test_set(scenario& x);
+void omit_test_set(scenario& scenario);
 
 } // namespace caps

@@ -41,8 +41,8 @@ void allow_payloads_of(const parameter_layout& layout) {
 
 /// Returns an instance of the scenario's optimizer, to query its properties.
 std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
-                                           const source_map& places) {
-  return places.locate("optimizer", [&] {
+                                           const source_map& locations) {
+  return locations.locate("optimizer", [&] {
     return plan.scenario.optimizer.factory()->make(plan.model->layout_ptr(),
                                                    at::kFloat);
   });
@@ -50,15 +50,15 @@ std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
 
 std::vector<server_shard> shard_parameters(const run_plan& plan,
                                            int64_t servers,
-                                           const source_map& places) {
+                                           const source_map& locations) {
   if (servers == 0)
     return {};
   auto whole_tensors
-    = probe_optimizer(plan, places)->needs_whole_tensors()
-      || places.locate("protocol", [&] {
+    = probe_optimizer(plan, locations)->needs_whole_tensors()
+      || locations.locate("protocol", [&] {
            return plan.scenario.protocol.factory()->needs_whole_tensors();
          });
-  auto offsets = places.locate("protocol.servers", [&] {
+  auto offsets = locations.locate("protocol.servers", [&] {
     return shard_boundaries(plan.model->layout(), servers, whole_tensors);
   });
   std::vector<server_shard> result;
@@ -69,14 +69,14 @@ std::vector<server_shard> shard_parameters(const run_plan& plan,
 }
 
 /// Applies per-edge weight overrides to the mixing matrix.
-void apply_edge_weights(const scenario& x, const graph& topology,
-                        const source_map& places, mixing_matrix& mixing) {
+void apply_edge_weights(const scenario& scenario, const graph& topology,
+                        const source_map& locations, mixing_matrix& mixing) {
   auto nodes = topology.nodes();
-  for (size_t i = 0; i < x.link_overrides.size(); ++i) {
-    const auto& edge = x.link_overrides[i];
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
+    const auto& edge = scenario.link_overrides[i];
     if (edge.weight < 0)
       continue;
-    places.locate(fmt::format("edge[{}].weight", i), [&] {
+    locations.locate(fmt::format("edge[{}].weight", i), [&] {
       if (edge.from >= nodes || edge.to >= nodes)
         throw input_error(
           fmt::format("edge: node ids must be from 0 to {}", nodes - 1));
@@ -91,20 +91,20 @@ void apply_edge_weights(const scenario& x, const graph& topology,
 }
 
 /// `used`: whether the protocol averages with these weights.
-mixing_matrix make_mixing(const scenario& x, const graph& topology, bool used,
-                          const source_map& places) {
-  return places.locate("topology.mixing", [&] {
-    if (topology.directed && used && x.mixing != "uniform")
+mixing_matrix make_mixing(const scenario& scenario, const graph& topology,
+                          bool used, const source_map& locations) {
+  return locations.locate("topology.mixing", [&] {
+    if (topology.directed && used && scenario.mixing != "uniform")
       throw input_error(fmt::format("{} weights need an undirected graph; set "
                                     "topology.mixing = \"uniform\"",
-                                    x.mixing));
-    auto result = x.mixing == "uniform" || topology.directed
+                                    scenario.mixing));
+    auto result = scenario.mixing == "uniform" || topology.directed
                     ? uniform_mixing(topology.in())
-                  : x.mixing == "fastest"
+                  : scenario.mixing == "fastest"
                     ? fastest_mixing(topology.in())
                     : metropolis_hastings_mixing(topology.in());
-    apply_edge_weights(x, topology, places, result);
-    return x.lazy ? lazy_mixing(std::move(result)) : result;
+    apply_edge_weights(scenario, topology, locations, result);
+    return scenario.lazy ? lazy_mixing(std::move(result)) : result;
   });
 }
 
@@ -124,19 +124,22 @@ mixing_report analyze_mixing(const mixing_matrix& mixing) {
   return result;
 }
 
-shards partition_samples(const scenario& x, const dataset_pair& data,
+shards partition_samples(const scenario& scenario, const dataset_pair& data,
                          std::span<const int64_t> samples,
-                         const source_map& places) {
+                         const source_map& locations) {
   if (!data.clients.train.empty())
-    return places.locate(
-      places.knows("nodes.count") ? "nodes.count" : "data.client_id",
-      [&] { return partition_by_client(samples, data.clients, x.nodes); });
-  auto key = places.knows("partition") ? "partition" : "nodes.count";
-  return places.locate(key, [&] {
+    return locations.locate(
+      locations.is_set("nodes.count") ? "nodes.count" : "data.client_id", [&] {
+        return partition_by_client(samples, data.clients, scenario.nodes);
+      });
+  auto key = locations.is_set("partition") ? "partition" : "nodes.count";
+  return locations.locate(key, [&] {
     if (!data.node_sizes.empty())
       return partition_by_node(samples, data.node_sizes);
-    random_stream stream{static_cast<uint64_t>(x.seed), no_node, "partition"};
-    return x.partition.factory()->make({*data.train, samples, x.nodes}, stream);
+    random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
+                         "partition"};
+    return scenario.partition.factory()->make(
+      {*data.train, samples, scenario.nodes}, stream);
   });
 }
 
@@ -162,48 +165,50 @@ std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
 
 /// Validates a compute model and loads its trace.
 compute_model make_compute(compute_model x, const std::string& key,
-                           const source_map& places) {
-  places.locate(key, [&] { x.check(); });
-  places.locate(key + ".trace", [&] { x.read_trace(); });
+                           const source_map& locations) {
+  locations.locate(key, [&] { x.check(); });
+  locations.locate(key + ".trace", [&] { x.read_trace(); });
   return x;
 }
 
-std::vector<compute_model> compute_models(const scenario& x,
-                                          const source_map& places) {
-  std::vector<compute_model> result(static_cast<size_t>(x.nodes),
-                                    make_compute(x.compute, "compute", places));
+std::vector<compute_model> compute_models(const scenario& scenario,
+                                          const source_map& locations) {
+  std::vector<compute_model> result(
+    static_cast<size_t>(scenario.nodes),
+    make_compute(scenario.compute, "compute", locations));
   std::map<int64_t, size_t> first;
-  for (size_t i = 0; i < x.node_overrides.size(); ++i) {
-    const auto& override = x.node_overrides[i];
+  for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
+    const auto& override = scenario.node_overrides[i];
     if (auto [known, is_new] = first.emplace(override.id, i); !is_new)
       throw_duplicate_entry("node", fmt::format("node {}", override.id),
-                            known->second, i, places);
-    places.locate(fmt::format("node[{}].id", i), [&] {
-      if (override.id >= x.nodes)
+                            known->second, i, locations);
+    locations.locate(fmt::format("node[{}].id", i), [&] {
+      if (override.id >= scenario.nodes)
         throw input_error(fmt::format("node.id: there is no node {}, nodes are "
                                       "0 to {}",
-                                      override.id, x.nodes - 1));
+                                      override.id, scenario.nodes - 1));
     });
     result[static_cast<size_t>(override.id)]
-      = make_compute(override.compute, fmt::format("node[{}]", i), places);
+      = make_compute(override.compute, fmt::format("node[{}]", i), locations);
   }
   // Stagger the start offsets of nodes that share a trace.
   for (size_t i = 0; i < result.size(); ++i)
-    if (result[i].trace_times && result[i].trace == x.compute.trace)
+    if (result[i].trace_times && result[i].trace == scenario.compute.trace)
       result[i].trace_start = i * result[i].trace_times->size() / result.size();
   return result;
 }
 
 /// Validates a link model and loads its trace.
 link_model make_link(link_model link, const std::string& key,
-                     const source_map& places) {
-  places.locate(key, [&] { link.check(); });
-  places.locate(key + ".trace", [&] { link.read_trace(); });
+                     const source_map& locations) {
+  locations.locate(key, [&] { link.check(); });
+  locations.locate(key + ".trace", [&] { link.read_trace(); });
   return link;
 }
 
-void override_links(const scenario& x, const graph& topology,
-                    const source_map& places, std::vector<node_config>& nodes) {
+void override_links(const scenario& scenario, const graph& topology,
+                    const source_map& locations,
+                    std::vector<node_config>& nodes) {
   std::map<std::pair<int64_t, int64_t>, size_t> first;
   size_t now = 0;
   auto set = [&](int64_t from, int64_t to, const link_model& link) {
@@ -211,19 +216,19 @@ void override_links(const scenario& x, const graph& topology,
         || !std::ranges::binary_search(topology.out[static_cast<size_t>(from)],
                                        to))
       throw input_error(
-        places.where(fmt::format("edge[{}]", now)) + ": "
+        locations.location(fmt::format("edge[{}]", now)) + ": "
         + fmt::format("edge: node {} does not send to node {}", from, to));
     if (auto [known, is_new] = first.emplace(std::pair{from, to}, now); !is_new)
       throw_duplicate_entry(
         "edge", fmt::format("the edge from node {} to node {}", from, to),
-        known->second, now, places);
+        known->second, now, locations);
     nodes[static_cast<size_t>(from)].links[static_cast<node_id>(to)] = link;
   };
-  for (size_t i = 0; i < x.link_overrides.size(); ++i) {
-    const auto& edge = x.link_overrides[i];
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
+    const auto& edge = scenario.link_overrides[i];
     auto key = fmt::format("edge[{}]", i);
     now = i;
-    auto link = make_link(edge.link, key, places);
+    auto link = make_link(edge.link, key, locations);
     set(edge.from, edge.to, link);
     if (edge.bidirectional && !topology.directed && edge.from != edge.to)
       set(edge.to, edge.from, link);
@@ -254,20 +259,20 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
   auto workers = plan.scenario.nodes;
   auto per_gradient
     = plan.scenario.protocol.factory()->servers().update_per_gradient;
-  for (const auto& x : e.servers) {
-    auto& node = nodes[static_cast<size_t>(x.server)];
+  for (const auto& server : e.servers) {
+    auto& node = nodes[static_cast<size_t>(server.server)];
     node.role = node_role::parameter_server;
-    node.part = x.part;
+    node.part = server.part;
     node.updates_per_step = per_gradient ? workers : 1;
   }
 }
 
 std::vector<node_config> make_nodes(const run_plan& plan,
-                                    const source_map& places) {
+                                    const source_map& locations) {
   const auto& x = plan.scenario;
   std::vector<node_config> result(static_cast<size_t>(plan.topology.nodes()));
-  auto computing = compute_models(x, places);
-  auto link = make_link(x.link, "link", places);
+  auto computing = compute_models(x, locations);
+  auto link = make_link(x.link, "link", locations);
   for (size_t i = 0; i < result.size(); ++i) {
     auto& node = result[i];
     node.id = static_cast<node_id>(i);
@@ -288,22 +293,22 @@ std::vector<node_config> make_nodes(const run_plan& plan,
     node.compute = computing[i];
   }
   make_servers(plan, result);
-  override_links(x, plan.topology, places, result);
+  override_links(x, plan.topology, locations, result);
   stagger_link_traces(link, result);
   return result;
 }
 
-void check_protocol(const run_plan& plan, const source_map& places) {
-  auto learning_rate = probe_optimizer(plan, places)->learning_rate();
+void check_protocol(const run_plan& plan, const source_map& locations) {
+  auto learning_rate = probe_optimizer(plan, locations)->learning_rate();
   auto check = [&](const node_config& node, double rate) {
     plan.scenario.protocol.factory()->check(setting_of(plan, node, rate));
   };
-  places.locate("protocol", [&] {
+  locations.locate("protocol", [&] {
     for (const auto& node : plan.nodes)
       check(node, learning_rate);
   });
   // All nodes share the schedule, whose minimum is at the start or the end.
-  places.locate("lr_schedule", [&] {
+  locations.locate("lr_schedule", [&] {
     const auto& rates = *plan.training.rates;
     for (auto position : {int64_t{0}, schedule_units(plan) - 1})
       check(plan.nodes.front(), rates.rate(learning_rate, position));
@@ -311,26 +316,30 @@ void check_protocol(const run_plan& plan, const source_map& places) {
 }
 
 /// @throws input_error if augmentation is enabled for data other than images
-augmentation plan_augmentation(const run_plan& plan, const source_map& places) {
+augmentation plan_augmentation(const run_plan& plan,
+                               const source_map& locations) {
   augmentation result{plan.scenario.crop_padding, plan.scenario.flip};
   if (result.enabled() && plan.data.train->shape().sample.size() != 3) {
     auto key = result.flip ? "data.flip" : "data.crop_padding";
-    throw input_error(fmt::format(
-      "{}: {}: requires image data; remove this key", places.where(key), key));
+    throw input_error(
+      fmt::format("{}: {}: requires image data; remove this key",
+                  locations.location(key), key));
   }
   return result;
 }
 
 /// Makes a federated protocol's round the unit of all lengths and intervals.
-void count_rounds(const scenario& x, const federated_rounds& rounds,
+void count_rounds(const scenario& scenario, const federated_rounds& rounds,
                   training_config& training) {
   auto per_round = rounds.local_steps_of(training.steps_per_epoch);
-  training.steps
-    = x.rounds > 0 ? x.rounds : (training.steps_total() - 1) / per_round + 1;
+  training.steps = scenario.rounds > 0
+                     ? scenario.rounds
+                     : (training.steps_total() - 1) / per_round + 1;
   training.steps_per_epoch = 1;
 }
 
-training_config plan_training(const run_plan& plan, const source_map& places) {
+training_config plan_training(const run_plan& plan,
+                              const source_map& locations) {
   const auto& x = plan.scenario;
   training_config result;
   result.nodes = static_cast<node_id>(plan.topology.nodes());
@@ -343,11 +352,11 @@ training_config plan_training(const run_plan& plan, const source_map& places) {
   result.start_weights = start.weights;
   result.start_buffers = start.buffers;
   auto device
-    = places.locate("model.device", [&] { return find_device(x.device); });
+    = locations.locate("model.device", [&] { return find_device(x.device); });
   result.options
     = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
   result.train = plan.data.train;
-  result.change = plan_augmentation(plan, places);
+  result.augmentation = plan_augmentation(plan, locations);
   result.epochs = x.epochs;
   result.steps = x.steps;
   result.accumulation_steps = x.accumulation_steps;
@@ -366,7 +375,7 @@ training_config plan_training(const run_plan& plan, const source_map& places) {
   if (auto rounds = x.protocol.factory()->servers().rounds)
     count_rounds(x, *rounds, result);
   result.report_every = x.rounds_every;
-  result.network = plan_network(x.network, result.nodes, places);
+  result.network = plan_network(x.network, result.nodes, locations);
   result.optimizer = x.optimizer.factory();
   result.protocol = x.protocol.factory();
   return result;
@@ -390,7 +399,7 @@ bool trains_on_single_sample(training_config training, const dataset& data) {
 
 /// Refuses batches of one sample that the sampler cannot merge and the model
 /// cannot train on.
-void check_batch_size(const run_plan& plan, const source_map& places) {
+void check_batch_size(const run_plan& plan, const source_map& locations) {
   const auto& sampling = plan.training.sampling;
   if (!sampling.merge_single_sample)
     return;
@@ -404,7 +413,8 @@ void check_batch_size(const run_plan& plan, const source_map& places) {
   throw input_error(fmt::format(
     "{}: node {} would train on batches of one sample, but batch normalization "
     "needs at least two; {}",
-    places.where(sampling.batch_size == 1 ? "training.batch_size" : "model"),
+    locations.location(sampling.batch_size == 1 ? "training.batch_size"
+                                                : "model"),
     single - all.begin(),
     sampling.batch_size == 1 ? "increase training.batch_size"
                              : "give every node at least two samples"));
@@ -475,9 +485,9 @@ bool loses_messages(const run_plan& plan) {
 }
 
 /// Throws if portable arithmetic is requested but not active in this process.
-void check_arithmetic(const scenario& x, const source_map& places) {
-  places.locate("cpu_kernels", [&] {
-    if (x.cpu_kernels == "portable"
+void check_arithmetic(const scenario& scenario, const source_map& locations) {
+  locations.locate("cpu_kernels", [&] {
+    if (scenario.cpu_kernels == "portable"
         && current_cpu_kernels() != portable_cpu_kernels())
       throw input_error(fmt::format(
         "cpu_kernels = \"portable\" requires {}, but this process uses {}",
@@ -485,16 +495,16 @@ void check_arithmetic(const scenario& x, const source_map& places) {
   });
 }
 
-void add_thread_warnings(run_plan& plan, const source_map& places) {
-  auto wanted = plan.scenario.intra_op_threads;
+void add_thread_warnings(run_plan& plan, const source_map& locations) {
+  auto requested = plan.scenario.intra_op_threads;
   auto warn = [&](const std::string& text) {
     plan.warnings.push_back(fmt::format("{}: intra_op_threads: is {}, but {}",
-                                        places.where("intra_op_threads"),
-                                        wanted, text));
+                                        locations.location("intra_op_threads"),
+                                        requested, text));
   };
-  if (wanted != intra_op_threads())
+  if (requested != intra_op_threads())
     warn(fmt::format("this process uses {}", intra_op_threads()));
-  else if (auto cores = available_cores(); std::cmp_greater(wanted, cores))
+  else if (auto cores = available_cores(); std::cmp_greater(requested, cores))
     warn(fmt::format("the number of cores is {}", cores));
 }
 
@@ -519,62 +529,63 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
 }
 
 run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
-  auto begin = [setup](std::string_view what) {
+  auto begin = [setup](std::string_view description) {
     if (setup != nullptr)
-      setup->begin(what);
+      setup->begin(description);
   };
-  const auto& places = loaded.places;
+  const auto& locations = loaded.locations;
   run_plan result{
     std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
   auto& x = result.scenario;
-  check_arithmetic(x, places);
+  check_arithmetic(x, locations);
   begin(uses_python(x) ? "loading the task" : "loading the data");
-  auto [model, data, needs_float64] = load_task(x, places);
+  auto [model, data, needs_float64] = load_task(x, locations);
   result.model = std::move(model);
   result.data = std::move(data);
   auto requested_dtype = x.dtype;
   if (needs_float64)
     x.dtype = "float64";
-  check_memory_limit(result, places);
+  check_memory_limit(result, locations);
   allow_payloads_of(result.model->layout());
   auto servers = x.protocol.factory()->servers().servers;
   begin("building the topology");
   exchange_plan communication;
-  std::tie(result.topology, communication) = plan_communication(x, places);
+  std::tie(result.topology, communication) = plan_communication(x, locations);
   auto used = x.protocol.factory()->uses(communication);
   begin("computing the mixing matrix");
   result.mixing = servers > 0
                     ? uniform_mixing(result.topology.in())
-                    : make_mixing(x, result.topology, used.mixing, places);
+                    : make_mixing(x, result.topology, used.mixing, locations);
   begin("computing the spectral gap");
   if (servers == 0)
     result.mixing_properties = analyze_mixing(result.mixing);
   begin("partitioning the data");
-  auto split = places.locate("data.validation", [&] {
+  auto split = locations.locate("data.validation", [&] {
     return validation_split(x, result.data.train->size());
   });
   result.validation_samples = std::move(split.validation);
-  result.node_shards = partition_samples(x, result.data, split.train, places);
-  plan_client_test_sets(result, places);
-  result.training = plan_training(result, places);
+  result.node_shards
+    = partition_samples(x, result.data, split.train, locations);
+  plan_client_test_sets(result, locations);
+  result.training = plan_training(result, locations);
   result.training.evaluation_intervals = evaluation_intervals(result);
-  result.training.servers = shard_parameters(result, servers, places);
+  result.training.servers = shard_parameters(result, servers, locations);
   result.training.communication = std::move(communication);
   result.training.averages_buffers
     = used.buffers && x.buffers == "averaged"
       && result.model->layout().buffer_numel() > 0;
-  result.training.rates = places.locate(
+  result.training.rates = locations.locate(
     "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
   begin("configuring the nodes");
-  result.nodes = make_nodes(result, places);
-  assign_devices(result, places);
-  plan_membership(result, places);
+  result.nodes = make_nodes(result, locations);
+  assign_devices(result, locations);
+  plan_membership(result, locations);
   result.training.communication.loses_messages = loses_messages(result);
-  check_batch_size(result, places);
-  check_protocol(result, places);
-  result.warnings = find_ineffective_keys(result, places);
+  check_batch_size(result, locations);
+  check_protocol(result, locations);
+  result.warnings = find_ineffective_keys(result, locations);
   add_data_warnings(result, split.train);
-  add_thread_warnings(result, places);
+  add_thread_warnings(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);
   return result;

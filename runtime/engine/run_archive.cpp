@@ -34,8 +34,9 @@ void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
     = origin.stamp.source == x.to ? event_kind::timer : message_kind(content);
 }
 
-std::string name_of(const run_snapshot& state, std::string_view what) {
-  return fmt::format("run snapshot after event {}: {}", state.position, what);
+std::string name_of(const run_snapshot& state, std::string_view description) {
+  return fmt::format("run snapshot after event {}: {}", state.position,
+                     description);
 }
 
 } // namespace

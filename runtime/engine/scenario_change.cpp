@@ -28,11 +28,11 @@ void check(const std::vector<std::string>& settings) {
   auto can_change = [](std::string_view table) {
     return std::ranges::count(changeable, table) > 0;
   };
-  for (const auto& x : settings)
-    if (!std::ranges::all_of(tables_of_setting(x), can_change))
+  for (const auto& setting : settings)
+    if (!std::ranges::all_of(tables_of_setting(setting), can_change))
       throw input_error(
-        fmt::format("{}: cannot change during a run; only keys of [{}] can", x,
-                    fmt::join(changeable, "], [")));
+        fmt::format("{}: cannot change during a run; only keys of [{}] can",
+                    setting, fmt::join(changeable, "], [")));
   // Changes also come from recordings, which must not name further code to run.
   reject_settings(
     settings, {"protocol.python"},
@@ -115,8 +115,8 @@ void check_changed_faults(const scenario& original, const scenario& changed) {
       "fault: a run with fixed membership can only gain "
       "crashes of single nodes and Byzantine faults; record it with "
       "membership.elastic = true");
-  for (const auto& x : changed.faults)
-    if (x.kind == "join" || !x.rate.empty())
+  for (const auto& fault : changed.faults)
+    if (fault.kind == "join" || !fault.rate.empty())
       throw input_error("fault: a join or a rate cannot be set during a run; "
                         "list faults with fixed times");
 }
@@ -145,8 +145,9 @@ std::vector<scenario_change> parse_changes(std::string_view json) {
 
 change_schedule::change_schedule(const std::string& scenario_text,
                                  const std::vector<scenario_change>& changes,
-                                 const components& known) {
-  auto original = parse_recorded_scenario(scenario_text, "scenario", {}, known);
+                                 const components& registry) {
+  auto original
+    = parse_recorded_scenario(scenario_text, "scenario", {}, registry);
   std::vector<std::string> settings;
   if (original.scenario.is_elastic()) // also without the faults that imply it
     settings.emplace_back("membership.elastic=true");
@@ -155,17 +156,18 @@ change_schedule::change_schedule(const std::string& scenario_text,
                + original.scenario.protocol.factory()->servers().servers;
   // The first network that is not ideal fixes the placement.
   auto used_network
-    = plan_network(original.scenario.network, nodes, original.places);
-  for (const auto& x : changes) {
-    check(x.settings);
-    settings.insert(settings.end(), x.settings.begin(), x.settings.end());
+    = plan_network(original.scenario.network, nodes, original.locations);
+  for (const auto& change : changes) {
+    check(change.settings);
+    settings.insert(settings.end(), change.settings.begin(),
+                    change.settings.end());
     auto plan = make_plan(
-      parse_recorded_scenario(scenario_text, "scenario", settings, known));
+      parse_recorded_scenario(scenario_text, "scenario", settings, registry));
     if (plan.scenario.optimizer.name() != original.scenario.optimizer.name())
       throw input_error("optimizer.name: cannot change during a run; only the "
                         "optimizer's options can");
     check_devices(original.scenario, plan.scenario);
-    if (std::ranges::any_of(x.settings, [](const std::string& y) {
+    if (std::ranges::any_of(change.settings, [](const std::string& y) {
           return changes_table(y, "fault");
         })) {
       check_changed_faults(original.scenario, plan.scenario);
@@ -176,13 +178,13 @@ change_schedule::change_schedule(const std::string& scenario_text,
     if (used_network->is_ideal())
       used_network = network;
     check_placement(*used_network, *network);
-    changes_[x.after] = {plan.training.optimizer,
-                         plan.training.rates,
-                         std::move(protocol),
-                         changed_nodes(plan),
-                         rules,
-                         network,
-                         plan.training.communication.loses_messages};
+    changes_[change.after] = {plan.training.optimizer,
+                              plan.training.rates,
+                              std::move(protocol),
+                              changed_nodes(plan),
+                              rules,
+                              network,
+                              plan.training.communication.loses_messages};
     warnings_ = std::move(plan.warnings);
   }
   std::erase_if(warnings_,
@@ -199,7 +201,7 @@ void change_schedule::up_to(int64_t sequence,
 const change_schedule::ready_change*
 change_schedule::applied_to(const node_environment& environment) const {
   for (const auto& [sequence, x] : changes_)
-    if (x.nodes == environment.changed)
+    if (x.nodes == environment.updated_config)
       return &x;
   return nullptr;
 }
@@ -225,7 +227,7 @@ void change_schedule::after(int64_t sequence,
   environment.rates = i->second.rates;
   if (i->second.protocol)
     environment.protocol = i->second.protocol;
-  environment.changed = i->second.nodes;
+  environment.updated_config = i->second.nodes;
   // A message that was lost before the change may still be awaited.
   environment.communication.loses_messages |= i->second.loses_messages;
 }

@@ -38,7 +38,7 @@ public:
   /// @throws input_error if a key cannot change during a run
   change_schedule(const std::string& scenario_text,
                   const std::vector<scenario_change>& changes,
-                  const components& known);
+                  const components& registry);
 
   /// Applies the change after event `sequence`, if any. No node may be handling
   /// another event.

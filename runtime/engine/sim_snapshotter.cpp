@@ -61,7 +61,8 @@ network_injector& sim_snapshotter::network() const {
   return actor_object<network_injector>(actors_.network);
 }
 
-std::optional<run_snapshot> sim_snapshotter::keep(observation_log& observed) {
+std::optional<run_snapshot>
+sim_snapshotter::capture(observation_log& observed) {
   if (coordinator_of(actors_).stopping || !network().is_settled()
       || (actors_.membership && !membership_of(actors_).is_settled()))
     return std::nullopt;

@@ -34,7 +34,7 @@ public:
   /// @param observed metrics since the previous snapshot; cleared on success
   /// @throws error if the protocol does not implement `visit_state` or uses
   ///   unregistered timer messages
-  std::optional<run_snapshot> keep(observation_log& observed);
+  std::optional<run_snapshot> capture(observation_log& observed);
 
   /// Restores a snapshot and re-emits its metrics. The nodes must be connected
   /// but not started, and their configuration must include all changes up to

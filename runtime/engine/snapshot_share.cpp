@@ -14,10 +14,10 @@ std::string with_negated_causes(const std::string& bytes) {
   if (bytes == absent_node_state)
     return bytes;
   auto file = from_safetensors(bytes, "the run snapshot");
-  for (auto& x : file.tensors)
-    if (x.name == "pending.cause"
-        || (x.name.starts_with("due.") && x.name.ends_with(".cause")))
-      x.value = x.value.neg();
+  for (auto& tensor : file.tensors)
+    if (tensor.name == "pending.cause"
+        || (tensor.name.starts_with("due.") && tensor.name.ends_with(".cause")))
+      tensor.value = tensor.value.neg();
   return to_safetensors(file);
 }
 

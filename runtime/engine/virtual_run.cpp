@@ -30,11 +30,11 @@ std::string describe_deadlock(const cluster& actors,
   size_t all = 0;
   for (const auto& handle : actors.nodes) {
     const auto& one = actor_object<node>(handle);
-    for (const auto& x : one.waits()) {
+    for (const auto& wait : one.waits()) {
       if (++all <= shown_max)
-        lines.push_back(
-          fmt::format("node {} has waited {:.3f} s for {} from node {}",
-                      one.id(), to_seconds(now - x.since), x.what, x.from));
+        lines.push_back(fmt::format(
+          "node {} has waited {:.3f} s for {} from node {}", one.id(),
+          to_seconds(now - wait.since), wait.what, wait.from));
     }
   }
   if (all > shown_max)
@@ -62,7 +62,7 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
                                       node_environment& environment) {
   if (plan.changes)
     plan.changes->up_to(position, environment);
-  if (!environment.changed)
+  if (!environment.updated_config)
     return std::nullopt;
   auto result = plan;
   if (auto rules = changed_rules(plan, environment))
@@ -70,7 +70,8 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
   if (auto network = changed_network(plan, environment))
     environment.network = std::move(network);
   for (auto& own : result.nodes) {
-    const auto& now = environment.changed->at(static_cast<size_t>(own.id));
+    const auto& now
+      = environment.updated_config->at(static_cast<size_t>(own.id));
     own.compute = now.compute;
     own.links = now.links;
     own.crash_at = now.crash_at;
@@ -84,8 +85,8 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
 bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
                        event_sink& sink) {
   try {
-    if (auto state = run.keep(log))
-      sink.keep(std::move(*state));
+    if (auto state = run.capture(log))
+      sink.add_run_snapshot(std::move(*state));
     return true;
   } catch (const std::exception&) {
     // Forks will replay from the start. If a computation threw, its node

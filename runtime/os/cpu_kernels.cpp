@@ -81,8 +81,8 @@ std::string onednn_kernels() {
   if (isa == nullptr)
     return "";
   auto number = isa();
-  auto known = std::ranges::find(onednn_isas, number, &onednn_isa::number);
-  return known != onednn_isas.end() ? known->name
+  auto found = std::ranges::find(onednn_isas, number, &onednn_isa::number);
+  return found != onednn_isas.end() ? found->name
                                     : fmt::format("{:#x}", number);
 }
 
@@ -135,13 +135,13 @@ void reexecute() {
   execv("/proc/self/exe", pointers.data());
 }
 
-void export_kernels(const cpu_kernels& wanted) {
-  setenv(reexec_variable, wanted.text().c_str(), 1);
-  if (!wanted.openblas.empty())
-    setenv("OPENBLAS_CORETYPE", wanted.openblas.c_str(), 1);
-  setenv("ATEN_CPU_CAPABILITY", wanted.libtorch.c_str(), 1);
-  if (!wanted.onednn.empty()) {
-    auto isa = wanted.onednn;
+void export_kernels(const cpu_kernels& kernels) {
+  setenv(reexec_variable, kernels.text().c_str(), 1);
+  if (!kernels.openblas.empty())
+    setenv("OPENBLAS_CORETYPE", kernels.openblas.c_str(), 1);
+  setenv("ATEN_CPU_CAPABILITY", kernels.libtorch.c_str(), 1);
+  if (!kernels.onednn.empty()) {
+    auto isa = kernels.onednn;
     std::ranges::transform(isa, isa.begin(), [](unsigned char c) {
       return static_cast<char>(std::toupper(c));
     });
@@ -232,20 +232,20 @@ cpu_kernels portable_cpu_kernels() {
           own.onednn.empty() ? "" : "avx2", own.intra_op_threads};
 }
 
-bool can_execute(const cpu_kernels& wanted) {
-  return is_executable(wanted.openblas) && is_executable(wanted.libtorch)
-         && is_executable(wanted.onednn);
+bool can_execute(const cpu_kernels& kernels) {
+  return is_executable(kernels.openblas) && is_executable(kernels.libtorch)
+         && is_executable(kernels.onednn);
 }
 
-bool select_cpu_kernels(const cpu_kernels& wanted) {
-  if (wanted.intra_op_threads > 1)
+bool select_cpu_kernels(const cpu_kernels& kernels) {
+  if (kernels.intra_op_threads > 1)
     configure_openmp();
-  set_intra_op_threads(wanted.intra_op_threads);
-  if (current_cpu_kernels() == wanted)
+  set_intra_op_threads(kernels.intra_op_threads);
+  if (current_cpu_kernels() == kernels)
     return true;
   auto last = std::getenv(reexec_variable);
-  if (can_execute(wanted) && (last == nullptr || last != wanted.text())) {
-    export_kernels(wanted);
+  if (can_execute(kernels) && (last == nullptr || last != kernels.text())) {
+    export_kernels(kernels);
     reexecute();
   }
   return false;

@@ -39,13 +39,13 @@ cpu_kernels current_cpu_kernels();
 cpu_kernels portable_cpu_kernels();
 
 /// Whether the processor can execute these kernels.
-bool can_execute(const cpu_kernels& wanted);
+bool can_execute(const cpu_kernels& kernels);
 
 /// Switches this process to the given kernels. Libraries select kernels and
 /// OpenMP its wait policy at load time, so a switch may re-execute the program
 /// with the same arguments and not return.
 /// @pre nothing has been read from standard input or written yet
 /// @returns false if the processor or a library does not support the kernels
-bool select_cpu_kernels(const cpu_kernels& wanted);
+bool select_cpu_kernels(const cpu_kernels& kernels);
 
 } // namespace caps

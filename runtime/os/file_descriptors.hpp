@@ -43,8 +43,8 @@ unique_fd make_memory_file(const std::string& name,
 
 /// Two connected Unix sockets that are closed on `exec`.
 struct unix_socket_pair {
-  unique_fd here;
-  unique_fd there;
+  unique_fd local;
+  unique_fd remote;
 };
 
 /// @param type such as `SOCK_STREAM`

@@ -25,16 +25,16 @@ namespace caps {
 namespace {
 
 [[noreturn]] void report_and_terminate() {
-  std::string why = "terminated unexpectedly";
+  std::string reason = "terminated unexpectedly";
   try {
     if (auto e = std::current_exception())
       std::rethrow_exception(e);
   } catch (const std::bad_alloc&) {
-    why = "out of memory";
+    reason = "out of memory";
   } catch (const std::exception& e) {
-    why = message_of(e);
+    reason = message_of(e);
   } catch (...) {}
-  print_diagnostic("error: {}\n", why);
+  print_diagnostic("error: {}\n", reason);
   ::_exit(static_cast<int>(exit_code::failure));
 }
 

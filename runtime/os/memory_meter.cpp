@@ -116,18 +116,18 @@ void memory_meter::sample_until(const std::stop_token& stop) {
   constexpr auto rss_interval = 20ms;
   constexpr auto pss_interval = 200ms;
   sampling_schedule rss{rss_interval}, pss{pss_interval};
-  std::set<pid_t> known;
+  std::set<pid_t> seen;
   process_map all;
   std::mutex mutex;
   std::condition_variable_any never;
   std::unique_lock lock{mutex};
   while (!stop.stop_requested()) {
     pss.run_if_due([&] {
-      auto before = std::exchange(known, own_process_tree());
+      auto before = std::exchange(seen, own_process_tree());
       all.clear();
       // A process that has just been spawned reports its parent's memory.
-      for (auto pid : known)
-        if (known.size() > 1 && before.contains(pid))
+      for (auto pid : seen)
+        if (seen.size() > 1 && before.contains(pid))
           all[pid] = read_usage(pid);
     });
     rss.run_if_due([&] { update_peak(all); });

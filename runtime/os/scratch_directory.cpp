@@ -32,9 +32,9 @@ void remove_if_abandoned(const fs::path& folder) {
   ::close(lock);
 }
 
-void remove_abandoned_directories(const fs::path& where) {
+void remove_abandoned_directories(const fs::path& parent) {
   std::error_code problem;
-  for (fs::directory_iterator i{where, problem}, end; !problem && i != end;
+  for (fs::directory_iterator i{parent, problem}, end; !problem && i != end;
        i.increment(problem))
     if (i->path().filename().string().starts_with(scratch_name_prefix))
       remove_if_abandoned(i->path());
@@ -43,10 +43,10 @@ void remove_abandoned_directories(const fs::path& where) {
 } // namespace
 
 scratch_directory::scratch_directory() {
-  auto where = fs::temp_directory_path();
-  remove_abandoned_directories(where);
+  auto parent = fs::temp_directory_path();
+  remove_abandoned_directories(parent);
   auto pattern
-    = (where / (std::string{scratch_name_prefix} + "XXXXXX")).string();
+    = (parent / (std::string{scratch_name_prefix} + "XXXXXX")).string();
   if (::mkdtemp(pattern.data()) == nullptr)
     throw error(
       fmt::format("{}: cannot create a temporary directory", pattern));

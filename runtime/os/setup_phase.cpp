@@ -28,8 +28,8 @@ std::atomic<int> active_run_count{0};
 
 } // namespace
 
-setup_phase::setup_phase(const options& how)
-  : how_(how), terminal_(isatty(STDERR_FILENO) != 0),
+setup_phase::setup_phase(const options& config)
+  : options_(config), terminal_(isatty(STDERR_FILENO) != 0),
     thread_([this] { watch(); }) {}
 
 setup_phase::~setup_phase() {
@@ -38,11 +38,11 @@ setup_phase::~setup_phase() {
     --active_run_count;
 }
 
-void setup_phase::begin(std::string_view what) {
+void setup_phase::begin(std::string_view description) {
   std::lock_guard lock{mutex_};
   clear_line();
-  what_ = what;
-  begun_ = clock::now();
+  description_ = description;
+  started_at_ = clock::now();
   due_ = terminal_ ? first_on_terminal : first_in_log;
 }
 
@@ -89,12 +89,12 @@ void setup_phase::watch() {
 }
 
 void setup_phase::exit_if_interrupted(clock::time_point now) {
-  if (interrupts_delegated_ || how_.interrupted == nullptr
-      || !*how_.interrupted)
+  if (interrupts_delegated_ || options_.interrupted == nullptr
+      || !*options_.interrupted)
     return;
-  if (!asked_)
-    asked_ = now;
-  if (now - *asked_ < setup_interrupt_grace || active_run_count > 0)
+  if (!interrupted_at_)
+    interrupted_at_ = now;
+  if (now - *interrupted_at_ < setup_interrupt_grace || active_run_count > 0)
     return;
   clear_line();
   print_diagnostic("error: interrupted\n");
@@ -102,11 +102,11 @@ void setup_phase::exit_if_interrupted(clock::time_point now) {
 }
 
 void setup_phase::show(clock::time_point now) {
-  auto spent = now - begun_;
-  if (!how_.shown || what_.empty() || spent < due_)
+  auto spent = now - started_at_;
+  if (!options_.shown || description_.empty() || spent < due_)
     return;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(spent);
-  auto text = fmt::format("{}: {} s", what_, seconds.count());
+  auto text = fmt::format("{}: {} s", description_, seconds.count());
   if (terminal_) {
     text = "\r\x1b[K" + text;
     due_ = seconds + 1s;

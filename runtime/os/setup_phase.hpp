@@ -25,7 +25,7 @@ public:
     bool shown = true;
   };
 
-  explicit setup_phase(const options& how);
+  explicit setup_phase(const options& config);
 
   ~setup_phase();
 
@@ -34,7 +34,7 @@ public:
 
   /// Starts a stage with a label such as "reading the scenario". An empty label
   /// hides it.
-  void begin(std::string_view what);
+  void begin(std::string_view description);
 
   /// Makes the caller responsible for handling interrupts from now on.
   void delegate_interrupts();
@@ -53,19 +53,19 @@ private:
   void show(clock::time_point now);
   void clear_line();
 
-  options how_;
+  options options_;
   bool terminal_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::string what_;
-  clock::time_point begun_ = clock::now();
+  std::string description_;
+  clock::time_point started_at_ = clock::now();
   /// Time into the stage at which to print next.
   clock::duration due_{0};
   bool line_shown_ = false;
   bool interrupts_delegated_ = false;
   bool over_ = false;
   bool thread_paused_ = false;
-  std::optional<clock::time_point> asked_;
+  std::optional<clock::time_point> interrupted_at_;
   std::thread thread_;
 };
 

@@ -35,14 +35,14 @@ constexpr auto lease_check_interval = 50ms;
 
 /// Rejects what would otherwise fail only after an election or a failover. Also
 /// lets `load_run` re-execute the program before it holds a lease.
-void check_candidate(const run_options& options, const components& known) {
+void check_candidate(const run_options& options, const components& registry) {
   if (options.hosts.empty() || options.out.empty())
     throw input_error("--rendezvous requires --hosts, and --out on storage "
                       "that all head candidates share");
   if (options.force || options.view)
     throw input_error("--rendezvous cannot be used with --force or --view");
   hosts_of(options, job_of(options, true));
-  auto level = load_run(options, known).scenario.recording;
+  auto level = load_run(options, registry).scenario.recording;
   if (parse_recording_level(level) < recording_level::events)
     throw input_error("--rendezvous: failover resumes from the recording; use "
                       "--record events");
@@ -166,14 +166,14 @@ private:
 
 /// Continues the run of an earlier term in `options.out`.
 exit_code resume_term(const std::filesystem::path& previous,
-                      const run_options& options, const components& known) {
+                      const run_options& options, const components& registry) {
   copy_term_directory(previous, options.out);
   resume_options resume;
   static_cast<placement_options&>(resume) = options;
   resume.recording = options.out;
   // Another candidate wrote the recording, so it may name other code.
-  auto own = load_run(options, known);
-  auto trusting = known;
+  auto own = load_run(options, registry);
+  auto trusting = registry;
   trusting.policy = trust_code_in(to_toml(own.scenario));
   resume.log_level = options.log_level;
   resume.metrics_port = options.metrics_port;
@@ -183,7 +183,7 @@ exit_code resume_term(const std::filesystem::path& previous,
 
 /// Starts or resumes the run, and commits its outcome if it finishes.
 exit_code lead(const leadership& leader, int64_t previous_term,
-               const candidate_options& options, const components& known) {
+               const candidate_options& options, const components& registry) {
   auto committer = std::make_shared<term_committer>(leader, options);
   external_observer observer{committer};
   run_options own = options;
@@ -196,10 +196,10 @@ exit_code lead(const leadership& leader, int64_t previous_term,
                                   own.out.string()));
   if (!options.quiet)
     print_diagnostic("term {}: elected as the head\n", leader.term());
-  auto code
-    = previous_term == 0
-        ? run_scenario(own, known)
-        : resume_term(term_directory(options.out, previous_term), own, known);
+  auto code = previous_term == 0
+                ? run_scenario(own, registry)
+                : resume_term(term_directory(options.out, previous_term), own,
+                              registry);
   // Another candidate may get past any other failure.
   if (is_final(code)) {
     committer->finish(code);
@@ -211,9 +211,9 @@ exit_code lead(const leadership& leader, int64_t previous_term,
 } // namespace
 
 exit_code run_as_candidate(const candidate_options& options,
-                           const components& known) {
+                           const components& registry) {
   leader_election election{parse_etcd_url(options.rendezvous)};
-  check_candidate(options, known);
+  check_candidate(options, registry);
   ignore_sigpipe();
   await_election(election, options.quiet);
   leadership leader{election};
@@ -225,7 +225,7 @@ exit_code run_as_candidate(const candidate_options& options,
       "--out among the candidates, and give each run a new name",
       folder.string()));
   if (!last.outcome)
-    return lead(leader, last.term, options, known);
+    return lead(leader, last.term, options, registry);
   link_final_term(options.out, last.term);
   if (!options.quiet)
     print_diagnostic("the run has finished with exit code {}; results "

@@ -28,6 +28,6 @@ struct candidate_options : run_options {
 ///   this candidate leave the run to the others
 /// @throws input_error if the scenario or the options are invalid
 exit_code run_as_candidate(const candidate_options& options,
-                           const components& known);
+                           const components& registry);
 
 } // namespace caps

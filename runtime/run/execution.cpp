@@ -28,7 +28,7 @@ namespace {
 
 /// Entry point of a process created by the fork server, which inherits the
 /// plan.
-exit_code run_forked_worker(const run_plan& plan, const launch_spec& order,
+exit_code run_forked_worker(const run_plan& plan, const launch_spec& spec,
                             size_t threads,
                             const std::filesystem::path& scenario_file) {
   // LibTorch recreates its thread pool after `fork`, which must not happen in
@@ -36,10 +36,10 @@ exit_code run_forked_worker(const run_plan& plan, const launch_spec& order,
   init_math_threads();
   run_settings settings;
   settings.threads = threads;
-  settings.processes = order.where.processes();
+  settings.processes = spec.placement.processes();
   settings.interrupted = &watch_interrupts(false);
-  auto parent_heartbeat = start_parent_heartbeat(order);
-  return run_launched_worker(plan, settings, order, scenario_file);
+  auto parent_heartbeat = start_parent_heartbeat(spec);
+  return run_launched_worker(plan, settings, spec, scenario_file);
 }
 
 /// Creates a fork server, so that workers need not reload the dataset. Returns
@@ -111,8 +111,8 @@ run_end execution::run(const std::filesystem::path& out,
   return run_real(plan_, settings_, tracked);
 }
 
-std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
-  return std::make_unique<heartbeat>(STDIN_FILENO, [i = order.process] {
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec) {
+  return std::make_unique<heartbeat>(STDIN_FILENO, [i = spec.process] {
     print_diagnostic(
       "process {}: error: no heartbeat from the launching process for {} s\n",
       i, heartbeat::limit.count());
@@ -120,15 +120,15 @@ std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order) {
   });
 }
 
-void write_exit_reason(const launch_spec& order,
+void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
                        const error& reason) {
   // These two name only paths that the head has sent.
   auto is_public
-    = !order.policy.is_enforced
+    = !spec.policy.is_enforced
       || dynamic_cast<const policy_refusal*>(&reason) != nullptr
       || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
-  if (!order.network)
+  if (!spec.network)
     return;
   try {
     write_file(scenario_file.parent_path() / exit_reason_file,
@@ -140,33 +140,34 @@ void write_exit_reason(const launch_spec& order,
 
 exit_code run_launched_worker(const run_plan& plan,
                               const run_settings& settings,
-                              const launch_spec& order,
+                              const launch_spec& spec,
                               const std::filesystem::path& scenario_file) {
-  auto nodes = order.where.nodes_of(order.process);
+  auto nodes = spec.placement.nodes_of(spec.process);
   // The head does not know this host's memory.
-  if (order.network && !nodes.empty())
+  if (spec.network && !nodes.empty())
     check_host_memory(plan, nodes);
   for (const auto& x : load_node_data(plan, nodes))
-    print_diagnostic("process {}: warning: {}\n", order.process, x);
-  auto recording = make_shard_recorder(plan, order);
-  auto end = run_worker_process(plan, settings, order, recording.get());
+    print_diagnostic("process {}: warning: {}\n", spec.process, x);
+  auto recording = make_shard_recorder(plan, spec);
+  auto end = run_worker_process(plan, settings, spec, recording.get());
   if (recording)
     recording->notify(end);
   if (!end.text.empty()) {
-    print_diagnostic("process {}: error: {}\n", order.process, end.text);
-    write_exit_reason(order, scenario_file, error{end.text});
+    print_diagnostic("process {}: error: {}\n", spec.process, end.text);
+    write_exit_reason(spec, scenario_file, error{end.text});
   }
   return end.code;
 }
 
-exit_code join_head(const job& where, const scheduler_options& options) {
-  host_service_settings how;
-  how.once = true;
-  how.connect_timeout = std::chrono::minutes{2};
-  how.interrupted = &watch_interrupts(false);
+exit_code join_head(const job& job, const scheduler_options& options) {
+  host_service_settings service_settings;
+  service_settings.once = true;
+  service_settings.connect_timeout = std::chrono::minutes{2};
+  service_settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
-  join_job(where, options, how);
-  return *how.interrupted ? exit_code::interrupted : exit_code::success;
+  join_job(job, options, service_settings);
+  return *service_settings.interrupted ? exit_code::interrupted
+                                       : exit_code::success;
 }
 
 } // namespace caps

@@ -53,21 +53,21 @@ private:
 
 /// Starts a worker's heartbeat with its parent process over standard input.
 /// This process exits if the parent is lost.
-std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& order);
+std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec);
 
 /// Runs this process as a worker of the process that launched it.
 exit_code run_launched_worker(const run_plan& plan,
                               const run_settings& settings,
-                              const launch_spec& order,
+                              const launch_spec& spec,
                               const std::filesystem::path& scenario_file);
 
 /// Writes a worker's error to a file that the host service forwards to the
 /// head. Under a host policy, withholds any text that could quote a file.
-void write_exit_reason(const launch_spec& order,
+void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
                        const error& reason);
 
 /// Serves one run as a worker host of a scheduler job.
-exit_code join_head(const job& where, const scheduler_options& options);
+exit_code join_head(const job& job, const scheduler_options& options);
 
 } // namespace caps

@@ -45,7 +45,7 @@ bool changes_network(const std::string& setting) {
 
 } // namespace
 
-exit_code fork_run(const fork_options& options, const components& known) {
+exit_code fork_run(const fork_options& options, const components& registry) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -56,7 +56,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto differs = select_kernels_for(file);
   if (differs && !options.quiet)
     print_diagnostic("warning: {}\n", *differs);
-  auto plan = verified_plan_of(file, known, setup);
+  auto plan = verified_plan_of(file, registry, setup);
   setup.begin("preparing the fork");
   check_fork(file, options.at);
   auto latest
@@ -65,7 +65,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto changes = options.settings;
   if (auto length = take_length_settings(changes); !length.empty()) {
     auto last = last_before_final_rounds(file, plan);
-    plan = extended_plan(file, plan, length, known);
+    plan = extended_plan(file, plan, length, registry);
     if (at > last)
       throw input_error(fmt::format(
         "--at {}: the run's length cannot change in its final rounds, "
@@ -82,7 +82,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
   auto uses_traces = plan.scenario.clock == "real";
   if (uses_traces) {
     auto times = fork_trace_directory(reports.out, options.force);
-    plan = make_calibrated_plan(std::move(plan), file, times, known, &setup);
+    plan = make_calibrated_plan(std::move(plan), file, times, registry, &setup);
     reports.origin += fmt::format("; real clock up to the fork, then virtual "
                                   "clock with the timing traces in {}",
                                   times.string());
@@ -109,7 +109,7 @@ exit_code fork_run(const fork_options& options, const components& known) {
     warn("the recorded delays stay in effect, and the new network settings add "
          "to them; to predict another network, use 'calibrate'");
   reports.changes = fork_changes(file, at, changes);
-  plan = with_changes(std::move(plan), reports.changes, known);
+  plan = with_changes(std::move(plan), reports.changes, registry);
   if (plan.changes)
     for (const auto& x : plan.changes->warnings())
       warn(x);

@@ -30,6 +30,6 @@ struct fork_options : common_options {
 /// @returns the outcome of the new run
 /// @throws input_error if the event does not exist or a key cannot change
 /// @throws data_error if the recording is corrupt
-exit_code fork_run(const fork_options& options, const components& known);
+exit_code fork_run(const fork_options& options, const components& registry);
 
 } // namespace caps

@@ -34,13 +34,13 @@ tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
                                                const std::filesystem::path& out,
                                                observers& all) {
   const auto& x = plan.scenario;
-  tensorboard_run_info about;
-  about.settings = hyperparameters_of(to_toml(plan.scenario), x.name);
-  about.nodes = x.nodes;
-  about.unit = x.unit();
-  about.servers = std::ssize(plan.nodes) - x.nodes;
+  tensorboard_run_info run_info;
+  run_info.settings = hyperparameters_of(to_toml(plan.scenario), x.name);
+  run_info.nodes = x.nodes;
+  run_info.unit = x.unit();
+  run_info.servers = std::ssize(plan.nodes) - x.nodes;
   return all.add<tensorboard_observer>(out / tensorboard_directory,
-                                       std::move(about));
+                                       std::move(run_info));
 }
 
 void add_staleness(tensorboard_observer& to, const std::filesystem::path& out,

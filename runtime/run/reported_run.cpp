@@ -143,20 +143,20 @@ public:
   }
 
   /// Call after the run has ended and all output is written.
-  void end(const run_end& x) {
+  void end(const run_end& end) {
     if (!caught_up_)
       return;
-    if (x.code == exit_code::interrupted && !has_caught_up())
+    if (end.code == exit_code::interrupted && !has_caught_up())
       throw error(
         fmt::format(
           "interrupted before the resumed run caught up; {} is unchanged",
           folder_.path().string()),
-        x.code);
+        end.code);
     if (!is_training_)
       throw error(
-        fmt::format("{}; {} is unchanged", x.text, folder_.path().string()),
-        x.code);
-    folder_.keep();
+        fmt::format("{}; {} is unchanged", end.text, folder_.path().string()),
+        end.code);
+    folder_.commit();
     folder_.drop_carried();
   }
 
@@ -164,7 +164,7 @@ private:
   void mark_training() {
     is_training_ = true;
     if (!caught_up_)
-      folder_.keep();
+      folder_.commit();
   }
 
   bool has_caught_up() const {
@@ -216,11 +216,12 @@ void watch_faults(const run_plan& plan, status_tracker& status) {
   watch_availability(plan, status);
   if (plan.changes)
     return; // A fork may have replaced the faults.
-  for (const auto& x : plan.scenario.faults)
+  for (const auto& fault : plan.scenario.faults)
     status.warn_unless_reached(
-      to_seconds(x.at), fmt::format("[[fault]] entries at {} or later had no "
-                                    "effect: training had already ended",
-                                    to_text(x.at)));
+      to_seconds(fault.at),
+      fmt::format("[[fault]] entries at {} or later had no "
+                  "effect: training had already ended",
+                  to_text(fault.at)));
 }
 
 /// Returns the scenario's recording options, without an output file.
@@ -249,35 +250,38 @@ void watch_stragglers(const run_plan& plan, status_tracker& status) {
 recorder* record(const run_plan& plan, const run_settings& settings,
                  const report_options& options,
                  const std::shared_ptr<spdlog::logger>& log, observers& all) {
-  auto keep = recording_options(plan);
-  keep.file = options.out / "run.caps";
-  keep.on_failure = [log](const std::string& why) {
-    log->error("recording stopped: {}", why);
-    print_diagnostic("error: recording stopped: {}; the run continues\n", why);
+  auto recorder_settings = recording_options(plan);
+  recorder_settings.file = options.out / "run.caps";
+  recorder_settings.on_failure = [log](const std::string& reason) {
+    log->error("recording stopped: {}", reason);
+    print_diagnostic("error: recording stopped: {}; the run continues\n",
+                     reason);
   };
   if (settings.from != nullptr) {
-    keep.original = options.original;
-    keep.after = settings.from->position;
+    recorder_settings.original = options.original;
+    recorder_settings.after = settings.from->position;
   }
-  if (keep.level == recording_level::off)
+  if (recorder_settings.level == recording_level::off)
     return nullptr;
-  if (settings.processes > 1 && keep.level > recording_level::metrics) {
-    keep.level = recording_level::metrics;
-    keep.file = settings.parts.file(settings.processes);
-    keep.part = shard_descriptor(settings.parts.run, settings.processes,
-                                 settings.processes, {});
+  if (settings.processes > 1
+      && recorder_settings.level > recording_level::metrics) {
+    recorder_settings.level = recording_level::metrics;
+    recorder_settings.file = settings.parts.file(settings.processes);
+    recorder_settings.part = shard_descriptor(
+      settings.parts.run, settings.processes, settings.processes, {});
   }
-  if (keep.original != nullptr)
-    carry_over_latest_snapshot(*keep.original, *settings.from, keep.file);
-  auto facts = recording_metadata_of(plan);
+  if (recorder_settings.original != nullptr)
+    carry_over_latest_snapshot(*recorder_settings.original, *settings.from,
+                               recorder_settings.file);
+  auto metadata = recording_metadata_of(plan);
   if (!options.changes.empty())
-    facts.meta["changes"] = to_json(options.changes);
+    metadata.meta["changes"] = to_json(options.changes);
   if (auto warnings = all_warnings(plan, options); !warnings.empty())
-    facts.meta["warnings"] = nlohmann::json(warnings).dump(
+    metadata.meta["warnings"] = nlohmann::json(warnings).dump(
       -1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (options.prefix_length > 0)
-    facts.meta["told"] = std::to_string(options.prefix_length);
-  return &all.add<recorder>(std::move(keep), std::move(facts));
+    metadata.meta["told"] = std::to_string(options.prefix_length);
+  return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
 }
 
 } // namespace
@@ -300,28 +304,30 @@ recording_shard_paths plan_recording_shards(const run_plan& plan,
 }
 
 std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
-                                              const launch_spec& order) {
-  if (order.part.empty())
+                                              const launch_spec& spec) {
+  if (spec.part.empty())
     return nullptr;
-  auto keep = recording_options(plan);
-  auto processes = order.where.processes();
-  keep.file = order.part;
-  keep.part = shard_descriptor(order.run, order.process, processes,
-                               order.where.nodes_of(order.process));
-  keep.nodes = order.where.nodes_of(order.process);
-  keep.resumes = order.incarnation > 0;
-  keep.start_time = order.resume_time;
-  keep.budget /= static_cast<int64_t>(processes);
-  keep.on_failure = [i = order.process](const std::string& why) {
+  auto recorder_settings = recording_options(plan);
+  auto processes = spec.placement.processes();
+  recorder_settings.file = spec.part;
+  recorder_settings.part = shard_descriptor(
+    spec.run, spec.process, processes, spec.placement.nodes_of(spec.process));
+  recorder_settings.nodes = spec.placement.nodes_of(spec.process);
+  recorder_settings.resumes = spec.incarnation > 0;
+  recorder_settings.start_time = spec.resume_time;
+  recorder_settings.budget /= static_cast<int64_t>(processes);
+  recorder_settings.on_failure = [i = spec.process](const std::string& reason) {
     print_diagnostic(
-      "process {}: error: recording stopped: {}; the run continues\n", i, why);
+      "process {}: error: recording stopped: {}; the run continues\n", i,
+      reason);
   };
   auto metadata = recording_metadata_of(plan);
-  if (order.policy.is_enforced) {
-    keep.replacement_text = withheld_text;
+  if (spec.policy.is_enforced) {
+    recorder_settings.replacement_text = withheld_text;
     metadata.meta.erase(preprocessing_key); // lists the values of text columns
   }
-  return std::make_unique<recorder>(std::move(keep), std::move(metadata));
+  return std::make_unique<recorder>(std::move(recorder_settings),
+                                    std::move(metadata));
 }
 
 exit_code run_and_report(const run_plan& plan, const run_settings& settings,
@@ -356,10 +362,10 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     log->warn("{}", text);
     all.warn(text);
   }
-  if (const auto& why = plan.mixing_properties.not_doubly_stochastic;
-      !why.empty()
+  if (const auto& reason = plan.mixing_properties.not_doubly_stochastic;
+      !reason.empty()
       && x.protocol.factory()->uses(plan.training.communication).mixing)
-    all.warn("the mixing weights are not doubly stochastic: " + why);
+    all.warn("the mixing weights are not doubly stochastic: " + reason);
   watch_faults(plan, all);
   watch_stragglers(plan, all);
   auto& earlier
@@ -384,13 +390,13 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
   add_weights_files(all, out, plan.model, run_metadata);
-  if (checkpoint_options keep{intervals_of(plan).checkpoint,
-                              intervals_of(plan).evaluation, x.checkpoint_keep,
-                              x.checkpoint_best, plan.nodes.size(),
-                              x.evaluation_metric, x.unit()};
-      keep.wanted())
+  if (checkpoint_options checkpointing{
+        intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
+        x.checkpoint_keep, x.checkpoint_best, plan.nodes.size(),
+        x.evaluation_metric, x.unit()};
+      checkpointing.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
-                              keep, plan.model, run_metadata);
+                              checkpointing, plan.model, run_metadata);
   auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   if (recording != nullptr)
     outcome.attach(*recording);

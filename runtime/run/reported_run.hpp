@@ -60,7 +60,7 @@ recording_shard_paths plan_recording_shards(const run_plan& plan,
 /// Creates a worker process's shard recorder. Returns null if the process does
 /// not record.
 std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
-                                              const launch_spec& order);
+                                              const launch_spec& spec);
 
 /// Executes a plan and returns the outcome. The peak memory of other hosts goes
 /// to the meter.

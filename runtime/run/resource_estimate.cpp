@@ -124,12 +124,12 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
   for (const auto& node : plan.nodes) {
     if (!nodes.empty() && std::ranges::find(nodes, node.id) == nodes.end())
       continue;
-    auto known = std::ranges::find(
+    auto found = std::ranges::find(
       result, kind(&node), [&](const auto& x) { return kind(x.first); });
-    if (known == result.end())
+    if (found == result.end())
       result.emplace_back(&node, 1);
     else
-      ++known->second;
+      ++found->second;
   }
   return result;
 }
@@ -477,7 +477,7 @@ step_profile measure_step(const run_plan& plan) {
   // The allocator keeps freed memory, so the growth equals the peak.
   auto before = resident_memory_of(getpid()).anonymous;
   result.gradient_seconds = mean_seconds_of(
-    [&] { plan.model->gradient(tensors, {*probe, indices, e.change}); });
+    [&] { plan.model->gradient(tensors, {*probe, indices, e.augmentation}); });
   const auto& tested = plan.data.test ? *plan.data.test : *probe;
   std::vector<int64_t> chunk(static_cast<size_t>(
     std::min(plan.scenario.evaluation_batch_size, tested.size())));

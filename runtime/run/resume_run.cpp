@@ -132,8 +132,9 @@ exit_code report_already_finished(const recording_file& file,
                                            : json_object(end.text)}});
     return end.code;
   }
-  auto how = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
-  print("{}: the run has already finished{}\n", file.path().string(), how);
+  auto ending
+    = end.text.empty() ? std::string{} : fmt::format(": {}", end.text);
+  print("{}: the run has already finished{}\n", file.path().string(), ending);
   flush_standard_output();
   return end.code;
 }
@@ -154,13 +155,14 @@ std::string describe_resume_point(recording_file& file,
 
 } // namespace
 
-exit_code resume_run(const resume_options& options, const components& known) {
-  auto where = job_of(options, !options.hosts.empty());
-  if (where && !where->is_head())
+exit_code resume_run(const resume_options& options,
+                     const components& registry) {
+  auto scheduler_job = job_of(options, !options.hosts.empty());
+  if (scheduler_job && !scheduler_job->is_head())
     return options.settings.empty() && has_final_summary(options.recording)
              ? exit_code::success
-             : join_head(*where, options);
-  auto hosts = hosts_of(options, where);
+             : join_head(*scheduler_job, options);
+  auto hosts = hosts_of(options, scheduler_job);
   auto others = options.settings;
   auto length = take_length_settings(others);
   if (!others.empty())
@@ -198,7 +200,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
       intact.corruption, std::min(intact.rows.events, file.last()));
   file.end_at(intact.rows);
   setup.begin(""); // loading plugins may prompt the user
-  auto plan = plan_without_events_of(file, known, &setup);
+  auto plan = plan_without_events_of(file, registry, &setup);
   check_placement(options, plan);
   setup.begin("finding the resume point");
   auto has_failed
@@ -208,7 +210,7 @@ exit_code resume_run(const resume_options& options, const components& known) {
   auto on_real_clock = plan.scenario.clock == "real";
   if (!length.empty()) {
     last = std::min(last, last_before_final_rounds(file, plan));
-    plan = extended_plan(file, plan, length, known);
+    plan = extended_plan(file, plan, length, registry);
   }
   if (hosts)
     plan = with_data_schema(std::move(plan));

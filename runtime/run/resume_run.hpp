@@ -36,6 +36,6 @@ constexpr bool is_final(exit_code code) {
 /// or diverged run is left unchanged, unless `settings` extend it.
 /// @returns the outcome of the run
 /// @throws data_error if the run has no usable recording
-exit_code resume_run(const resume_options& options, const components& known);
+exit_code resume_run(const resume_options& options, const components& registry);
 
 } // namespace caps

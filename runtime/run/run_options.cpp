@@ -20,34 +20,37 @@ std::vector<std::string> run_options::all_settings() const {
   return result;
 }
 
-loaded_scenario load_run(const run_options& options, const components& known) {
-  auto result = load_scenario(options.scenario, options.all_settings(), known);
+loaded_scenario load_run(const run_options& options,
+                         const components& registry) {
+  auto result
+    = load_scenario(options.scenario, options.all_settings(), registry);
   auto& x = result.scenario;
-  if (!result.places.unread_tables().empty())
+  if (!result.locations.unread_tables().empty())
     return result; // the other checks would see defaults in their place
   reject_overridden_keys(result);
   select_kernels_for(x);
   if (options.processes == 1 && !options.on_hosts())
     return result;
-  if (x.clock == "virtual" && result.places.knows("clock.kind"))
+  if (x.clock == "virtual" && result.locations.is_set("clock.kind"))
     throw input_error(fmt::format("{}: the virtual clock cannot run on several "
                                   "{}; use --clock real, or run in one process",
                                   options.clock.empty()
-                                    ? result.places.where("clock.kind")
+                                    ? result.locations.location("clock.kind")
                                     : "--clock virtual",
                                   options.on_hosts() ? "hosts" : "processes"));
   check_process_count(options, x);
   if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
-    result.places.warn(fmt::format(
+    result.locations.warn(fmt::format(
       "--threads: is raised to {}, one per process", options.processes));
   x.clock = "real";
   default_to_elastic_membership(result);
   return result;
 }
 
-void check_process_count(const placement_options& options, const scenario& x) {
-  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
+void check_process_count(const placement_options& options,
+                         const scenario& scenario) {
+  auto nodes = scenario.nodes + scenario.protocol.factory()->servers().servers;
   if (static_cast<int64_t>(options.processes) > nodes)
     throw input_error(fmt::format("--processes {}: the scenario has only {} "
                                   "nodes",
@@ -55,7 +58,7 @@ void check_process_count(const placement_options& options, const scenario& x) {
 }
 
 std::optional<hosts_file> hosts_of(const placement_options& options,
-                                   const std::optional<job>& where) {
+                                   const std::optional<job>& job) {
   if (!options.on_hosts()) {
     if (options.head_only)
       throw input_error(
@@ -65,8 +68,8 @@ std::optional<hosts_file> hosts_of(const placement_options& options,
   if (options.processes > 1)
     throw input_error("--processes: a cluster run has one process per host; "
                       "remove --processes or --hosts");
-  auto result = where ? hosts_of(*where, options.cluster_folder)
-                      : read_hosts_file(options.hosts);
+  auto result = job ? hosts_of(*job, options.cluster_folder)
+                    : read_hosts_file(options.hosts);
   if (options.head_only)
     result.head.reset();
   result.term = options.term;

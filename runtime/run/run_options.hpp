@@ -63,15 +63,17 @@ struct run_options : placement_options {
 /// Loads a scenario and applies the overrides. May re-execute the
 /// program (see `select_kernels_for`).
 /// @throws input_error if the settings are invalid or conflict
-loaded_scenario load_run(const run_options& options, const components& known);
+loaded_scenario load_run(const run_options& options,
+                         const components& registry);
 
 /// Throws `input_error` if a process would have no node.
-void check_process_count(const placement_options& options, const scenario& x);
+void check_process_count(const placement_options& options,
+                         const scenario& scenario);
 
 /// Returns the hosts of a cluster run, or `nullopt` for a local run.
-/// @param where the result of `job_of`
+/// @param job the result of `job_of`
 /// @throws input_error if options conflict
 std::optional<hosts_file> hosts_of(const placement_options& options,
-                                   const std::optional<job>& where);
+                                   const std::optional<job>& job);
 
 } // namespace caps

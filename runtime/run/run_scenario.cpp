@@ -24,12 +24,12 @@ namespace caps {
 
 namespace {
 
-/// @param order the launch specification from the parent; empty if the user
+/// @param spec the launch specification from the parent; empty if the user
 ///   started this process
 exit_code run_with_launch_spec(const run_options& options,
-                               const components& known,
-                               const std::optional<job>& where,
-                               const launch_spec& order) {
+                               const components& registry,
+                               const std::optional<job>& job,
+                               const launch_spec& spec) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.processes = options.processes;
@@ -37,14 +37,14 @@ exit_code run_with_launch_spec(const run_options& options,
   auto joins = options.launch_spec_fd >= 0;
   settings.interrupted = &watch_interrupts(!joins);
   ignore_sigpipe();
-  auto parent_heartbeat = joins ? start_parent_heartbeat(order) : nullptr;
+  auto parent_heartbeat = joins ? start_parent_heartbeat(spec) : nullptr;
   setup_phase setup{
     {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
   settings.setup = &setup;
   setup.begin("reading the scenario");
-  auto hosts = hosts_of(options, where);
-  auto loaded = load_run(options, with_host_policy(known, order));
-  check_host_scenario(loaded.scenario, order, known);
+  auto hosts = hosts_of(options, job);
+  auto loaded = load_run(options, with_host_policy(registry, spec));
+  check_host_scenario(loaded.scenario, spec, registry);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)
     ::close(options.launch_spec_fd);
@@ -56,7 +56,7 @@ exit_code run_with_launch_spec(const run_options& options,
   check_primary_metric(plan);
   if (joins) {
     setup.end();
-    return run_launched_worker(plan, settings, order, options.scenario);
+    return run_launched_worker(plan, settings, spec, options.scenario);
   }
   if (options.view
       && parse_recording_level(plan.scenario.recording) == recording_level::off)
@@ -100,17 +100,17 @@ exit_code run_with_launch_spec(const run_options& options,
 
 } // namespace
 
-exit_code run_scenario(const run_options& options, const components& known) {
-  auto where = job_of(options, !options.hosts.empty());
-  if (where && !where->is_head())
-    return join_head(*where, options);
-  auto order = options.launch_spec_fd >= 0
-                 ? read_launch_spec(options.launch_spec_fd)
-                 : launch_spec{};
+exit_code run_scenario(const run_options& options, const components& registry) {
+  auto scheduler_job = job_of(options, !options.hosts.empty());
+  if (scheduler_job && !scheduler_job->is_head())
+    return join_head(*scheduler_job, options);
+  auto spec = options.launch_spec_fd >= 0
+                ? read_launch_spec(options.launch_spec_fd)
+                : launch_spec{};
   try {
-    return run_with_launch_spec(options, known, where, order);
+    return run_with_launch_spec(options, registry, scheduler_job, spec);
   } catch (const error& e) {
-    write_exit_reason(order, options.scenario, e);
+    write_exit_reason(spec, options.scenario, e);
     throw;
   }
 }

@@ -19,6 +19,6 @@ namespace caps {
 /// @returns the outcome of the run, which summary.json also contains
 /// @throws input_error if the scenario or the options are invalid
 /// @throws data_error if the dataset is missing or corrupt
-exit_code run_scenario(const run_options& options, const components& known);
+exit_code run_scenario(const run_options& options, const components& registry);
 
 } // namespace caps

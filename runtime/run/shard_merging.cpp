@@ -48,9 +48,9 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
     result.snapshots_left_out = report.snapshots_left_out;
     for (const auto& x : report.clocks)
       log.info("recording: {}", x);
-    for (const auto& x : report.remarks) {
-      log.warn("recording: {}", x);
-      print_diagnostic("warning: recording: {}\n", x);
+    for (const auto& remark : report.remarks) {
+      log.warn("recording: {}", remark);
+      print_diagnostic("warning: recording: {}\n", remark);
     }
     if (files.size() == processes + 1 && report.parts == processes) {
       for (const auto& x : shard_file_names(parts, processes))

@@ -59,13 +59,14 @@ void print_graph(const run_plan& plan) {
         plan.topology.nodes(), plan.scenario.topology.name(),
         plan.topology.edges(),
         plan.topology.directed ? "directed edges" : "edges", low, high);
-  const auto& facts = plan.mixing_properties;
+  const auto& properties = plan.mixing_properties;
   print("# mixing: {}, {}, spectral gap {}\n", plan.scenario.mixing,
-        facts.not_doubly_stochastic.empty()
+        properties.not_doubly_stochastic.empty()
           ? "doubly stochastic"
-          : "not doubly stochastic (" + facts.not_doubly_stochastic + ")",
-        facts.spectral_gap ? fmt::format("{:.4g}", *facts.spectral_gap)
-                           : "unknown");
+          : "not doubly stochastic (" + properties.not_doubly_stochastic + ")",
+        properties.spectral_gap
+          ? fmt::format("{:.4g}", *properties.spectral_gap)
+          : "unknown");
 }
 
 void print_estimate(const run_options& options, const resource_estimate& x) {
@@ -215,15 +216,15 @@ void print_roles(const parameter_layout& layout) {
   static const std::regex index{R"((^|\.)\d+(?=\.))"};
   using group = std::vector<const parameter_entry*>;
   std::vector<std::pair<std::string, group>> groups;
-  for (const auto& x : layout.entries()) {
-    auto pattern = std::regex_replace(x.name, index, "$1*");
+  for (const auto& entry : layout.entries()) {
+    auto pattern = std::regex_replace(entry.name, index, "$1*");
     auto i = std::ranges::find_if(groups, [&](const auto& other) {
       const auto& y = *other.second.front();
-      return other.first == pattern && y.shape == x.shape && y.role == x.role
-             && y.default_role == x.default_role;
+      return other.first == pattern && y.shape == entry.shape
+             && y.role == entry.role && y.default_role == entry.default_role;
     });
     (i == groups.end() ? groups.emplace_back(pattern, group{}) : *i)
-      .second.push_back(&x);
+      .second.push_back(&entry);
   }
   print("# parameter roles (model.parameter_roles overrides them):\n");
   for (const auto& [pattern, members] : groups) {
@@ -239,13 +240,13 @@ void print_roles(const parameter_layout& layout) {
 
 json_object graph_json(const run_plan& plan) {
   auto [low, high] = degrees_of(plan.topology);
-  const auto& facts = plan.mixing_properties;
+  const auto& properties = plan.mixing_properties;
   return {{"edges", plan.topology.edges()},
           {"directed", plan.topology.directed},
           {"degree_min", low},
           {"degree_max", high},
-          {"doubly_stochastic", facts.not_doubly_stochastic.empty()},
-          {"spectral_gap", json_number(facts.spectral_gap)}};
+          {"doubly_stochastic", properties.not_doubly_stochastic.empty()},
+          {"spectral_gap", json_number(properties.spectral_gap)}};
 }
 
 /// Returns the resolved scenario as JSON.
@@ -328,7 +329,7 @@ void validate_without_code(loaded_scenario loaded,
                            const std::vector<resource>& code,
                            const run_options& options) {
   auto& x = loaded.scenario;
-  const auto& places = loaded.places;
+  const auto& locations = loaded.locations;
   std::vector<std::string> skipped;
   for (const auto& y : code) {
     auto file = entry_point_file(y.name);
@@ -337,37 +338,37 @@ void validate_without_code(loaded_scenario loaded,
         && !std::filesystem::is_regular_file(file.empty() ? y.name : file,
                                              unknown))
       throw input_error(fmt::format("{}: {}: {}: is not a regular file",
-                                    y.where, y.key,
+                                    y.location, y.key,
                                     file.empty() ? y.name : file));
     skipped.push_back(
       fmt::format("the code in {} = {}", y.key, toml_string(y.name)));
   }
-  for (const auto& table : places.unread_tables())
+  for (const auto& table : locations.unread_tables())
     skipped.push_back(fmt::format("the keys of [{}]", table));
   auto has_read = [&](std::initializer_list<std::string> tables) {
-    return std::ranges::find_first_of(places.unread_tables(), tables)
-           == places.unread_tables().end();
+    return std::ranges::find_first_of(locations.unread_tables(), tables)
+           == locations.unread_tables().end();
   };
   if (!uses_python(x) && has_read({"data", "model"}))
-    load_task(x, places);
+    load_task(x, locations);
   else
     skipped.emplace_back("the data and the model");
   if (has_read({"topology", "communication", "protocol"})) {
-    plan_communication(x, places);
+    plan_communication(x, locations);
     plan_network(x.network, x.nodes + x.protocol.factory()->servers().servers,
-                 places);
+                 locations);
   } else {
     skipped.emplace_back("the topology and the network");
   }
   skipped.emplace_back("the remaining checks across tables, and the estimate");
   if (options.json)
     return print_json({{"file", options.scenario.string()},
-                       {"warnings", places.warnings()},
+                       {"warnings", locations.warnings()},
                        {"skipped", skipped}});
   print("# {} was checked in part, without running its code; pass --trust if "
         "you trust its source\n",
         options.scenario.string());
-  for (const auto& text : places.warnings())
+  for (const auto& text : locations.warnings())
     print("# warning: {}\n", text);
   for (const auto& text : skipped)
     print("# skipped: {}\n", text);
@@ -377,13 +378,13 @@ void validate_without_code(loaded_scenario loaded,
 } // namespace
 
 exit_code validate_scenario(const run_options& options,
-                            const components& known) {
+                            const components& registry) {
   setup_phase setup{{}};
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
   std::vector<resource> skipped;
-  auto cautious = known;
-  cautious.policy = skipping(known.policy, skipped);
+  auto cautious = registry;
+  cautious.policy = skipping(registry.policy, skipped);
   auto loaded = load_run(options, cautious);
   if (!skipped.empty()) {
     setup.end();

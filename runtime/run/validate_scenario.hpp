@@ -8,9 +8,9 @@ namespace caps {
 
 /// Plans a run without starting it, and prints its resolved settings and
 /// estimated cost. Throws the errors that `run_scenario` would. If
-/// `known.policy` refuses code, validates what it can without, and prints what
-/// it skipped.
+/// `registry.policy` refuses code, validates what it can without, and prints
+/// what it skipped.
 exit_code validate_scenario(const run_options& options,
-                            const components& known);
+                            const components& registry);
 
 } // namespace caps

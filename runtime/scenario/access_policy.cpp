@@ -17,12 +17,13 @@ namespace caps {
 namespace {
 
 /// Prompts on /dev/tty, because standard input may carry debugger commands.
-bool user_agrees_to_load(const resource& x) {
+bool user_agrees_to_load(const resource& resource) {
   if (isatty(STDIN_FILENO) == 0)
     return false;
   std::fstream terminal{"/dev/tty", std::ios::in | std::ios::out};
   // Quoting escapes control characters, which could rewrite the question.
-  terminal << x.where << ": " << x.key << " is " << toml_string(x.name)
+  terminal << resource.location << ": " << resource.key << " is "
+           << toml_string(resource.name)
            << ".\nLoading it executes its code. Load it? [y/N] " << std::flush;
   std::string answer;
   std::getline(terminal, answer);
@@ -39,7 +40,7 @@ bool refuse_code(const resource& x) {
   if (x.type == resource::kind::code)
     throw input_error(fmt::format("{}: {}: loading {} would execute its code; "
                                   "pass --trust if you trust its source",
-                                  x.where, x.key, x.name));
+                                  x.location, x.key, x.name));
   return true;
 }
 

@@ -243,9 +243,9 @@ void availability_trace::describe(option_visitor& visitor) {
                "until a node is available");
   if (file.empty())
     for (auto key : {"unit", "start"})
-      visitor.contradicts(key, "availability.file is not set");
+      visitor.mark_conflicting(key, "availability.file is not set");
   if (unit.count() == 0)
-    visitor.contradicts("unit", "it must be positive");
+    visitor.mark_conflicting("unit", "it must be positive");
 }
 
 std::vector<fault> availability_trace::read(int64_t nodes) const {

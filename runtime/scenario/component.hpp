@@ -13,16 +13,17 @@ namespace caps {
 template <class Factory>
 class component {
 public:
-  component(std::shared_ptr<const registry<Factory>> known, std::string name)
-    : known_(std::move(known)), initial_(name), name_(std::move(name)),
-      factory_(known_->at(name_).factory()) {}
+  component(std::shared_ptr<const registry<Factory>> factories,
+            std::string name)
+    : registry_(std::move(factories)), initial_(name), name_(std::move(name)),
+      factory_(registry_->at(name_).factory()) {}
 
   const std::string& name() const noexcept { return name_; }
 
   /// Restores the default component and its default options.
   void reset() {
     name_ = initial_;
-    factory_ = known_->at(name_).factory();
+    factory_ = registry_->at(name_).factory();
   }
 
   /// The factory is shared with the nodes that use it.
@@ -30,18 +31,18 @@ public:
 
   /// Declares the selector `key`, followed by the selected component's options.
   void describe(option_visitor& visitor, std::string_view key) {
-    auto names = known_->names();
+    auto names = registry_->names();
     std::vector<std::string_view> choices{names.begin(), names.end()};
     auto before = name_;
     visitor.choice(key, name_, choices,
-                   "the " + known_->kind() + "; see `caps_runtime list`");
+                   "the " + registry_->kind() + "; see `caps_runtime list`");
     if (name_ != before)
-      factory_ = known_->at(name_).factory();
+      factory_ = registry_->at(name_).factory();
     factory_->describe(visitor);
   }
 
 private:
-  std::shared_ptr<const registry<Factory>> known_;
+  std::shared_ptr<const registry<Factory>> registry_;
   std::string initial_;
   std::string name_;
   std::shared_ptr<Factory> factory_;

@@ -135,15 +135,15 @@ std::string markdown_table(const std::vector<option_text>& options) {
 
 /// Calls `f(plural, registry)` for each kind of component.
 template <class F>
-void for_each_kind(const components& known, F f) {
-  f("protocols", *known.protocols);
-  f("models", *known.models);
-  f("datasets", *known.datasets);
-  f("partitions", *known.partitions);
-  f("optimizers", *known.optimizers);
-  f("topologies", *known.topologies);
-  f("communication", *known.exchange_schedules);
-  f("schedules", *known.schedules);
+void for_each_kind(const components& registry, F f) {
+  f("protocols", *registry.protocols);
+  f("models", *registry.models);
+  f("datasets", *registry.datasets);
+  f("partitions", *registry.partitions);
+  f("optimizers", *registry.optimizers);
+  f("topologies", *registry.topologies);
+  f("communication", *registry.exchange_schedules);
+  f("schedules", *registry.schedules);
   f("compressors", built_in_stream_compressors());
 }
 
@@ -186,12 +186,12 @@ private:
 
 } // namespace
 
-std::string document_scenario(const components& known) {
-  scenario defaults{known};
+std::string document_scenario(const components& registry) {
+  scenario defaults{registry};
   scenario_documenter documenter;
   defaults.visit(documenter);
   auto out = std::move(documenter.out);
-  for_each_kind(known, [&](std::string_view plural, const auto& entries) {
+  for_each_kind(registry, [&](std::string_view plural, const auto& entries) {
     fmt::format_to(std::back_inserter(out), "## {}\n\n", plural);
     for (const auto& entry : entries.entries()) {
       fmt::format_to(std::back_inserter(out), "**`{}`**: {}\n\n", entry.name,
@@ -242,11 +242,11 @@ std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
   return result;
 }
 
-std::vector<listed_component> components_of(const components& known,
+std::vector<listed_component> components_of(const components& registry,
                                             std::string_view kind) {
   std::vector<listed_component> result;
   std::vector<std::string> kinds;
-  for_each_kind(known, [&](std::string_view plural, const auto& entries) {
+  for_each_kind(registry, [&](std::string_view plural, const auto& entries) {
     kinds.emplace_back(plural);
     if (plural != kind)
       return;
@@ -262,39 +262,39 @@ std::vector<listed_component> components_of(const components& known,
 
 } // namespace
 
-std::string list_components(const components& known, std::string_view kind) {
+std::string list_components(const components& registry, std::string_view kind) {
   std::string out;
   auto to = std::back_inserter(out);
-  for (const auto& x : components_of(known, kind)) {
-    fmt::format_to(to, "{}\n    {}\n", x.name, x.doc);
-    for (const auto& [data, cost] : x.costs)
+  for (const auto& component : components_of(registry, kind)) {
+    fmt::format_to(to, "{}\n    {}\n", component.name, component.doc);
+    for (const auto& [data, cost] : component.costs)
       fmt::format_to(to,
                      "    on {}: {} parameters, {} buffers, {} bytes, {} "
                      "multiply-adds per sample\n",
                      fmt::join(data, "x"), cost.parameters, cost.buffers,
                      cost.bytes, cost.multiply_adds);
-    for (const auto& option : x.options)
+    for (const auto& option : component.options)
       fmt::format_to(to, "    {} = {}  ({}) {}\n", option.name, option.initial,
                      option.type, option.doc);
   }
   return out;
 }
 
-std::string list_components_json(const components& known,
+std::string list_components_json(const components& registry,
                                  std::string_view kind) {
   using json_value = nlohmann::ordered_json;
   auto list = json_value::array();
-  for (const auto& x : components_of(known, kind)) {
-    json_value entry{{"name", x.name}, {"meaning", x.doc}};
+  for (const auto& component : components_of(registry, kind)) {
+    json_value entry{{"name", component.name}, {"meaning", component.doc}};
     auto& options = entry["options"] = json_value::array();
-    for (const auto& option : x.options)
+    for (const auto& option : component.options)
       options.push_back({{"key", option.name},
                          {"type", option.type},
                          {"default", option.initial},
                          {"meaning", option.doc}});
-    if (!x.costs.empty()) {
+    if (!component.costs.empty()) {
       auto& costs = entry["costs"] = json_value::array();
-      for (const auto& [data, cost] : x.costs)
+      for (const auto& [data, cost] : component.costs)
         costs.push_back({{"sample", data},
                          {"parameters", cost.parameters},
                          {"buffers", cost.buffers},

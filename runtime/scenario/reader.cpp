@@ -30,9 +30,9 @@ double parse_edge_bandwidth(std::string_view text) {
 class scenario_reader final : public scenario_visitor {
 public:
   scenario_reader(const toml::table& source, std::string origin,
-                  source_map& places, const access_policy& policy)
-    : source_(source), places_(places), policy_(policy),
-      top_(source, "", origin, places, policy), origin_(std::move(origin)) {}
+                  source_map& locations, const access_policy& policy)
+    : source_(source), locations_(locations), policy_(policy),
+      top_(source, "", origin, locations, policy), origin_(std::move(origin)) {}
 
   void table(std::string_view name, std::string_view,
              const body& options) override {
@@ -45,7 +45,7 @@ public:
     static const toml::table nothing;
     auto x = source_.get(name);
     if (x == nullptr) {
-      table_reader reader{nothing, path, origin_, places_};
+      table_reader reader{nothing, path, origin_, locations_};
       options(reader);
       return;
     }
@@ -54,7 +54,7 @@ public:
     if (content == nullptr)
       throw input_error(fmt::format("{}: {}: expected a table [{}], found {}",
                                     place, name, name, found(*x)));
-    places_.add(path, place);
+    locations_.add(path, place);
     read(*content, path, place, options);
   }
 
@@ -79,7 +79,7 @@ public:
       const auto& item = *(*items)[i].as_table();
       auto path = fmt::format("{}[{}]", name, i);
       auto place = location_of(item.source());
-      places_.add(path, place);
+      locations_.add(path, place);
       read(item, path, place,
            [&](option_visitor& reader) { entry(i, reader); });
     }
@@ -90,7 +90,7 @@ public:
 private:
   void read(const toml::table& content, const std::string& path,
             const std::string& place, const body& options) {
-    table_reader reader{content, path, place, places_, policy_};
+    table_reader reader{content, path, place, locations_, policy_};
     if (path == "link" || path.starts_with("edge["))
       reader.accept_unit("bandwidth", parse_edge_bandwidth);
     options(reader);
@@ -98,7 +98,7 @@ private:
   }
 
   const toml::table& source_;
-  source_map& places_;
+  source_map& locations_;
   access_policy policy_;
   table_reader top_;
   std::string origin_;
@@ -156,10 +156,10 @@ void erase_stale_digests(toml::table& base, const toml::table& layer) {
 /// The number of files is bounded: they may include each other.
 std::vector<toml::table> with_includes(toml::table content,
                                        const std::filesystem::path& file,
-                                       source_map& places,
+                                       source_map& locations,
                                        const access_policy& policy) {
   constexpr size_t files_max = 16;
-  places.add_file(file.string());
+  locations.add_file(file.string());
   auto key = content.get("include");
   if (key == nullptr) {
     std::vector<toml::table> result;
@@ -167,14 +167,14 @@ std::vector<toml::table> with_includes(toml::table content,
     return result;
   }
   auto place = location_of(key->source());
-  if (places.recorded())
+  if (locations.recorded())
     throw data_error(fmt::format(
       "{}: a recorded scenario must not include other files", place));
   auto name = key->value_exact<std::string>();
   if (!name)
     throw input_error(fmt::format("{}: include: expected a string, found {}",
                                   place, found(*key)));
-  if (places.files() > files_max)
+  if (locations.files() > files_max)
     throw input_error(fmt::format(
       "{}: include: more than {} nested files; check for an include cycle",
       place, files_max));
@@ -184,31 +184,32 @@ std::vector<toml::table> with_includes(toml::table content,
   auto result = with_includes(
     parse_toml(read_toml_text(base, "scenario", place + ": include: "),
                base.string()),
-    base, places, policy);
+    base, locations, policy);
   content.erase("include");
   result.push_back(std::move(content));
   return result;
 }
 
-/// Removes a table that selects a component which is not in `known`.
+/// Removes a table that selects a component which is not in `factories`.
 template <class Factory>
 void drop_if_unknown(toml::table& source, const std::string& table,
-                     std::string_view selector, const registry<Factory>& known,
-                     source_map& places) {
+                     std::string_view selector,
+                     const registry<Factory>& factories,
+                     source_map& locations) {
   auto name = source[table][selector].value<std::string>();
-  if (!name || std::ranges::count(known.names(), *name) > 0)
+  if (!name || std::ranges::count(factories.names(), *name) > 0)
     return;
   source.erase(table);
-  places.mark_unread(table);
+  locations.mark_unread(table);
 }
 
 /// Loads a scenario's plugins, which must happen before its other keys are
 /// read. A malformed list is reported later by the reader.
-components load_plugins(toml::table& source, components known,
-                        source_map& places) {
+components load_plugins(toml::table& source, components registry,
+                        source_map& locations) {
   auto files = source["plugins"]["load"].as_array();
   if (files == nullptr)
-    return known;
+    return registry;
   auto has_skipped = false;
   for (const auto& file : *files) {
     auto name = file.value_exact<std::string>();
@@ -217,34 +218,35 @@ components load_plugins(toml::table& source, components known,
     auto path = resolve_toml_path(file, *name);
     auto place = location_of(file.source());
     std::error_code missing;
-    if (std::ranges::count(known.plugins,
+    if (std::ranges::count(registry.plugins,
                            std::filesystem::canonical(path, missing).string()))
       continue;
-    if (!known.policy({resource::kind::code, "plugins.load",
-                       std::filesystem::absolute(path, missing).string(),
-                       place})) {
+    if (!registry.policy({resource::kind::code, "plugins.load",
+                          std::filesystem::absolute(path, missing).string(),
+                          place})) {
       has_skipped = true;
       continue;
     }
     try {
-      known = with_plugin(known, path);
+      registry = with_plugin(registry, path);
     } catch (const input_error& e) {
       throw input_error(fmt::format("{}: plugins.load: {}", place, e.what()));
     }
   }
   if (!has_skipped)
-    return known;
-  drop_if_unknown(source, "topology", "kind", *known.topologies, places);
-  drop_if_unknown(source, "communication", "kind", *known.exchange_schedules,
-                  places);
-  drop_if_unknown(source, "data", "name", *known.datasets, places);
-  drop_if_unknown(source, "partition", "kind", *known.partitions, places);
-  drop_if_unknown(source, "model", "name", *known.models, places);
-  drop_if_unknown(source, "optimizer", "name", *known.optimizers, places);
-  drop_if_unknown(source, "lr_schedule", "kind", *known.schedules, places);
+    return registry;
+  drop_if_unknown(source, "topology", "kind", *registry.topologies, locations);
+  drop_if_unknown(source, "communication", "kind", *registry.exchange_schedules,
+                  locations);
+  drop_if_unknown(source, "data", "name", *registry.datasets, locations);
+  drop_if_unknown(source, "partition", "kind", *registry.partitions, locations);
+  drop_if_unknown(source, "model", "name", *registry.models, locations);
+  drop_if_unknown(source, "optimizer", "name", *registry.optimizers, locations);
+  drop_if_unknown(source, "lr_schedule", "kind", *registry.schedules,
+                  locations);
   if (!source["protocol"]["python"])
-    drop_if_unknown(source, "protocol", "name", *known.protocols, places);
-  return known;
+    drop_if_unknown(source, "protocol", "name", *registry.protocols, locations);
+  return registry;
 }
 
 /// Makes the `protocol.python` of a layer select its protocol, as
@@ -284,23 +286,23 @@ void select_python_protocol(toml::table& base, toml::table& layer) {
 }
 
 /// Loads a scenario's Python protocol, which declares the keys of [protocol].
-components load_python_protocol(toml::table& source, components known,
-                                source_map& places) {
+components load_python_protocol(toml::table& source, components registry,
+                                source_map& locations) {
   auto python = source["protocol"]["python"].node();
   if (python == nullptr)
-    return known;
+    return registry;
   auto place = location_of(python->source());
   source_map unused;
   table_reader reader{*source["protocol"].as_table(), "protocol", place, unused,
-                      known.policy};
+                      registry.policy};
   python_protocol_source code;
   code.describe(reader);
   if (reader.has_skipped_code()) {
-    drop_if_unknown(source, "protocol", "name", *known.protocols, places);
-    return known;
+    drop_if_unknown(source, "protocol", "name", *registry.protocols, locations);
+    return registry;
   }
   try {
-    return known.load_python_protocol(known, code);
+    return registry.load_python_protocol(registry, code);
   } catch (const error& e) {
     throw input_error(fmt::format("{}: protocol.python: {}", place, e.what()));
   }
@@ -323,8 +325,8 @@ bool has_epoch_schedule(std::span<const toml::table> files) {
 
 /// Makes "step" the default of `lr_schedule.unit`, unless the rate is constant.
 void default_to_step_schedule(loaded_scenario& x) {
-  if (x.places.knows("lr_schedule.unit")
-      || x.places.changed_in("lr_schedule").empty())
+  if (x.locations.is_set("lr_schedule.unit")
+      || x.locations.changed_in("lr_schedule").empty())
     return;
   const toml::table defaults{{"unit", "step"}};
   source_map unused;
@@ -334,11 +336,11 @@ void default_to_step_schedule(loaded_scenario& x) {
 
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             const std::vector<std::string>& settings,
-                            components known, source_map places) {
-  if (!known.policy)
-    known.policy = places.recorded() ? refuse_code : trust_all;
-  auto layers
-    = with_includes(parse_toml(text, origin), origin, places, known.policy);
+                            components registry, source_map locations) {
+  if (!registry.policy)
+    registry.policy = locations.recorded() ? refuse_code : trust_all;
+  auto layers = with_includes(parse_toml(text, origin), origin, locations,
+                              registry.policy);
   auto file_count = layers.size();
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
@@ -350,11 +352,11 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }
-  auto all
-    = load_python_protocol(source, load_plugins(source, known, places), places);
-  loaded_scenario result{scenario{all}, std::move(places)};
-  result.places.add("", origin);
-  scenario_reader reader{source, origin, result.places, known.policy};
+  auto all = load_python_protocol(
+    source, load_plugins(source, registry, locations), locations);
+  loaded_scenario result{scenario{all}, std::move(locations)};
+  result.locations.add("", origin);
+  scenario_reader reader{source, origin, result.locations, registry.policy};
   result.scenario.visit(reader);
   reader.finish();
   // Store absolute paths, because the scenario may be reloaded from another
@@ -365,7 +367,7 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   // Only the training batch of an unknown model is known to fit in memory.
   if (auto& x = result.scenario;
       !x.task.python.empty() && x.batch_size > 0
-      && !result.places.knows("evaluation.batch_size"))
+      && !result.locations.is_set("evaluation.batch_size"))
     x.evaluation_batch_size = x.batch_size;
   return result;
 }
@@ -398,10 +400,10 @@ bool source_map::overrides_key(const std::string& a,
          && takes_precedence(first->second.file, second->second.file);
 }
 
-std::string source_map::where(std::string key) const {
+std::string source_map::location(std::string key) const {
   for (;;) {
-    auto i = places_.find(key);
-    if (i != places_.end())
+    auto i = locations_.find(key);
+    if (i != locations_.end())
       return i->second;
     if (key.empty())
       return "scenario";
@@ -412,17 +414,17 @@ std::string source_map::where(std::string key) const {
 
 loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const std::vector<std::string>& settings,
-                               const components& known) {
-  return read_layers(text, origin, settings, known, {});
+                               const components& registry) {
+  return read_layers(text, origin, settings, registry, {});
 }
 
 loaded_scenario
 parse_recorded_scenario(std::string_view text, const std::string& origin,
                         const std::vector<std::string>& settings,
-                        const components& known) {
-  source_map places;
-  places.mark_recorded();
-  return read_layers(text, origin, settings, known, std::move(places));
+                        const components& registry) {
+  source_map locations;
+  locations.mark_recorded();
+  return read_layers(text, origin, settings, registry, std::move(locations));
 }
 
 std::vector<std::string> tables_of_setting(const std::string& setting) {
@@ -435,9 +437,9 @@ std::vector<std::string> tables_of_setting(const std::string& setting) {
 
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
-                              const components& known) {
+                              const components& registry) {
   auto text = read_toml_text(file, "scenario");
-  auto result = parse_scenario(text, file.string(), settings, known);
+  auto result = parse_scenario(text, file.string(), settings, registry);
   if (result.scenario.name.empty())
     result.scenario.name = file.stem().string();
   return result;

@@ -14,16 +14,16 @@ namespace caps {
 /// "file:line:column", or "--set key=value".
 class source_map {
 public:
-  void add(std::string key, std::string where) {
-    places_[std::move(key)] = std::move(where);
+  void add(std::string key, std::string location) {
+    locations_[std::move(key)] = std::move(location);
   }
 
   /// Whether a table or key was set explicitly.
-  bool knows(const std::string& key) const { return places_.contains(key); }
+  bool is_set(const std::string& key) const { return locations_.contains(key); }
 
   /// Returns the location of a key such as "topology.kind", falling back to its
   /// enclosing table and then to the file.
-  std::string where(std::string key) const;
+  std::string location(std::string key) const;
 
   /// Calls `f` and prefixes any `input_error` with the location of `key`.
   template <class F>
@@ -31,7 +31,7 @@ public:
     try {
       return f();
     } catch (const input_error& e) {
-      throw input_error(where(key) + ": " + e.what());
+      throw input_error(location(key) + ": " + e.what());
     }
   }
 
@@ -52,7 +52,7 @@ public:
 
   /// Records a warning about a key.
   void warn(const std::string& key, const std::string& text) {
-    warnings_.push_back(where(key) + ": " + key + ": " + text);
+    warnings_.push_back(location(key) + ": " + key + ": " + text);
   }
 
   /// Records a warning that has no location in the scenario.
@@ -91,7 +91,7 @@ private:
     std::string file;
   };
 
-  std::map<std::string, std::string> places_;
+  std::map<std::string, std::string> locations_;
   std::map<std::string, change> changes_;
   std::vector<std::string> warnings_;
   std::vector<std::string> files_;
@@ -101,30 +101,30 @@ private:
 
 struct loaded_scenario {
   caps::scenario scenario;
-  source_map places;
+  source_map locations;
 };
 
 /// Loads a scenario file and applies `key=value` overrides from the command
 /// line. A top-level `include = "file"`, relative to the including file,
 /// supplies values for keys that are not set. Paths and code must pass
-/// `known.policy`.
+/// `registry.policy`.
 /// @throws input_error with file, line, column, key, and the found and expected
 ///   value
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
-                              const components& known);
+                              const components& registry);
 
 /// Like `load_scenario`, from text. `origin` is the file name in errors.
 loaded_scenario parse_scenario(std::string_view text, const std::string& origin,
                                const std::vector<std::string>& settings,
-                               const components& known);
+                               const components& registry);
 
 /// As `parse_scenario`, for the scenario of a recording or run folder.
 /// @throws data_error if it includes other files
 loaded_scenario
 parse_recorded_scenario(std::string_view text, const std::string& origin,
                         const std::vector<std::string>& settings,
-                        const components& known);
+                        const components& registry);
 
 /// Returns the top-level tables and keys that a `key=value` setting changes.
 /// @throws input_error if the setting is malformed

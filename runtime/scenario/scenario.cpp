@@ -8,13 +8,14 @@
 
 namespace caps {
 
-scenario::scenario(const components& known)
-  : messages(known.messages), topology(known.topologies, "ring"),
-    communication(known.exchange_schedules, "every_step"),
-    data(known.datasets, "fashion_mnist"), partition(known.partitions, "iid"),
-    model(known.models, "lenet5"), optimizer(known.optimizers, "sgd"),
-    lr_schedule(known.schedules, "constant"),
-    protocol(known.protocols, "dsgd") {}
+scenario::scenario(const components& registry)
+  : messages(registry.messages), topology(registry.topologies, "ring"),
+    communication(registry.exchange_schedules, "every_step"),
+    data(registry.datasets, "fashion_mnist"),
+    partition(registry.partitions, "iid"), model(registry.models, "lenet5"),
+    optimizer(registry.optimizers, "sgd"),
+    lr_schedule(registry.schedules, "constant"),
+    protocol(registry.protocols, "dsgd") {}
 
 bool scenario::is_elastic() const {
   return elastic || !availability.file.empty()
@@ -102,7 +103,7 @@ void scenario::visit(scenario_visitor& visitor) {
       v.time("timeout_max", exchange_timeout_max,
              "initial value and upper limit of adaptive timeouts");
       if (exchange_timeout != "adaptive")
-        v.contradicts("timeout_max", "timeout is not \"adaptive\"");
+        v.mark_conflicting("timeout_max", "timeout is not \"adaptive\"");
       v.integer("max_missed", max_missed, at_least(0),
                 "consecutive timeouts after which a neighbor is skipped until "
                 "it responds again; 0: the first timeout fails the run");
@@ -127,7 +128,7 @@ void scenario::visit(scenario_visitor& visitor) {
              "sample shape, classes, columns and normalization for node_path, "
              "in JSON as check prints it; empty: fitted on the test set");
       if (node_path.empty())
-        v.contradicts("schema", "node_path is not set");
+        v.mark_conflicting("schema", "node_path is not set");
       v.integer("samples_per_node", samples_per_node, at_least(0),
                 "training samples per node; 0: the whole shard");
       v.integer("validation", validation, at_least(0),
@@ -137,10 +138,10 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("fold", fold, at_least(0),
                 "zero-based index of the validation fold");
       if (folds > 0)
-        v.contradicts("validation",
-                      "folds already determines the validation split");
+        v.mark_conflicting("validation",
+                           "folds already determines the validation split");
       else
-        v.contradicts("fold", "folds is 0");
+        v.mark_conflicting("fold", "folds is 0");
       v.integer("crop_padding", crop_padding, {.min = 0, .max = 64},
                 "augmentation: zero padding on each side before a random crop "
                 "to the original size");
@@ -182,14 +183,15 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("steps", steps, {.min = 0, .max = step_count_max},
                 "optimizer steps per node, instead of epochs; 0: use epochs");
       if (steps > 0)
-        v.contradicts("epochs", "it conflicts with training.steps");
+        v.mark_conflicting("epochs", "it conflicts with training.steps");
       v.integer("rounds", rounds, {.min = 0, .max = step_count_max},
                 "server updates of a federated protocol, instead of epochs; 0: "
                 "as many as give the largest shard these epochs if its client "
                 "is in every round");
       if (rounds > 0)
-        v.contradicts("epochs", "it conflicts with training.rounds; a client's "
-                                "epochs per round are protocol.local_epochs");
+        v.mark_conflicting("epochs",
+                           "it conflicts with training.rounds; a client's "
+                           "epochs per round are protocol.local_epochs");
       v.integer("batch_size", batch_size, at_least(0),
                 "mini-batch size per node; 0: full batch");
       v.integer(
@@ -289,18 +291,20 @@ void scenario::visit(scenario_visitor& visitor) {
       v.real("scale", x.scale, between(0, 1e12), "strength of the attack");
       if (!x.is_byzantine())
         for (auto key : {"attack", "scale"})
-          v.contradicts(key, "kind is not \"byzantine\"");
+          v.mark_conflicting(key, "kind is not \"byzantine\"");
       else
-        v.contradicts("rate", "a node stays Byzantine");
+        v.mark_conflicting("rate", "a node stays Byzantine");
       auto is = [&](std::string_view kind) { return x.kind == kind; };
       if (!is("partition"))
-        v.contradicts("link", "it applies only to a partition");
+        v.mark_conflicting("link", "it applies only to a partition");
       if (!is("partition") && !is("restart") && !is("pause"))
-        v.contradicts("duration", fmt::format("{} has no duration", x.kind));
+        v.mark_conflicting("duration",
+                           fmt::format("{} has no duration", x.kind));
       if (is("partition") || is("heal") || is("join"))
-        v.contradicts("rate", "it does not apply to partition, heal or join");
+        v.mark_conflicting("rate",
+                           "it does not apply to partition, heal or join");
       if (is("heal"))
-        v.contradicts("nodes", "heal ends all partitions");
+        v.mark_conflicting("nodes", "heal ends all partitions");
     });
   visitor.table("availability",
                 "A [trace](../actors/membership/README.md#availability-traces) "
@@ -345,7 +349,7 @@ void scenario::visit(scenario_visitor& visitor) {
                 {.min = 0, .max = step_count_max},
                 "steps between evaluations; 0: use every");
       if (evaluation_every_steps > 0)
-        v.contradicts("every", "it conflicts with evaluation.every_steps");
+        v.mark_conflicting("every", "it conflicts with evaluation.every_steps");
       v.integer("rounds", rounds_every, at_least(0),
                 "rounds between consensus distance measurements in rounds.csv; "
                 "0 disables them");
@@ -370,7 +374,7 @@ void scenario::visit(scenario_visitor& visitor) {
         "whether the primary metric is minimized or maximized; auto: min if "
         "its name has a word such as loss, perplexity, error, mse or mae");
       if (evaluation_metric.name == "auto")
-        v.contradicts("mode", "it requires evaluation.metric");
+        v.mark_conflicting("mode", "it requires evaluation.metric");
       v.boolean("per_client", evaluation_per_client,
                 "evaluate the final model, or each peer's own, on each "
                 "client's test samples, and write clients.csv");
@@ -378,7 +382,8 @@ void scenario::visit(scenario_visitor& visitor) {
              "fraction of each node's samples that is held out for per_client; "
              "0: use the client ids of the test set");
       if (!evaluation_per_client)
-        v.contradicts("client_holdout", "it requires evaluation.per_client");
+        v.mark_conflicting("client_holdout",
+                           "it requires evaluation.per_client");
     });
   visitor.table(
     "recording", "Contents of the recording, run.caps.",
@@ -403,11 +408,11 @@ void scenario::visit(scenario_visitor& visitor) {
                 "snapshot_every and snapshot_steps");
       if (recording_snapshots_per_epoch > 0)
         for (auto key : {"snapshot_every", "snapshot_steps"})
-          v.contradicts(key, "it conflicts with snapshots_per_epoch");
+          v.mark_conflicting(key, "it conflicts with snapshots_per_epoch");
       if (recording_every_steps > 0)
         for (auto key :
              {"snapshot_every", "snapshot_steps", "snapshots_per_epoch"})
-          v.contradicts(key, "it conflicts with snapshot_every_steps");
+          v.mark_conflicting(key, "it conflicts with snapshot_every_steps");
       v.integer("budget", recording_budget, at_least(0),
                 "target maximum file size in bytes; snapshots are thinned and "
                 "then stopped to meet it, but events are always recorded, and "
@@ -424,14 +429,15 @@ void scenario::visit(scenario_visitor& visitor) {
                 "steps between checkpoints, each with an evaluation and a "
                 "snapshot to resume from; 0: use every");
       if (checkpoint_every_steps > 0)
-        v.contradicts("every", "it conflicts with checkpoint.every_steps");
+        v.mark_conflicting("every", "it conflicts with checkpoint.every_steps");
       v.integer("keep", checkpoint_keep, at_least(0),
                 "number of recent checkpoints to keep; 0: all");
       v.boolean("best", checkpoint_best,
                 "save each node's best parameters by evaluation.metric on the "
                 "validation set (or else the test set) in checkpoints/best");
       if (checkpoint_every == 0 && checkpoint_every_steps == 0)
-        v.contradicts("keep", "it requires checkpoint.every or every_steps");
+        v.mark_conflicting("keep",
+                           "it requires checkpoint.every or every_steps");
     });
   visitor.table(
     "report", "Reports generated from the results.", [this](option_visitor& v) {

@@ -83,7 +83,7 @@ struct node_fault {
 /// documents every field, and drives the parser, the writer and the reference
 /// documentation.
 struct scenario {
-  explicit scenario(const components& known);
+  explicit scenario(const components& registry);
 
   std::string name;
   int64_t seed = 1;

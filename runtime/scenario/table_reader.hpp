@@ -46,9 +46,9 @@ class table_reader final : public option_visitor {
 public:
   /// @param policy checks each path and all code that the table sets
   table_reader(const toml::table& source, std::string path, std::string place,
-               source_map& places, access_policy policy = trust_all)
+               source_map& locations, access_policy policy = trust_all)
     : source_(source), path_(std::move(path)), place_(std::move(place)),
-      places_(places), policy_(std::move(policy)) {}
+      locations_(locations), policy_(std::move(policy)) {}
 
   void boolean(std::string_view name, bool& value, std::string_view) override {
     if (auto x = find(name))
@@ -118,13 +118,13 @@ public:
       return;
     auto word = expect<std::string>(*x, name, "a string");
     if (std::find(choices.begin(), choices.end(), word) == choices.end()) {
-      std::vector<std::string> known{choices.begin(), choices.end()};
-      auto close = nearest(word, known);
+      std::vector<std::string> valid_names{choices.begin(), choices.end()};
+      auto close = nearest(word, valid_names);
       fail(*x,
            fmt::format(
              "{}: unknown value '{}'{}; known: {}", full(name), word,
              close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
-             join(known)));
+             join(valid_names)));
     }
     put(name, value, std::move(word));
   }
@@ -163,16 +163,18 @@ public:
     });
   }
 
-  void idle(std::string_view name, std::string_view why) override {
-    if (auto key = full(name); places_.changes(key))
-      places_.warn(key, fmt::format("has no effect: {}", why));
+  void mark_ineffective(std::string_view name,
+                        std::string_view reason) override {
+    if (auto key = full(name); locations_.changes(key))
+      locations_.warn(key, fmt::format("has no effect: {}", reason));
   }
 
-  void contradicts(std::string_view name, std::string_view why) override {
+  void mark_conflicting(std::string_view name,
+                        std::string_view reason) override {
     auto key = full(name);
-    places_.locate(key, [&] {
-      if (places_.changes(key))
-        throw input_error(fmt::format("{}: {}; remove this key", key, why));
+    locations_.locate(key, [&] {
+      if (locations_.changes(key))
+        throw input_error(fmt::format("{}: {}; remove this key", key, reason));
     });
   }
 
@@ -180,7 +182,7 @@ public:
   bool has_skipped_code() const noexcept { return has_skipped_code_; }
 
   /// Accepts a key that another reader handles.
-  void allow(std::string_view name) { known_.emplace(name); }
+  void allow(std::string_view name) { known_keys_.emplace(name); }
 
   /// Converts text with a unit to a number, or throws `input_error`.
   using unit_parser = double (*)(std::string_view);
@@ -196,17 +198,18 @@ public:
     // With the wrong selector, all options of the component would be unknown.
     for (auto [wrong, right] : {std::pair{"name", "kind"}, {"kind", "name"}})
       if (auto x = source_.get(wrong); x != nullptr && !path_.empty()
-                                       && !known_.contains(wrong)
-                                       && known_.contains(right))
+                                       && !known_keys_.contains(wrong)
+                                       && known_keys_.contains(right))
         fail(*x, fmt::format("unknown key '{}'; did you mean '{}'?",
                              full(wrong), right));
     for (const auto& [key, x] : source_) {
-      if (known_.count(std::string{key.str()}) > 0 || is_overruled(key))
+      if (known_keys_.count(std::string{key.str()}) > 0 || is_overruled(key))
         continue;
-      auto close = nearest(key.str(), {known_.begin(), known_.end()});
-      auto hint = close.empty()
-                    ? "; valid keys: " + join({known_.begin(), known_.end()})
-                    : fmt::format("; did you mean '{}'?", close);
+      auto close = nearest(key.str(), {known_keys_.begin(), known_keys_.end()});
+      auto hint
+        = close.empty()
+            ? "; valid keys: " + join({known_keys_.begin(), known_keys_.end()})
+            : fmt::format("; did you mean '{}'?", close);
       throw input_error(fmt::format("{}: unknown key '{}'{}",
                                     location_of(key.source()), full(key.str()),
                                     hint));
@@ -248,21 +251,21 @@ private:
     for (auto name : {"kind", "name", "compressor", "outer"})
       if (auto chosen = source_.get(name);
           chosen != nullptr && chosen->source().path != nullptr
-          && places_.takes_precedence(*chosen->source().path,
-                                      *key.source().path))
+          && locations_.takes_precedence(*chosen->source().path,
+                                         *key.source().path))
         return true;
     return false;
   }
 
   const toml::node* find(std::string_view name) {
-    if (!known_.emplace(name).second)
+    if (!known_keys_.emplace(name).second)
       throw input_error(
         fmt::format("{}: {}: two options have this name; rename the one that "
                     "your code declares",
                     place_, full(name)));
     auto x = source_.get(name);
     if (x != nullptr)
-      places_.add(full(name), location_of(x->source()));
+      locations_.add(full(name), location_of(x->source()));
     return x;
   }
 
@@ -331,8 +334,9 @@ private:
   template <class T>
   void put(std::string_view name, T& value, T read) {
     if (value != read)
-      places_.mark_changed(full(name), location_of(source_.get(name)->source()),
-                           file_of(*source_.get(name)));
+      locations_.mark_changed(full(name),
+                              location_of(source_.get(name)->source()),
+                              file_of(*source_.get(name)));
     value = std::move(read);
   }
 
@@ -344,10 +348,10 @@ private:
   const toml::table& source_;
   std::string path_;
   std::string place_;
-  source_map& places_;
+  source_map& locations_;
   access_policy policy_;
   bool has_skipped_code_ = false;
-  std::set<std::string> known_;
+  std::set<std::string> known_keys_;
   std::map<std::string, unit_parser> unit_parsers_;
 };
 

@@ -14,7 +14,7 @@ void task_options::describe(option_visitor& visitor) {
   visitor.inline_table("options", arguments,
                        "keyword arguments of the function");
   if (python.empty())
-    visitor.contradicts("options", "task.python is not set");
+    visitor.mark_conflicting("options", "task.python is not set");
   visitor.choice("autocast", autocast, {"none", "bfloat16"},
                  "mixed precision: run forward passes under torch.autocast");
   visitor.time("timeout", timeout,

@@ -81,11 +81,11 @@ std::string read_config_file(const std::filesystem::path& file,
   auto source = cached_path_of(file);
   std::ifstream in{source, std::ios::binary};
   if (!in) {
-    std::string why = std::strerror(errno);
+    std::string reason = std::strerror(errno);
     if (file.is_relative() && exists(installed_path(file), problem))
-      why += "; 'caps_runtime examples' copies the example scenarios here";
+      reason += "; 'caps_runtime examples' copies the example scenarios here";
     throw input_error(fmt::format("{}{}: cannot read the {}: {}", wanted_by,
-                                  file.string(), kind, why));
+                                  file.string(), kind, reason));
   }
   // Guard against huge or endless files, such as /dev/zero.
   constexpr size_t longest = 64 << 20;

@@ -69,11 +69,11 @@ std::array<int, 2> socket_pair() {
 }
 
 std::array<int, 2> tcp_pair() {
-  endpoint where{"127.0.0.1", 0};
-  auto listener = listen_on(where);
-  where.port = port_of(listener);
+  endpoint address{"127.0.0.1", 0};
+  auto listener = listen_on(address);
+  address.port = port_of(listener);
   auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{10};
-  auto near = connect_to(where, deadline);
+  auto near = connect_to(address, deadline);
   if (!wait_for_socket(listener, false, deadline))
     throw error("timed out waiting for the loopback connection");
   auto far = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK);

@@ -55,9 +55,9 @@ name = "dsgd"
                                       32 * batches_per_run);
 
 std::shared_ptr<run_plan> plan_of(const std::string& text) {
-  static const auto known = built_in_components();
+  static const auto registry = built_in_components();
   return std::make_shared<run_plan>(
-    make_plan(parse_scenario(text, "bench.toml", {}, known)));
+    make_plan(parse_scenario(text, "bench.toml", {}, registry)));
 }
 
 void run_to_end(const run_plan& plan, size_t threads,

@@ -191,14 +191,14 @@ std::vector<ratio> wire_ratios() {
   add_gloo(result);
 #endif
   for (auto what : {between::processes, between::hosts}) {
-    std::string where
+    std::string location
       = what == between::processes ? "another process" : "another host";
     result.push_back(
-      against_socket("wire: 46 MB to " + where, what, large, false));
-    result.push_back(against_socket("wire: 250 KB to " + where + " and back",
+      against_socket("wire: 46 MB to " + location, what, large, false));
+    result.push_back(against_socket("wire: 250 KB to " + location + " and back",
                                     what, 250'000, true));
-    result.push_back(
-      against_socket("wire: 8 bytes to " + where + " and back", what, 8, true));
+    result.push_back(against_socket(
+      "wire: 8 bytes to " + location + " and back", what, 8, true));
   }
   return result;
 }

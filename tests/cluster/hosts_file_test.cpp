@@ -96,9 +96,9 @@ gpus = 4
 }
 
 TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
-  auto check = [](const std::string& text, const std::string& what) {
+  auto check = [](const std::string& text, const std::string& description) {
     INFO(text);
-    CHECK_THROWS_WITH(read(text), contains(what));
+    CHECK_THROWS_WITH(read(text), contains(description));
   };
   check("", "listen is missing");
   check(listen, "expected at least one [[host]]");

@@ -478,12 +478,12 @@ TEST_CASE("the head reports a port that is in use", "[hosts]") {
 TEST_CASE("options that conflict with --hosts are rejected", "[hosts]") {
   host_cluster hosts;
   hosts.add("b");
-  auto check
-    = [&](const std::vector<std::string>& more, const std::string& what) {
-        auto got = hosts.train(more);
-        CHECK(got.code == 2);
-        CHECK_THAT(got.err, contains(what));
-      };
+  auto check = [&](const std::vector<std::string>& more,
+                   const std::string& description) {
+    auto got = hosts.train(more);
+    CHECK(got.code == 2);
+    CHECK_THAT(got.err, contains(description));
+  };
   check({"--processes", "2"}, "remove --processes or --hosts");
   check({"--clock", "virtual"},
         "the virtual clock cannot run on several hosts");

@@ -187,13 +187,13 @@ TEST_CASE("a host of a job waits for its head", "[jobs]") {
 
 TEST_CASE("invalid scheduler options are rejected", "[jobs]") {
   job_hosts all;
-  auto fails
-    = [&](const std::vector<std::string>& words,
-          const std::vector<std::string>& variables, const std::string& what) {
-        auto got = all.start(words, variables)->wait();
-        CHECK(got.code == 2);
-        CHECK_THAT(got.err, contains(what));
-      };
+  auto fails = [&](const std::vector<std::string>& words,
+                   const std::vector<std::string>& variables,
+                   const std::string& description) {
+    auto got = all.start(words, variables)->wait();
+    CHECK(got.code == 2);
+    CHECK_THAT(got.err, contains(description));
+  };
   fails(run_with({"--slurm"}), {}, "SLURM_JOB_NODELIST is not set");
   fails(run_with({"--slurm", "--hosts", "x.toml"}), slurm("b"),
         "are mutually exclusive");

@@ -65,9 +65,9 @@ void read_frames(std::unique_ptr<input_stream> stream) {
     caps::test::require(!x.empty(), "a message is not empty");
     return std::string{};
   };
-  events.broken = [&](const std::string& why) {
+  events.broken = [&](const std::string& reason) {
     caps::test::require(!over, "no error is reported after close");
-    caps::test::require(why.find('\n') == why.npos,
+    caps::test::require(reason.find('\n') == reason.npos,
                         "the error is a single line");
   };
   events.closed = [&] { over = true; };

@@ -6,11 +6,11 @@
 
 namespace caps::test {
 
-void require(bool holds, std::string_view what) {
+void require(bool holds, std::string_view description) {
   if (holds)
     return;
   std::fprintf(stderr, "invariant violated: %.*s\n",
-               static_cast<int>(what.size()), what.data());
+               static_cast<int>(description.size()), description.data());
   std::abort();
 }
 

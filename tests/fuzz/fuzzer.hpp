@@ -9,8 +9,8 @@ namespace caps::test {
 /// exception or a sanitizer report is a finding.
 void fuzz(std::string_view input);
 
-/// Prints `what` and aborts unless `holds` is true.
-void require(bool holds, std::string_view what);
+/// Prints `description` and aborts unless `holds` is true.
+void require(bool holds, std::string_view description);
 
 /// Consumes one byte of `input` and returns it modulo `count`, or 0 if `input`
 /// is empty.

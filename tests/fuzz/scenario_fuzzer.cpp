@@ -13,9 +13,9 @@ void caps::test::fuzz(std::string_view input) {
   for (auto key : {"include", "plugins", "python"})
     if (input.find(key) != std::string_view::npos)
       return;
-  static const auto known = built_in_components();
+  static const auto registry = built_in_components();
   auto read = [](std::string_view text) {
-    return parse_scenario(text, "input", {}, known).scenario;
+    return parse_scenario(text, "input", {}, registry).scenario;
   };
   std::string text;
   try {

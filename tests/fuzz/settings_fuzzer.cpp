@@ -14,7 +14,7 @@ void caps::test::fuzz(std::string_view input) {
       || input.find("python") != std::string_view::npos
       || input.find("include") != std::string_view::npos)
     return;
-  static const auto known = built_in_components();
+  static const auto registry = built_in_components();
   std::vector<std::string> settings;
   while (!input.empty()) {
     auto end = std::min(input.find('\n'), input.size());
@@ -23,6 +23,6 @@ void caps::test::fuzz(std::string_view input) {
   }
   try {
     parse_scenario("name = \"small\"\nnodes.count = 3\n", "input", settings,
-                   known);
+                   registry);
   } catch (const error&) {}
 }

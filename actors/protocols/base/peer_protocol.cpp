@@ -134,7 +134,7 @@ bool peer_protocol::on_gradient(const gradient_ready& x) {
   return true;
 }
 
-bool peer_protocol::keep(caf::message& x) {
+bool peer_protocol::buffer_message(caf::message& x) {
   auto kind = find_type(x);
   if (kind != nullptr)
     kind->receive(x);

@@ -72,7 +72,7 @@ public:
   void stop_waiting_for(node_id gone) override;
 
   /// Queues messages of the types registered with `handlers_for`.
-  bool keep(caf::message& x) override;
+  bool buffer_message(caf::message& x) override;
 
   bool on_gradient(const gradient_ready& x) override;
 

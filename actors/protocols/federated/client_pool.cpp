@@ -89,19 +89,19 @@ void client_pool::poll(node_id client, assignment& x) {
     node_.send(client, control_message(round_message::poll, x.number));
     return;
   }
-  auto why = fmt::format("it answered none of {} polls within "
-                         "communication.timeout ({})",
-                         x.polls, to_text(policy.timeout));
+  auto reason = fmt::format("it answered none of {} polls within "
+                            "communication.timeout ({})",
+                            x.polls, to_text(policy.timeout));
   if (policy.missed_max > 0)
-    give_up(client, why);
+    give_up(client, reason);
   else
     node_.fail(error_code::deadline_passed,
                fmt::format("server {} timed out waiting for client {}: {}, and "
                            "communication.max_missed is 0",
-                           node_.id(), client, why));
+                           node_.id(), client, reason));
 }
 
-void client_pool::give_up(node_id client, const std::string& why) {
+void client_pool::give_up(node_id client, const std::string& reason) {
   if (!has_neighbor(node_.in_neighbors(), client)
       || !lost_.insert(client).second)
     return;
@@ -109,12 +109,12 @@ void client_pool::give_up(node_id client, const std::string& why) {
   changed_ = true;
   if (lost_.size() < node_.in_neighbors().size())
     node_.degrade(fmt::format("server {} continues without client {}: {}",
-                              node_.id(), client, why));
+                              node_.id(), client, reason));
   else
     node_.fail(error_code::deadline_passed,
                fmt::format("server {} has lost its last client, node {}, in "
                            "round {}: {}",
-                           node_.id(), client, node_.round() + 1, why));
+                           node_.id(), client, node_.round() + 1, reason));
 }
 
 void client_pool::neighbors_changed(const edge_changes& x) {

@@ -59,7 +59,7 @@ public:
 
   /// Closes the client's assignment and stops sampling it. Fails the run if no
   /// other client is left.
-  void give_up(node_id client, const std::string& why);
+  void give_up(node_id client, const std::string& reason);
 
   /// Forgets the assignments and failures of clients that left or restarted.
   void neighbors_changed(const edge_changes& x);

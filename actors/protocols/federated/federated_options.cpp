@@ -38,13 +38,14 @@ void federated_options::describe(option_visitor& visitor,
                   "optimizer steps of a client per round, instead of "
                   "local_epochs; 0: use local_epochs");
   if (local_steps > 0)
-    visitor.contradicts("local_epochs", "it conflicts with local_steps");
+    visitor.mark_conflicting("local_epochs", "it conflicts with local_steps");
   visitor.choice("weighting", weighting, {"samples", "uniform"},
                  "weight of a client in the mean of the uploads: proportional "
                  "to its number of training samples, or equal for all clients");
   aggregation.describe(visitor);
   if (aggregation.is_order_statistic())
-    visitor.idle("weighting", aggregation.name() + " is unweighted");
+    visitor.mark_ineffective("weighting",
+                             aggregation.name() + " is unweighted");
   if (traits.uses_server_optimizer)
     outer.describe(visitor);
   if (traits.compressible)

@@ -48,7 +48,7 @@ void peer_algorithm::describe(option_visitor& visitor) {
                "step size gamma of compressed gossip; 0: derived from the "
                "compressor");
   if (compression_.none())
-    visitor.idle("consensus_step_size", "there is no compressor");
+    visitor.mark_ineffective("consensus_step_size", "there is no compressor");
 }
 
 std::unique_ptr<protocol> peer_algorithm::make(node_context& node) const {

@@ -191,7 +191,7 @@ public:
     outer_.describe(visitor);
     options_.serving.describe(visitor);
     if (options_.local_steps == 1)
-      visitor.idle("dynamic_steps", "local_steps is 1");
+      visitor.mark_ineffective("dynamic_steps", "local_steps is 1");
   }
 
   server_requirements servers() const override {

@@ -52,8 +52,8 @@ private:
 
   std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
-             at::TensorOptions like) const override {
-    return outer_.make(std::move(layout), like);
+             at::TensorOptions tensor_options) const override {
+    return outer_.make(std::move(layout), tensor_options);
   }
 
   std::string_view name() const override { return "diloco"; }

@@ -74,8 +74,9 @@ void local_rounds_factory::describe(option_visitor& visitor) {
   serving_.describe(visitor);
   if (serving_.servers == 0)
     return;
-  visitor.idle("final_sync", "servers always receive the last round");
-  visitor.contradicts("collective", "servers do the averaging");
+  visitor.mark_ineffective("final_sync",
+                           "servers always receive the last round");
+  visitor.mark_conflicting("collective", "servers do the averaging");
 }
 
 server_requirements local_rounds_factory::servers() const {

@@ -66,7 +66,7 @@ private:
 
   virtual std::unique_ptr<optimizer>
   make_outer(std::shared_ptr<const parameter_layout> layout,
-             at::TensorOptions like) const = 0;
+             at::TensorOptions tensor_options) const = 0;
 
   virtual std::string_view name() const = 0;
 

@@ -170,7 +170,7 @@ public:
                  "lambda of DC-ASGD delay compensation, g + lambda g g (w - "
                  "w_old); 0 disables it");
     if (options_.max_staleness == 0)
-      visitor.idle("shared_steps", "max_staleness is 0");
+      visitor.mark_ineffective("shared_steps", "max_staleness is 0");
   }
 
   server_requirements servers() const override {

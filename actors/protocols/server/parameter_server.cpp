@@ -416,7 +416,7 @@ void parameter_server::check_worker_timeouts() {
   context_.after(wake - now, deadline_tick{});
 }
 
-void parameter_server::handle_worker_loss(client& x, const std::string& why,
+void parameter_server::handle_worker_loss(client& x, const std::string& reason,
                                           error_code code) {
   if (x.lost || x.done || finished_)
     return;
@@ -427,17 +427,17 @@ void parameter_server::handle_worker_loss(client& x, const std::string& why,
       code,
       fmt::format("server {} cannot continue at version {} without worker {} "
                   "({}): {} of {} workers are left, protocol.min_workers is {}",
-                  context_.id(), context_.step(), x.from.id(), why, left,
+                  context_.id(), context_.step(), x.from.id(), reason, left,
                   clients_.size(), min_workers_));
     return;
   }
-  exclude_worker(x, why);
+  exclude_worker(x, reason);
 }
 
-void parameter_server::exclude_worker(client& x, const std::string& why) {
+void parameter_server::exclude_worker(client& x, const std::string& reason) {
   x.lost = true;
   auto text = fmt::format("server {} continues without worker {}: {}",
-                          context_.id(), x.from.id(), why);
+                          context_.id(), x.from.id(), reason);
   // If a view removed the worker, that view says whether it was a failure.
   if (has_neighbor(context_.in_neighbors(), x.from.id()))
     context_.degrade(text);

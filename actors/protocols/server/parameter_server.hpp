@@ -158,8 +158,9 @@ private:
   void receive(const gradient& x, const std::function<at::Tensor()>& values);
   at::Tensor decompressed(const compressed_gradient& x);
   void check_worker_timeouts();
-  void handle_worker_loss(client& x, const std::string& why, error_code code);
-  void exclude_worker(client& x, const std::string& why);
+  void handle_worker_loss(client& x, const std::string& reason,
+                          error_code code);
+  void exclude_worker(client& x, const std::string& reason);
   void broadcast_finished();
 
   node_context& context_;

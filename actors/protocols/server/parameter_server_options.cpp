@@ -29,7 +29,8 @@ void parameter_server_options::describe(option_visitor& visitor) {
   else
     aggregation.describe(visitor);
   if (servers > 0 && aggregation.is_order_statistic())
-    visitor.idle("weighting", aggregation.name() + " is unweighted");
+    visitor.mark_ineffective("weighting",
+                             aggregation.name() + " is unweighted");
   if (!supports_compression)
     return;
   compression.describe(visitor);
@@ -38,7 +39,7 @@ void parameter_server_options::describe(option_visitor& visitor) {
   if (servers == 0)
     for (auto key :
          {"min_workers", "weighting", "compressor", "compress_pulls"})
-      visitor.contradicts(key, "there are no servers");
+      visitor.mark_conflicting(key, "there are no servers");
 }
 
 void check(const parameter_server_options& options, const node_setting& node,

@@ -48,20 +48,21 @@ struct agent_state {
     self->quit();
   }
 
-  agent_reply launch(launch_request x) {
+  agent_reply launch(launch_request request) {
     try {
-      auto scenario_file = config.delegate->prepare(x);
-      launcher.launch(std::move(x), scenario_file);
+      auto scenario_file = config.delegate->prepare(request);
+      launcher.launch(std::move(request), scenario_file);
       return {};
     } catch (const std::exception& e) {
       return {e.what()};
     }
   }
 
-  caf::typed_response_promise<shard_offer> begin_stop(const stop_request& x) {
-    for (auto process : x.starting)
+  caf::typed_response_promise<shard_offer>
+  begin_stop(const stop_request& request) {
+    for (auto process : request.starting)
       launcher.kill(process);
-    stop = {x, self->clock().now() + x.grace,
+    stop = {request, self->clock().now() + request.grace,
             self->make_response_promise<shard_offer>()};
     return stop->reply;
   }
@@ -108,10 +109,10 @@ agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
   });
   self->send(self, caf::tick_atom::value);
   return {
-    [self](const heartbeat_request& x) {
+    [self](const heartbeat_request& request) {
       self->state.hear_from_head();
-      if (!x.revocations.empty())
-        self->state.config.delegate->on_revocations(x.revocations);
+      if (!request.revocations.empty())
+        self->state.config.delegate->on_revocations(request.revocations);
       return agent_reply{
         {}, self->state.memory ? self->state.memory->peak_bytes() : 0};
     },

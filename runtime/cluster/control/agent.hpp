@@ -18,7 +18,7 @@ public:
 
   /// Fills in this host's paths and listener, and returns the scenario file.
   /// @throws error if the process cannot be started
-  virtual std::filesystem::path prepare(launch_request& x) = 0;
+  virtual std::filesystem::path prepare(launch_request& request) = 0;
 
   /// Returns the closed recording shard that `x` names; empty if there is none.
   virtual std::filesystem::path find_shard(const stop_request&) { return {}; }

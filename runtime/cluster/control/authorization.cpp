@@ -41,21 +41,21 @@ std::optional<node_id> claimed_source_of(const caf::message& x) {
 }
 
 /// Returns the claimed source process of a message to the hub.
-std::optional<uint32_t> process_of(const caf::message& x) {
-  if (x.match_elements<process_joined>())
-    return x.get_as<process_joined>(0).process;
-  if (x.match_elements<process_connected>())
-    return x.get_as<process_connected>(0).process;
-  if (x.match_elements<link_report>())
-    return x.get_as<link_report>(0).process;
-  if (x.match_elements<snapshot_chunk>())
-    return x.get_as<snapshot_chunk>(0).process;
+std::optional<uint32_t> process_of(const caf::message& message) {
+  if (message.match_elements<process_joined>())
+    return message.get_as<process_joined>(0).process;
+  if (message.match_elements<process_connected>())
+    return message.get_as<process_connected>(0).process;
+  if (message.match_elements<link_report>())
+    return message.get_as<link_report>(0).process;
+  if (message.match_elements<snapshot_chunk>())
+    return message.get_as<snapshot_chunk>(0).process;
   return std::nullopt;
 }
 
 /// Returns the claimed source of a node-to-node message. Plugin messages are
 /// not inspected.
-std::optional<node_id> sender_of(const caf::message& x) {
+std::optional<node_id> sender_of(const caf::message& message) {
   return claimed_source_of<
     parameters, dual, weighted_parameters, tracked_parameters,
     compressed_difference, compressed_gradient, partial_parameters,
@@ -65,33 +65,34 @@ std::optional<node_id> sender_of(const caf::message& x) {
     with_buffers<weighted_parameters>, with_buffers<tracked_parameters>,
     with_buffers<compressed_difference>, with_buffers<partial_parameters>,
     running_sum, skip_steps, snapshot_marker, generic_message,
-    with_buffers<generic_message>>(x);
+    with_buffers<generic_message>>(message);
 }
 
-/// Returns the message inside an envelope; null if `x` is not an envelope.
-const caf::message* wrapped_message(const caf::message& x) {
-  if (x.match_elements<sent_in_view>())
-    return &x.get_as<sent_in_view>(0).content;
-  if (x.match_elements<traced_message>())
-    return &x.get_as<traced_message>(0).content;
+/// Returns the message inside an envelope; null if `message` is not an
+/// envelope.
+const caf::message* wrapped_message(const caf::message& message) {
+  if (message.match_elements<sent_in_view>())
+    return &message.get_as<sent_in_view>(0).content;
+  if (message.match_elements<traced_message>())
+    return &message.get_as<traced_message>(0).content;
   return nullptr;
 }
 
 /// For an actor of the head other than the hub, returns its name and, if it
 /// accepts this message type, the claimed source node.
 std::pair<const char*, std::optional<node_id>>
-receiver_and_claimed_source(node_id receiver, const caf::message& x) {
+receiver_and_claimed_source(node_id receiver, const caf::message& message) {
   if (receiver == to_evaluator)
     return {"evaluator",
             claimed_source_of<node_snapshot, node_report, snapshot_marker,
-                              node_offline, node_online>(x)};
+                              node_offline, node_online>(message)};
   if (receiver == to_membership)
     return {"membership",
             claimed_source_of<view_bound, node_joined, rejoin_request,
-                              update_rejected>(x)};
+                              update_rejected>(message)};
   return {"coordinator",
           claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
-                            node_finished, node_failed>(x)};
+                            node_finished, node_failed>(message)};
 }
 
 /// Whether `x` is a command to nodes that only the head may send.
@@ -102,16 +103,17 @@ bool is_head_command(const caf::message& x) {
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.
-std::optional<node_id> foreign_node_in(const placement& where, size_t process,
-                                       const caf::message& x) {
-  if (!x.match_elements<link_report>())
+std::optional<node_id> foreign_node_in(const placement& placement,
+                                       size_t process,
+                                       const caf::message& message) {
+  if (!message.match_elements<link_report>())
     return std::nullopt;
-  const auto& report = x.get_as<link_report>(0);
+  const auto& report = message.get_as<link_report>(0);
   for (const auto& y : report.sent)
-    if (!where.is_placed_on(y.from, process) || !where.has(y.to))
+    if (!placement.is_placed_on(y.from, process) || !placement.has(y.to))
       return y.from;
   for (const auto& y : report.received)
-    if (!where.is_placed_on(y.to, process) || !where.has(y.from))
+    if (!placement.is_placed_on(y.to, process) || !placement.has(y.from))
       return y.to;
   return std::nullopt;
 }
@@ -124,24 +126,25 @@ std::string wrong_receiver_error(const char* receiver) {
   return fmt::format("a message that the {} does not accept", receiver);
 }
 
-/// Returns why `process` may not send `x` to the network server.
-std::string transfer_error(const placement& where, size_t process,
-                           const caf::message& x) {
-  if (!x.match_elements<remote_transfer>())
+/// Returns why `process` may not send `message` to the network server.
+std::string transfer_error(const placement& placement, size_t process,
+                           const caf::message& message) {
+  if (!message.match_elements<remote_transfer>())
     return wrong_receiver_error("network server");
-  const auto& content = x.get_as<remote_transfer>(0);
-  if (!where.is_placed_on(content.request.from, process))
+  const auto& content = message.get_as<remote_transfer>(0);
+  if (!placement.is_placed_on(content.request.from, process))
     return spoofed_node_error(content.request.from);
-  return is_valid(content, where) ? "" : "a transfer with a field out of range";
+  return is_valid(content, placement) ? ""
+                                      : "a transfer with a field out of range";
 }
 
 } // namespace
 
-std::string authorization_error_at_head(const placement& where, size_t process,
-                                        node_id to,
+std::string authorization_error_at_head(const placement& placement,
+                                        size_t process, node_id to,
                                         const caf::message& content) {
   if (to == to_network)
-    return transfer_error(where, process, content);
+    return transfer_error(placement, process, content);
   if (to == to_hub) {
     auto claimed = process_of(content);
     if (!claimed)
@@ -149,20 +152,21 @@ std::string authorization_error_at_head(const placement& where, size_t process,
     if (*claimed != process)
       return fmt::format("a message with the forged source process {}",
                          *claimed);
-    auto foreign = foreign_node_in(where, process, content);
+    auto foreign = foreign_node_in(placement, process, content);
     return foreign ? spoofed_node_error(*foreign) : "";
   }
   auto [name, node] = receiver_and_claimed_source(to, content);
   if (!node)
     return wrong_receiver_error(name);
-  return where.is_placed_on(*node, process) ? "" : spoofed_node_error(*node);
+  return placement.is_placed_on(*node, process) ? ""
+                                                : spoofed_node_error(*node);
 }
 
-std::string authorization_error_at_worker(const placement& where,
+std::string authorization_error_at_worker(const placement& placement,
                                           size_t process, node_id from,
                                           node_id to,
                                           const caf::message& content) {
-  auto from_head = process == where.processes();
+  auto from_head = process == placement.processes();
   if (to == to_network)
     return from_head && content.match_elements<transfer_due>()
              ? ""
@@ -178,7 +182,7 @@ std::string authorization_error_at_worker(const placement& where,
     return "a message for the host actor, which accepts messages only from the "
            "head";
   auto claimed_source = sender_of(content).value_or(from);
-  if (!where.is_placed_on(from, process) || claimed_source != from)
+  if (!placement.is_placed_on(from, process) || claimed_source != from)
     return spoofed_node_error(claimed_source);
   if (is_head_command(content)
       || has_any_type<deadline_tick, all_joined, run_over, process_joined,
@@ -186,7 +190,7 @@ std::string authorization_error_at_worker(const placement& where,
                       snapshot_chunk, remote_transfer, transfer_due>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
-    return authorization_error_at_worker(where, process, from, to, *inner);
+    return authorization_error_at_worker(placement, process, from, to, *inner);
   return {};
 }
 

@@ -24,14 +24,14 @@ enum receiver : node_id {
 
 /// Returns why `process` may not send this message to the head; empty if it
 /// may. A process may send only on behalf of itself and its own nodes.
-std::string authorization_error_at_head(const placement& where, size_t process,
-                                        node_id to,
+std::string authorization_error_at_head(const placement& placement,
+                                        size_t process, node_id to,
                                         const caf::message& content);
 
 /// Returns why `process` (a worker or the head) may not send this message to a
 /// worker; empty if it may. Nodes send only to nodes, and only the head sends
 /// control messages.
-std::string authorization_error_at_worker(const placement& where,
+std::string authorization_error_at_worker(const placement& placement,
                                           size_t process, node_id from,
                                           node_id to,
                                           const caf::message& content);

@@ -106,8 +106,8 @@ std::optional<std::string> child_process::ended() {
 }
 
 std::optional<std::string> child_process::loss() {
-  if (auto how = ended())
-    return how;
+  if (auto exit_status = ended())
+    return exit_status;
   if (!heartbeat_->lost())
     return std::nullopt;
   // Kill the process so that it cannot resume after being declared lost.
@@ -136,17 +136,17 @@ void child_process::finish(std::chrono::milliseconds grace) {
 }
 
 child_process spawn_worker_process(const std::filesystem::path& scenario_file,
-                                   size_t threads, const launch_spec& order,
+                                   size_t threads, const launch_spec& spec,
                                    failure_detector detector) {
-  auto file = write_launch_spec(order);
-  auto files = files_of(order);
+  auto file = write_launch_spec(spec);
+  auto files = files_of(spec);
   files.push_back(file.get());
-  return child_process{{"caps_runtime", "--scenario", scenario_file.string(),
-                        "--processes", std::to_string(order.where.processes()),
-                        "--threads", std::to_string(threads), "--join",
-                        std::to_string(file.get())},
-                       files,
-                       std::move(detector)};
+  return child_process{
+    {"caps_runtime", "--scenario", scenario_file.string(), "--processes",
+     std::to_string(spec.placement.processes()), "--threads",
+     std::to_string(threads), "--join", std::to_string(file.get())},
+    files,
+    std::move(detector)};
 }
 
 } // namespace caps

@@ -75,7 +75,7 @@ private:
 /// @param scenario_file the scenario for the worker to load
 /// @param detector determines the heartbeat timeout
 child_process spawn_worker_process(const std::filesystem::path& scenario_file,
-                                   size_t threads, const launch_spec& order,
+                                   size_t threads, const launch_spec& spec,
                                    failure_detector detector
                                    = failure_detector{heartbeat::limit});
 

@@ -69,14 +69,15 @@ caf::actor_system_config& configure_control(caf::actor_system_config& config,
 /// it. The broker reads one header or one payload at a time.
 class checked_scribe final : public caf::io::network::scribe_impl {
 public:
-  checked_scribe(caf::actor_system& system, control_plane::connection x,
+  checked_scribe(caf::actor_system& system,
+                 control_plane::connection connection,
                  const role_limits& limits,
                  std::shared_ptr<node_owner_map> owners)
     : scribe_impl(dynamic_cast<caf::io::network::default_multiplexer&>(
                     system.middleman().backend()),
-                  duplicate(x.stream.handle())),
-      peer_(std::move(x.peer)), receiver_(x.receiver->id()),
-      on_violation_(std::move(x.on_violation)), limits_(limits),
+                  duplicate(connection.stream.handle())),
+      peer_(std::move(connection.peer)), receiver_(connection.receiver->id()),
+      on_violation_(std::move(connection.on_violation)), limits_(limits),
       owners_(std::move(owners)) {}
 
   bool consume(caf::execution_unit* unit, const void* data,

@@ -31,7 +31,7 @@ fs::path file_state_store::file_of(node_id id, const char* extension) const {
   return fmt::format("{}{}.{}", prefix_, id, extension);
 }
 
-void file_state_store::keep(node_id id, std::string state) {
+void file_state_store::save(node_id id, std::string state) {
   auto file = file_of(id);
   auto failed = false;
   try {

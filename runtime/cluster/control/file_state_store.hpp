@@ -9,7 +9,7 @@
 namespace caps {
 
 /// Saves each node's state in a file, so that it survives a process restart.
-/// A clean exit deletes the files written by `keep`.
+/// A clean exit deletes the files written by `save`.
 class file_state_store final : public state_store {
 public:
   /// @param prefix path prefix, to which the node ID is appended
@@ -19,7 +19,7 @@ public:
 
   /// Replaces the node's file atomically. On failure, deletes it and warns
   /// once.
-  void keep(node_id id, std::string state) override;
+  void save(node_id id, std::string state) override;
 
   std::optional<std::string> find(node_id id) const override;
 

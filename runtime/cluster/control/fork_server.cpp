@@ -31,8 +31,8 @@ constexpr auto server_name = "caps_forks";
 /// Far more than a request needs, apart from its paths.
 constexpr size_t fork_request_bytes_max = size_t{64} << 10;
 
-[[noreturn]] void throw_fork_server_error(const char* what) {
-  throw error(fmt::format("cannot {}: {}", what, std::strerror(errno)));
+[[noreturn]] void throw_fork_server_error(const char* message) {
+  throw error(fmt::format("cannot {}: {}", message, std::strerror(errno)));
 }
 
 /// Counts short waits, so that the time during which this process is suspended
@@ -61,7 +61,7 @@ void await_parent(pid_t parent, pid_t between) {
 /// Entry point of a forked worker.
 [[noreturn]] void forked_worker_main(const passed_fds& x, pid_t parent,
                                      pid_t between,
-                                     const fork_server::task& what) {
+                                     const fork_server::task& task) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, "caps_runtime");
   exit_immediately(run_guarded_main([&] {
@@ -70,16 +70,16 @@ void await_parent(pid_t parent, pid_t between) {
     const std::vector<int> before = fork_request.at("files");
     for (size_t i = 0; i < before.size(); ++i)
       now[before[i]] = x.files.at(i + 2);
-    auto order = read_launch_spec(x.files.at(0));
+    auto spec = read_launch_spec(x.files.at(0));
     ::close(x.files.at(0));
-    remap_descriptors(order, [&](int file) { return now.at(file); });
+    remap_descriptors(spec, [&](int file) { return now.at(file); });
     ::dup2(x.files.at(1), STDIN_FILENO);
     ::close(x.files.at(1));
     await_parent(parent, between);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     await_parent(parent, between);
-    return what(
-      order, fork_request.at("threads"),
+    return task(
+      spec, fork_request.at("threads"),
       std::filesystem::path{fork_request.at("scenario").get<std::string>()});
   }));
 }
@@ -87,7 +87,7 @@ void await_parent(pid_t parent, pid_t between) {
 /// The single-threaded server loop. Double-forks for each request, so that the
 /// worker is reparented to `parent`, which can then wait for it.
 [[noreturn]] void serve(int channel, pid_t parent,
-                        const fork_server::task& what) {
+                        const fork_server::task& task) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_NAME, server_name);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -101,7 +101,7 @@ void await_parent(pid_t parent, pid_t between) {
       auto copy = ::fork();
       if (copy == 0) {
         ::close(channel);
-        forked_worker_main(*x, parent, own, what);
+        forked_worker_main(*x, parent, own, task);
       }
       ::send(channel, &copy, sizeof copy, MSG_NOSIGNAL);
       ::_exit(0);
@@ -140,11 +140,11 @@ fork_server::~fork_server() {
 }
 
 child_process fork_server::start(const std::filesystem::path& scenario_file,
-                                 size_t threads, const launch_spec& order,
+                                 size_t threads, const launch_spec& spec,
                                  failure_detector detector) {
   auto [here, there] = make_socket_pair(SOCK_STREAM, "connect to a process");
-  auto text = write_launch_spec(order);
-  auto files = files_of(order);
+  auto text = write_launch_spec(spec);
+  auto files = files_of(spec);
   auto fork_request = nlohmann::json{
     {"threads", threads},
     {"scenario", scenario_file.string()},

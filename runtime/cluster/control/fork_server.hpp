@@ -26,7 +26,7 @@ class fork_server {
 public:
   /// Entry point of a forked process; returns its exit code.
   using task
-    = std::function<exit_code(const launch_spec& order, size_t threads,
+    = std::function<exit_code(const launch_spec& spec, size_t threads,
                               const std::filesystem::path& scenario_file)>;
 
   /// Maximum number of descriptors passed in one message.
@@ -46,7 +46,7 @@ public:
   /// @throws fork_timeout_error after ten seconds
   /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,
-                      size_t threads, const launch_spec& order,
+                      size_t threads, const launch_spec& spec,
                       failure_detector detector);
 
 private:

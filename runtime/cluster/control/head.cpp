@@ -57,11 +57,13 @@ head_data_plane_settings(const run_plan& plan, const process_group& all,
                          run_observer& observer) {
   data_plane::settings result;
   result.streams = std::move(streams);
-  result.limits = limits_of(plan, all.where(), all.where().processes());
-  result.authorize = [where = all.where()](size_t process, node_id, node_id to,
-                                           const caf::message& x) {
-    return authorization_error_at_head(where, process, to, x);
-  };
+  result.limits
+    = limits_of(plan, all.node_placement(), all.node_placement().processes());
+  result.authorize
+    = [where = all.node_placement()](size_t process, node_id, node_id to,
+                                     const caf::message& x) {
+        return authorization_error_at_head(where, process, to, x);
+      };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose({static_cast<uint32_t>(process), text});
   };
@@ -92,11 +94,11 @@ private:
 };
 
 /// Describes how the head's actors reach the nodes.
-remote_actors workers_of(const run_plan& plan, const placement& where,
+remote_actors workers_of(const run_plan& plan, const placement& placement,
                          data_plane& plane, released_processes& released) {
   remote_actors result;
-  result.node_proxy = [&plane, &where](node_id, node_id to) {
-    return plane.make_proxy(to_coordinator, to, where.process_of(to));
+  result.node_proxy = [&plane, &placement](node_id, node_id to) {
+    return plane.make_proxy(to_coordinator, to, placement.process_of(to));
   };
   result.transfer_allowance = transfer_allowance(plan);
   if (plan.membership != nullptr)
@@ -111,15 +113,15 @@ remote_actors workers_of(const run_plan& plan, const placement& where,
 /// Spawns the actor through which workers reach the network injector. Returns
 /// null if the simulated network is ideal.
 caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
-                         const placement& where, data_plane& plane,
+                         const placement& placement, data_plane& plane,
                          const cluster& actors) {
   if (plan.training.network->is_ideal())
     return {};
   std::vector<caf::actor> clients;
-  for (size_t i = 0; i < where.processes(); ++i)
+  for (size_t i = 0; i < placement.processes(); ++i)
     clients.push_back(plane.make_proxy(to_network, to_network, i));
   return spawn_network_server(system,
-                              {actors.network, std::move(clients), where});
+                              {actors.network, std::move(clients), placement});
 }
 
 /// @param config the result of `snapshot_exchange`
@@ -130,7 +132,7 @@ caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
   for (size_t i = 0; i < all.size(); ++i)
     config.processes.push_back({all.name_of(i),
                                 plane.make_proxy(to_hub, to_host, i),
-                                all.where().nodes_of(i)});
+                                all.node_placement().nodes_of(i)});
   config.identity = identity_of(plan);
   if (config.snapshot_for) // the nodes' states cross the links first
     config.join_timeout += transfer_allowance(plan) * plan.training.nodes;
@@ -142,34 +144,36 @@ caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
 }
 
 /// Returns an assembler that passes complete run snapshots to `recording`.
-std::unique_ptr<snapshot_assembler> make_assembler(const placement& where,
+std::unique_ptr<snapshot_assembler> make_assembler(const placement& placement,
                                                    event_sink& recording) {
   std::vector<std::vector<node_id>> nodes;
-  for (size_t i = 0; i < where.processes(); ++i)
-    nodes.push_back(where.nodes_of(i));
+  for (size_t i = 0; i < placement.processes(); ++i)
+    nodes.push_back(placement.nodes_of(i));
   return std::make_unique<snapshot_assembler>(
     std::move(nodes),
-    [&recording](run_snapshot x) { recording.keep(std::move(x)); });
+    [&recording](run_snapshot x) { recording.add_run_snapshot(std::move(x)); });
 }
 
 /// Returns a hub configuration that exchanges run snapshots with the workers.
 /// @param assembler, from may be null
-hub_config snapshot_exchange(const placement& where,
+hub_config snapshot_exchange(const placement& placement,
                              snapshot_assembler* assembler,
                              const run_snapshot* from) {
   hub_config result;
   if (from != nullptr)
-    result.snapshot_for = [from, where](uint32_t process) {
-      return serialize_share(share_to_resume(*from, where.nodes_of(process)));
+    result.snapshot_for = [from, placement](uint32_t process) {
+      return serialize_share(
+        share_to_resume(*from, placement.nodes_of(process)));
     };
   if (assembler != nullptr)
-    result.on_snapshot = [assembler](uint32_t process, const std::string& x) {
-      try {
-        assembler->add(process, deserialize_share(x));
-      } catch (const error& e) {
-        print_diagnostic("warning: process {}: {}\n", process, e.what());
-      }
-    };
+    result.on_snapshot
+      = [assembler](uint32_t process, const std::string& text) {
+          try {
+            assembler->add(process, deserialize_share(text));
+          } catch (const error& e) {
+            print_diagnostic("warning: process {}: {}\n", process, e.what());
+          }
+        };
   return result;
 }
 
@@ -237,11 +241,11 @@ void ensure_head_threads(const run_settings& settings) {
 
 run_end run_head(const run_plan& plan, const run_settings& settings,
                  const run_services& services, process_group& all,
-                 placement where) {
+                 placement placement) {
   shutdown_watchdog leaving;
   if (settings.setup != nullptr)
     settings.setup->begin("setting up the processes");
-  auto streams = all.start(std::move(where));
+  auto streams = all.start(std::move(placement));
   if (settings.setup != nullptr)
     settings.setup->delegate_interrupts();
   plan.model->reserve(settings.threads);
@@ -252,9 +256,9 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
   released_processes released;
   local_actors local{{}, &watch};
   if (auto recording = services.events) {
-    assembler = make_assembler(all.where(), *recording);
+    assembler = make_assembler(all.node_placement(), *recording);
     local.submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
-                                   all.where().processes());
+                                   all.node_placement().processes());
   }
   caf::actor_system_config config;
   configure_process(config, head_actor_threads, plan);
@@ -266,21 +270,23 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
     auto hub = std::make_shared<hub_handle>();
     data_plane plane{system, head_data_plane_settings(
                                plan, all, std::move(streams), hub, watch)};
-    auto owner = process.spawn(workers_of(plan, all.where(), plane, released));
+    auto owner
+      = process.spawn(workers_of(plan, all.node_placement(), plane, released));
     const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};
-      hub->hub = owner.adopt(spawn_hub(
-        system, plan, all, plane, actors, watch,
-        snapshot_exchange(all.where(), assembler.get(), settings.from)));
+      hub->hub = owner.adopt(
+        spawn_hub(system, plan, all, plane, actors, watch,
+                  snapshot_exchange(all.node_placement(), assembler.get(),
+                                    settings.from)));
     }
     std::map<node_id, caf::actor> receivers{
       {to_hub, hub->hub},
       {to_coordinator, actors.coordinator},
       {to_evaluator, actors.evaluator},
       {to_membership, actors.membership},
-      {to_network,
-       owner.adopt(serve_network(system, plan, all.where(), plane, actors))}};
+      {to_network, owner.adopt(serve_network(system, plan, all.node_placement(),
+                                             plane, actors))}};
     std::erase_if(receivers, [](const auto& entry) { return !entry.second; });
     plane.start(std::move(receivers));
     auto end = supervise_run(watch, settings, all, *hub, plane, released);

@@ -16,6 +16,6 @@ void ensure_head_threads(const run_settings& settings);
 /// @param all a group whose hosts have been added, and that has not started
 run_end run_head(const run_plan& plan, const run_settings& settings,
                  const run_services& services, process_group& all,
-                 placement where);
+                 placement placement);
 
 } // namespace caps

@@ -116,33 +116,35 @@ struct host_monitor_state {
 
   // -- processes --------------------------------------------------------------
 
-  void launch(launch_request x) {
-    process_exited failure{x.spec.process, x.spec.incarnation, 0, {}, true};
+  void launch(launch_request request) {
+    process_exited failure{
+      request.spec.process, request.spec.incarnation, 0, {}, true};
     running[failure.process] = failure.incarnation;
-    ask<agent_reply>(std::move(x), [this, failure](const agent_reply& reply) {
-      if (reply.error.empty())
-        return;
-      auto exit = failure;
-      exit.reason = "cannot start: " + reply.error;
-      report_exit(exit);
-    });
+    ask<agent_reply>(std::move(request),
+                     [this, failure](const agent_reply& reply) {
+                       if (reply.error.empty())
+                         return;
+                       auto exit = failure;
+                       exit.reason = "cannot start: " + reply.error;
+                       report_exit(exit);
+                     });
   }
 
   /// A host speaks only for its own processes.
-  void report_exit(const process_exited& x) {
-    auto i = running.find(x.process);
-    if (i == running.end() || i->second != x.incarnation)
+  void report_exit(const process_exited& message) {
+    auto i = running.find(message.process);
+    if (i == running.end() || i->second != message.incarnation)
       return;
     running.erase(i);
-    config.on_process_exited(x);
+    config.on_process_exited(message);
   }
 
   // -- end of the run ---------------------------------------------------------
 
-  void stop(stop_request x) {
+  void stop(stop_request request) {
     // The agent sends no heartbeats while it recovers a shard.
     detector = failure_detector{heartbeat::limit};
-    ask<shard_offer>(std::move(x), [this](const shard_offer& offer) {
+    ask<shard_offer>(std::move(request), [this](const shard_offer& offer) {
       if (config.shard.empty() || offer.path.empty())
         return release();
       offered_path = offer.path;

@@ -98,26 +98,28 @@ public:
   }
 
 private:
-  [[noreturn]] static void refuse(const resource& x, const std::string& why) {
-    throw policy_refusal(fmt::format("{}: {} {}", x.key, x.name, why));
+  [[noreturn]] static void refuse(const resource& x,
+                                  const std::string& reason) {
+    throw policy_refusal(fmt::format("{}: {} {}", x.key, x.name, reason));
   }
 
   /// Treats a string as a path if it has a directory or names a file.
-  void check_argument(const resource& x) const {
+  void check_argument(const resource& resource) const {
     std::error_code unknown;
     const auto* home = std::getenv("HOME");
-    if (x.name.starts_with('~')) // as expanded by `os.path.expanduser`
-      check_path(x, home != nullptr && x.name.starts_with("~/")
-                      ? home + x.name.substr(1)
-                      : "/" + x.name);
-    else if (x.name.find('/') != x.name.npos || fs::exists(x.name, unknown))
-      check_path(x, x.name);
+    if (resource.name.starts_with('~')) // as expanded by `os.path.expanduser`
+      check_path(resource, home != nullptr && resource.name.starts_with("~/")
+                             ? home + resource.name.substr(1)
+                             : "/" + resource.name);
+    else if (resource.name.find('/') != resource.name.npos
+             || fs::exists(resource.name, unknown))
+      check_path(resource, resource.name);
   }
 
-  void check_code(const resource& x) const {
+  void check_code(const resource& resource) const {
     // Only a Python module has no absolute path.
-    auto is_module = !x.name.starts_with('/');
-    auto [source, symbol] = split_symbol(x.name);
+    auto is_module = !resource.name.starts_with('/');
+    auto [source, symbol] = split_symbol(resource.name);
     auto is_named = [&](const std::string& entry) {
       auto [allowed, allowed_symbol] = split_symbol(entry);
       return (allowed_symbol.empty() || allowed_symbol == symbol)
@@ -127,9 +129,10 @@ private:
                        .has_value());
     };
     if (std::ranges::none_of(policy_.code, is_named))
-      refuse(x, "is code that this host does not allow; its owner can start "
-                "`join` with --allow-code "
-                  + x.name);
+      refuse(resource,
+             "is code that this host does not allow; its owner can start "
+             "`join` with --allow-code "
+               + resource.name);
   }
 
   /// Splits "file.py:name" or "module:name"; any other file has no name.
@@ -144,17 +147,18 @@ private:
   }
 
   /// Checks a path and, in a directory, every link that a reader could follow.
-  void check_path(const resource& x, const fs::path& start) const {
+  void check_path(const resource& resource, const fs::path& start) const {
     std::set<fs::path> visited;
     for (std::vector pending{start}; !pending.empty();) {
       auto path = std::move(pending.back());
       pending.pop_back();
       auto target = resolved_path(path);
-      if (auto why = obstacle_to_reading(target); !why.empty()) {
+      if (auto reason = obstacle_to_reading(target); !reason.empty()) {
         if (target != path && !target.empty())
-          print_diagnostic("note: {}: {} is {}\n", x.key, path.string(),
+          print_diagnostic("note: {}: {} is {}\n", resource.key, path.string(),
                            target.string());
-        refuse(x, path == start ? why : "contains a link that " + why);
+        refuse(resource,
+               path == start ? reason : "contains a link that " + reason);
       }
       std::error_code problem;
       if (!fs::is_directory(target, problem) || !visited.insert(target).second)
@@ -164,7 +168,7 @@ private:
         if (i->is_symlink())
           pending.push_back(i->path());
       if (problem)
-        refuse(x, "contains a directory that cannot be listed");
+        refuse(resource, "contains a directory that cannot be listed");
     }
   }
 
@@ -189,12 +193,12 @@ private:
 /// Resolves a scenario as the head of a cluster run does.
 std::string resolve_approved_scenario(const fs::path& file,
                                       const host_policy& policy) {
-  auto known = built_in_components();
+  auto registry = built_in_components();
   // The file can name a test set that only the head reads.
-  known.policy = [access = host_access{policy, {}}](const resource& x) {
+  registry.policy = [access = host_access{policy, {}}](const resource& x) {
     return x.type != resource::kind::code || access(x);
   };
-  auto loaded = load_scenario(file, {}, known);
+  auto loaded = load_scenario(file, {}, registry);
   loaded.scenario.clock = "real";
   default_to_elastic_membership(loaded);
   normalize_scenario(loaded);
@@ -258,28 +262,29 @@ host_policy make_host_policy(const host_permissions& permissions,
   return result;
 }
 
-components with_host_policy(components known, const launch_spec& spec) {
+components with_host_policy(components registry, const launch_spec& spec) {
   if (spec.policy.is_enforced)
-    known.policy = host_access{spec.policy, spec.where.nodes_of(spec.process)};
-  return known;
+    registry.policy
+      = host_access{spec.policy, spec.placement.nodes_of(spec.process)};
+  return registry;
 }
 
 void check_host_scenario(scenario& received, const launch_spec& spec,
-                         const components& known) {
+                         const components& registry) {
   if (!spec.policy.is_enforced)
     return;
   if (reads_node_files(received) && received.node_sizes.empty())
     throw policy_refusal("data.node_sizes: a head must send this key");
   // Servers have no data. The plan rejects a wrong number of sizes.
   if (reads_node_files(received) && is_per_node(received.node_path))
-    host_access{spec.policy, spec.where.nodes_of(spec.process)}
+    host_access{spec.policy, spec.placement.nodes_of(spec.process)}
       .check_node_paths(
         {resource::kind::file, node_path_key, received.node_path, {}},
         std::ssize(received.node_sizes));
   if (spec.policy.scenario.empty())
     return;
   auto approved
-    = parse_scenario(spec.policy.scenario, "--scenario", {}, known).scenario;
+    = parse_scenario(spec.policy.scenario, "--scenario", {}, registry).scenario;
   // The head determines these unless the scenario does.
   approved.name = received.name;
   if (reads_node_files(approved) && approved.data_schema.empty())

@@ -44,15 +44,15 @@ public:
 host_policy make_host_policy(const host_permissions& permissions,
                              const std::vector<std::filesystem::path>& secrets);
 
-/// Returns `known` with the policy of `spec`, if it has one. Parsing a scenario
-/// then throws `policy_refusal`.
-components with_host_policy(components known, const launch_spec& spec);
+/// Returns `registry` with the policy of `spec`, if it has one. Parsing a
+/// scenario then throws `policy_refusal`.
+components with_host_policy(components registry, const launch_spec& spec);
 
 /// Applies the rules that concern the whole scenario.
 /// @throws policy_refusal if it is not the approved one, or would read the data
 ///   of other hosts' nodes
 void check_host_scenario(scenario& received, const launch_spec& spec,
-                         const components& known);
+                         const components& registry);
 
 /// Replaces the text of an error or warning that leaves a host with a policy.
 inline constexpr auto withheld_text = "the details are in the host's own log";

@@ -28,9 +28,9 @@ run_end run_processes(const run_plan& plan, const run_settings& settings,
                       const run_services& services);
 
 /// Runs a worker process: connects to the head and hosts its share of the nodes
-/// until the run ends. Takes ownership of the sockets in `order`.
+/// until the run ends. Takes ownership of the sockets in `spec`.
 /// @param events receives the events of this process's nodes; may be null
 run_end run_worker_process(const run_plan& plan, const run_settings& settings,
-                           const launch_spec& order, event_sink* events);
+                           const launch_spec& spec, event_sink* events);
 
 } // namespace caps

@@ -30,9 +30,9 @@ void for_each_file(Order& x, F f) {
 
 } // namespace
 
-std::vector<int> files_of(const launch_spec& x) {
+std::vector<int> files_of(const launch_spec& spec) {
   std::vector<int> result;
-  for_each_file(x, [&](int file) {
+  for_each_file(spec, [&](int file) {
     if (file >= 0)
       result.push_back(file);
   });

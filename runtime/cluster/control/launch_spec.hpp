@@ -49,7 +49,7 @@ struct host_policy {
 struct launch_spec {
   /// Process index. The head's index follows the last worker's.
   uint32_t process = 0;
-  placement where{{}, 0};
+  caps::placement placement{{}, 0};
   /// A socket to each process by index, with the head last; -1 for this
   /// process.
   std::vector<int> sockets;
@@ -84,25 +84,26 @@ typename Inspector::result_type inspect(Inspector& f, network_spec& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, launch_spec& x) {
-  auto nodes = x.where.processes_of_nodes();
-  uint64_t processes = x.where.processes();
-  auto has_network = x.network.has_value();
-  auto network = x.network.value_or(network_spec{});
-  auto resume_time = x.resume_time.value_or(-1);
+typename Inspector::result_type inspect(Inspector& f, launch_spec& spec) {
+  auto nodes = spec.placement.processes_of_nodes();
+  uint64_t processes = spec.placement.processes();
+  auto has_network = spec.network.has_value();
+  auto network = spec.network.value_or(network_spec{});
+  auto resume_time = spec.resume_time.value_or(-1);
   auto load = [&]() -> caf::error {
-    if (processes > nodes.size() || x.process >= processes
+    if (processes > nodes.size() || spec.process >= processes
         || std::ranges::max(nodes) >= processes)
       return caf::sec::invalid_argument;
-    x.where = placement{std::move(nodes), processes};
-    x.network = has_network ? std::optional{std::move(network)} : std::nullopt;
-    x.resume_time
+    spec.placement = placement{std::move(nodes), processes};
+    spec.network
+      = has_network ? std::optional{std::move(network)} : std::nullopt;
+    spec.resume_time
       = resume_time >= 0 ? std::optional{resume_time} : std::nullopt;
     return caf::none;
   };
-  return f(x.process, nodes, processes, x.sockets, has_network, network,
-           x.incarnation, x.streams, x.part, x.run, x.states, resume_time,
-           x.policy, caf::meta::load_callback(load));
+  return f(spec.process, nodes, processes, spec.sockets, has_network, network,
+           spec.incarnation, spec.streams, spec.part, spec.run, spec.states,
+           resume_time, spec.policy, caf::meta::load_callback(load));
 }
 
 /// The file, next to the scenario, in which a worker of a multi-host run leaves
@@ -110,7 +111,7 @@ typename Inspector::result_type inspect(Inspector& f, launch_spec& x) {
 inline constexpr const char* exit_reason_file = "exit_reason.txt";
 
 /// Returns the file descriptors that the specification refers to.
-std::vector<int> files_of(const launch_spec& x);
+std::vector<int> files_of(const launch_spec& spec);
 
 /// Maps each descriptor other than -1 through `number`.
 void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);

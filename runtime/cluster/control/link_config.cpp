@@ -33,15 +33,15 @@ size_t largest_payload(const run_plan& plan) {
 
 /// Counts the edges between process `own` and each other process, taking the
 /// larger of the two directions. Every node has an edge to the head.
-std::vector<size_t> edges_of(const run_plan& plan, const placement& where,
+std::vector<size_t> edges_of(const run_plan& plan, const placement& placement,
                              size_t own) {
-  auto head = where.processes();
+  auto head = placement.processes();
   std::vector<size_t> there(head + 1);
   std::vector<size_t> back(head + 1);
   for (const auto& x : plan.nodes) {
-    auto from = where.process_of(x.id);
+    auto from = placement.process_of(x.id);
     for (auto to : x.out_neighbors) {
-      auto target = where.process_of(to);
+      auto target = placement.process_of(to);
       if (from == own)
         ++there[target];
       if (target == own)
@@ -99,14 +99,14 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 } // namespace
 
-std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
-                                   size_t process) {
+std::vector<wire_limits> limits_of(const run_plan& plan,
+                                   const placement& placement, size_t process) {
   const auto& e = plan.training;
   auto drop_superseded = e.servers.empty()
                          && e.communication.mode == communication_mode::overlap
                          && e.protocol->tolerates_drops();
   std::vector<wire_limits> result;
-  for (auto edges : edges_of(plan, where, process)) {
+  for (auto edges : edges_of(plan, placement, process)) {
     result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
     result.back().nodes = e.nodes;
   }

@@ -17,8 +17,8 @@ namespace caps {
 // process index after the last worker's.
 
 /// Returns the limits of each link of `process`, by peer index.
-std::vector<wire_limits> limits_of(const run_plan& plan, const placement& where,
-                                   size_t process);
+std::vector<wire_limits> limits_of(const run_plan& plan,
+                                   const placement& placement, size_t process);
 
 /// Returns the size in bytes beyond which the head discards a process's share
 /// of a run snapshot.

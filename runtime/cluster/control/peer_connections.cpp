@@ -65,7 +65,7 @@ void peer_connections::start(data_plane& plane) {
     // The head keeps this name only if the process runs on its own host.
     peer_started own{spec_.process, spec_.incarnation, spec_.network->head_name,
                      "", listener_.port()};
-    plane.route_sender(spec_.where.processes())(caf::make_message(own));
+    plane.route_sender(spec_.placement.processes())(caf::make_message(own));
   });
 }
 
@@ -111,7 +111,7 @@ std::unique_ptr<byte_stream>
 peer_connections::begin_session(const peer_started& peer) {
   endpoint address{peer.address, peer.port};
   // The session may outlive this object.
-  auto to_head = plane_->route_sender(spec_.where.processes());
+  auto to_head = plane_->route_sender(spec_.placement.processes());
   auto send = [to_head, peer](std::string bytes) {
     for (auto& chunk : to_payload_chunks(std::move(bytes), relayed_bytes_max))
       to_head(caf::make_message(

@@ -23,28 +23,30 @@ void process_admission::assign(size_t process, std::string host) {
   peers_.at(process).host = std::move(host);
 }
 
-connection_decision process_admission::decide(const connection_request& x) {
-  auto field
-    = [&](const char* name) { return x.request.value(name, nlohmann::json{}); };
+connection_decision
+process_admission::decide(const connection_request& request) {
+  auto field = [&](const char* name) {
+    return request.request.value(name, nlohmann::json{});
+  };
   auto number = field("process");
   auto incarnation_field = field("incarnation");
   if (field("run") != run_ || !number.is_number_unsigned()
       || number >= peers_.size() || !incarnation_field.is_number_unsigned()
       || incarnation_field > std::numeric_limits<uint32_t>::max())
     return refused("unknown run");
-  if (!x.subject)
+  if (!request.subject)
     return refused("no client certificate presented");
   auto process = number.get<size_t>();
   auto incarnation = incarnation_field.get<uint32_t>();
-  const auto& name = x.subject->name;
+  const auto& name = request.subject->name;
   std::lock_guard lock{mutex_};
   if (peers_[process].host != name)
     return refused(fmt::format("process {} is not expected from host {}",
-                               process, x.subject->name));
-  auto& known = peers_[process].incarnation;
-  if (known && *known >= incarnation)
+                               process, request.subject->name));
+  auto& latest = peers_[process].incarnation;
+  if (latest && *latest >= incarnation)
     return refused(fmt::format("process {} is already connected", process));
-  known = incarnation;
+  latest = incarnation;
   return {{{"welcome", true}}, std::bind_front(on_admitted_, process)};
 }
 

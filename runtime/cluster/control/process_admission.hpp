@@ -33,7 +33,7 @@ public:
   void assign(size_t process, std::string host);
 
   /// Accepts or rejects a `process_request`.
-  connection_decision decide(const connection_request& x);
+  connection_decision decide(const connection_request& request);
 
 private:
   struct peer_state {

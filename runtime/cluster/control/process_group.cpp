@@ -133,14 +133,14 @@ process_group::~process_group() {
 
 host_monitor_config process_group::monitor_config(size_t first, size_t count) {
   host_monitor_config result;
-  result.on_process_exited = [this](const process_exited& x) {
-    boost::asio::post(io_, [this, x] {
-      auto text = x.reason;
-      if (members_[x.process].is_local && x.pid != 0)
-        text = fmt::format("(pid {}) {}", x.pid, text);
-      else if (!x.failed)
+  result.on_process_exited = [this](const process_exited& message) {
+    boost::asio::post(io_, [this, message] {
+      auto text = message.reason;
+      if (members_[message.process].is_local && message.pid != 0)
+        text = fmt::format("(pid {}) {}", message.pid, text);
+      else if (!message.failed)
         text = "(worker process) " + text;
-      lose({x.process, text, x.silent.count(), x.failed});
+      lose({message.process, text, message.silent.count(), message.failed});
     });
   };
   result.on_closed = [=, this](const std::string& reason, auto silent) {
@@ -256,8 +256,8 @@ void process_group::lose(process_lost what) {
 }
 
 std::vector<std::unique_ptr<byte_stream>>
-process_group::start(placement where) {
-  request_.spec.where = std::move(where);
+process_group::start(placement placement) {
+  request_.spec.placement = std::move(placement);
   for (uint32_t i = 0; i < size(); ++i)
     members_[i].monitor ? launch(i) : lose({i, "has not joined yet"});
   std::vector<std::unique_ptr<byte_stream>> result(size());

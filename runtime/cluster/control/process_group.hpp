@@ -104,7 +104,7 @@ public:
   /// first `poll` reports the others as lost.
   /// @returns the stream to each process; null for lost ones
   /// @throws error if a process is lost and cannot be restarted, or is too slow
-  std::vector<std::unique_ptr<byte_stream>> start(placement where);
+  std::vector<std::unique_ptr<byte_stream>> start(placement placement);
 
   /// Waits for events, up to `timeout`.
   /// @param may_restart whether lost processes may be restarted now
@@ -128,7 +128,9 @@ public:
   bool is_elastic() const noexcept { return is_elastic_; }
 
   /// @pre `start` has been called
-  const placement& where() const noexcept { return request_.spec.where; }
+  const placement& node_placement() const noexcept {
+    return request_.spec.placement;
+  }
 
 private:
   using clock = std::chrono::steady_clock;

@@ -34,13 +34,13 @@ bool is_valid_delay(std::chrono::nanoseconds x) {
 struct network_client_state {
   static inline const char* name = "network_client";
 
-  void hold(transfer x) {
+  void hold(transfer transfer) {
     transfer_ticket ticket{config.incarnation, next_ticket++};
     // A lost message also occupies the network.
     caf::anon_send(config.server,
-                   remote_transfer{ticket, x.request, x.outcome});
-    if (x.outcome.copies > 0)
-      held.emplace(ticket.number, std::move(x));
+                   remote_transfer{ticket, transfer.request, transfer.outcome});
+    if (transfer.outcome.copies > 0)
+      held.emplace(ticket.number, std::move(transfer));
   }
 
   void release(const transfer_ticket& ticket, caf::execution_unit* context) {
@@ -53,12 +53,12 @@ struct network_client_state {
       held.erase(entry);
   }
 
-  void deliver(const transfer& x, caf::execution_unit* context) const {
+  void deliver(const transfer& transfer, caf::execution_unit* context) const {
     try {
-      x.destination->enqueue(nullptr, caf::make_message_id(), x.content,
-                             context);
+      transfer.destination->enqueue(nullptr, caf::make_message_id(),
+                                    transfer.content, context);
     } catch (const std::exception& e) { // a proxy serializes on this thread
-      auto from = x.request.from;
+      auto from = transfer.request.from;
       caf::anon_send(
         config.coordinator,
         node_failed{{from, 0, 0, 0},
@@ -88,7 +88,7 @@ caf::behavior network_server(network_server_config config) {
   return {
     [config = std::move(config)](const remote_transfer& x) {
       const auto& client
-        = config.clients[config.where.process_of(x.request.from)];
+        = config.clients[config.placement.process_of(x.request.from)];
       caf::anon_send(config.injector,
                      transfer{x.request, client,
                               caf::make_message(transfer_due{x.ticket}),
@@ -99,13 +99,13 @@ caf::behavior network_server(network_server_config config) {
 
 } // namespace
 
-bool is_valid(const remote_transfer& x, const placement& where) {
-  const auto& request = x.request;
-  return where.has(request.from) && where.has(request.to)
+bool is_valid(const remote_transfer& transfer, const placement& placement) {
+  const auto& request = transfer.request;
+  return placement.has(request.from) && placement.has(request.to)
          && request.bytes <= transfer_bytes_max
          && is_valid_delay(request.edge_time)
-         && x.outcome.copies <= x.outcome.delays.size()
-         && std::ranges::all_of(x.outcome.delays, is_valid_delay);
+         && transfer.outcome.copies <= transfer.outcome.delays.size()
+         && std::ranges::all_of(transfer.outcome.delays, is_valid_delay);
 }
 
 caf::actor spawn_network_client(caf::actor_system& system,

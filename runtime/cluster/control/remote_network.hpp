@@ -57,9 +57,9 @@ typename Inspector::result_type inspect(Inspector& f, transfer_due& x) {
   return f(caf::meta::type_name("transfer_due"), x.ticket);
 }
 
-/// Whether the nodes of `x` exist and its numbers are in the ranges that the
-/// network model can handle.
-bool is_valid(const remote_transfer& x, const placement& where);
+/// Whether the nodes of `transfer` exist and its numbers are in the ranges that
+/// the network model can handle.
+bool is_valid(const remote_transfer& transfer, const placement& placement);
 
 struct network_client_config {
   uint32_t incarnation = 0;
@@ -79,7 +79,7 @@ struct network_server_config {
   caf::actor injector;
   /// Proxies for the clients, by process.
   std::vector<caf::actor> clients;
-  placement where;
+  caps::placement placement;
 };
 
 /// Spawns the head's actor that passes each `remote_transfer` to the injector,

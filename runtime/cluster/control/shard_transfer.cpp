@@ -61,11 +61,12 @@ shard_offer offer_shard(const fs::path& file) {
   return result;
 }
 
-shard_chunk read_shard_chunk(const fs::path& file, const chunk_request& x) {
-  if (x.file >= shard_suffixes.size())
+shard_chunk read_shard_chunk(const fs::path& file,
+                             const chunk_request& request) {
+  if (request.file >= shard_suffixes.size())
     return {};
-  std::ifstream in{with_shard_suffix(file, x.file), std::ios::binary};
-  in.seekg(static_cast<std::streamoff>(x.offset));
+  std::ifstream in{with_shard_suffix(file, request.file), std::ios::binary};
+  in.seekg(static_cast<std::streamoff>(request.offset));
   std::string bytes(shard_chunk_bytes, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   bytes.resize(static_cast<size_t>(in.gcount()));
@@ -82,11 +83,12 @@ shard_download::~shard_download() {
   remove_shard(partial_path_);
 }
 
-std::optional<chunk_request> shard_download::successor(chunk_request x) const {
-  x.offset += shard_chunk_bytes;
-  for (; x.file < offer_.bytes.size(); x = {x.file + 1, 0})
-    if (x.offset < offer_.bytes[x.file])
-      return x;
+std::optional<chunk_request>
+shard_download::successor(chunk_request request) const {
+  request.offset += shard_chunk_bytes;
+  for (; request.file < offer_.bytes.size(); request = {request.file + 1, 0})
+    if (request.offset < offer_.bytes[request.file])
+      return request;
   return std::nullopt;
 }
 

@@ -25,7 +25,7 @@ shard_offer offer_shard(const std::filesystem::path& file);
 
 /// Host side: reads a chunk, which is short or empty at the end of a file.
 shard_chunk read_shard_chunk(const std::filesystem::path& file,
-                             const chunk_request& x);
+                             const chunk_request& request);
 
 /// Head side: assembles the chunks of a shard.
 class shard_download {
@@ -48,8 +48,9 @@ public:
   bool store(const chunk_request& request, const shard_chunk& chunk);
 
 private:
-  /// Returns the position of the chunk after `x`; `nullopt` after the last.
-  std::optional<chunk_request> successor(chunk_request x) const;
+  /// Returns the position of the chunk after `request`; `nullopt` after the
+  /// last.
+  std::optional<chunk_request> successor(chunk_request request) const;
 
   shard_offer offer_;
   std::filesystem::path to_;

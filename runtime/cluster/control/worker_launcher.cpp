@@ -21,42 +21,44 @@ failure_detector make_failure_detector(caf::timespan timeout) {
   return timeout.count() > 0 ? failure_detector{timeout} : failure_detector{};
 }
 
-unique_fd worker_launcher::connect(const launch_spec& x, uint32_t peer) {
-  if (x.incarnation == 0 && peer < x.process)
-    return std::move(reserved_[{x.process, peer}]);
+unique_fd worker_launcher::connect(const launch_spec& spec, uint32_t peer) {
+  if (spec.incarnation == 0 && peer < spec.process)
+    return std::move(reserved_[{spec.process, peer}]);
   auto pair = make_socket_pair(SOCK_STREAM, socket_purpose);
-  if (x.incarnation == 0) {
-    reserved_[{peer, x.process}] = std::move(pair.there);
-    return std::move(pair.here);
+  if (spec.incarnation == 0) {
+    reserved_[{peer, spec.process}] = std::move(pair.remote);
+    return std::move(pair.local);
   }
   auto i = workers_.find(peer);
-  auto sent = i != workers_.end()
-              && send_fd(i->second.streams.get(), pair.there.get(), x.process);
-  return sent ? std::move(pair.here) : unique_fd{};
+  auto sent
+    = i != workers_.end()
+      && send_fd(i->second.streams.get(), pair.remote.get(), spec.process);
+  return sent ? std::move(pair.local) : unique_fd{};
 }
 
 child_process
-worker_launcher::start(const launch_request& x,
+worker_launcher::start(const launch_request& request,
                        const std::filesystem::path& scenario_file) {
-  auto detector = make_failure_detector(x.failure_timeout);
+  auto detector = make_failure_detector(request.failure_timeout);
   if (settings_.forkserver)
     try {
-      return settings_.forkserver->start(scenario_file, x.threads, x.spec,
-                                         detector);
+      return settings_.forkserver->start(scenario_file, request.threads,
+                                         request.spec, detector);
     } catch (const fork_timeout_error&) {
       settings_.forkserver.reset();
       throw; // a second process must not share the sockets
     } catch (const error&) {
       settings_.forkserver.reset();
     }
-  return spawn_worker_process(scenario_file, x.threads, x.spec, detector);
+  return spawn_worker_process(scenario_file, request.threads, request.spec,
+                              detector);
 }
 
-void worker_launcher::launch(launch_request x,
+void worker_launcher::launch(launch_request request,
                              const std::filesystem::path& scenario_file) {
-  auto& spec = x.spec;
+  auto& spec = request.spec;
   workers_.erase(spec.process);
-  std::vector<unique_fd> sockets(spec.where.processes());
+  std::vector<unique_fd> sockets(spec.placement.processes());
   unix_socket_pair streams;
   if (!spec.network) {
     for (uint32_t peer = 0; peer < sockets.size(); ++peer)
@@ -67,18 +69,18 @@ void worker_launcher::launch(launch_request x,
   }
   auto head = settings_.attach ? make_socket_pair(SOCK_STREAM, socket_purpose)
                                : unix_socket_pair{};
-  sockets.push_back(std::move(head.there));
-  spec.streams = streams.there.get();
+  sockets.push_back(std::move(head.remote));
+  spec.streams = streams.remote.get();
   spec.sockets.clear();
   for (const auto& socket : sockets)
     spec.sockets.push_back(socket.get());
   workers_.emplace(spec.process,
-                   worker{start(x, scenario_file), spec.incarnation,
-                          std::move(streams.here),
+                   worker{start(request, scenario_file), spec.incarnation,
+                          std::move(streams.local),
                           scenario_file.parent_path() / exit_reason_file});
-  if (head.here)
+  if (head.local)
     settings_.attach(spec.process,
-                     std::make_unique<plain_stream>(head.here.release()));
+                     std::make_unique<plain_stream>(head.local.release()));
 }
 
 void worker_launcher::kill(uint32_t process) {

@@ -37,7 +37,8 @@ public:
   /// Starts a process, replacing its earlier incarnation. The first
   /// incarnations must be launched in ascending order.
   /// @throws error if a process or socket cannot be created
-  void launch(launch_request x, const std::filesystem::path& scenario_file);
+  void launch(launch_request request,
+              const std::filesystem::path& scenario_file);
 
   /// Kills a process if it is running.
   void kill(uint32_t process);
@@ -61,8 +62,8 @@ private:
 
   /// Returns the socket from a new process to a local peer; empty if the peer
   /// is down, which then gets one when it is restarted.
-  unique_fd connect(const launch_spec& x, uint32_t peer);
-  child_process start(const launch_request& x,
+  unique_fd connect(const launch_spec& spec, uint32_t peer);
+  child_process start(const launch_request& request,
                       const std::filesystem::path& scenario_file);
 
   settings settings_;

@@ -72,7 +72,7 @@ std::vector<T> take_report_batch(std::vector<T>& all) {
 /// Sends link statistics to the head until the run ends. The interval grows
 /// with the number of edges.
 run_over report_links(run_outcome_latch& over, data_plane& plane,
-                      const launch_spec& order, const caf::actor& hub) {
+                      const launch_spec& spec, const caf::actor& hub) {
   constexpr std::chrono::milliseconds interval{250};
   auto delay = interval;
   for (;;) {
@@ -82,21 +82,21 @@ run_over report_links(run_outcome_latch& over, data_plane& plane,
     auto edges = std::max(all.sent.size(), all.received.size());
     delay = interval * (1 + edges / report_edges_max);
     while (!all.sent.empty() || !all.received.empty())
-      caf::anon_send(
-        hub, link_report{order.process, take_report_batch(all.sent),
-                         take_report_batch(all.received), order.incarnation});
+      caf::anon_send(hub, link_report{spec.process, take_report_batch(all.sent),
+                                      take_report_batch(all.received),
+                                      spec.incarnation});
   }
 }
 
 /// Returns the processes that an edge of the plan joins to `own`.
-std::set<size_t> neighbors_of(const run_plan& plan, const placement& where,
+std::set<size_t> neighbors_of(const run_plan& plan, const placement& placement,
                               size_t own) {
   std::set<size_t> result;
   auto add_edge = [&](node_id from, node_id to) {
-    if (where.process_of(from) == own)
-      result.insert(where.process_of(to));
-    if (where.process_of(to) == own)
-      result.insert(where.process_of(from));
+    if (placement.process_of(from) == own)
+      result.insert(placement.process_of(to));
+    if (placement.process_of(to) == own)
+      result.insert(placement.process_of(from));
   };
   for (const auto& x : plan.nodes) {
     for (auto to : plan.topology.out[static_cast<size_t>(x.id)])
@@ -118,10 +118,10 @@ std::chrono::nanoseconds shortest_failure_timeout(const run_plan& plan) {
 /// @param peers null if all processes are local
 void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
                      std::shared_ptr<const peer_connections> peers,
-                     const launch_spec& order) {
+                     const launch_spec& spec) {
   constexpr std::chrono::milliseconds interval{2};
   auto deadline = std::chrono::steady_clock::now() + rejoin_connect_timeout;
-  for (size_t i = 0; order.incarnation > 0 && i < order.sockets.size(); ++i)
+  for (size_t i = 0; spec.incarnation > 0 && i < spec.sockets.size(); ++i)
     while (plane.is_opening(i) && std::chrono::steady_clock::now() < deadline)
       if (over.wait_for(interval))
         return;
@@ -132,12 +132,12 @@ void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
 }
 
 data_plane::settings
-worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
+worker_data_plane_settings(const run_plan& plan, const launch_spec& spec,
                            const std::shared_ptr<peer_connections>& peers,
                            const std::shared_ptr<run_outcome_latch>& over) {
-  auto head = order.where.processes();
+  auto head = spec.placement.processes();
   data_plane::settings result;
-  for (auto socket : order.sockets)
+  for (auto socket : spec.sockets)
     result.streams.push_back(
       socket < 0 ? nullptr : std::make_unique<plain_stream>(socket));
   if (peers) {
@@ -146,12 +146,12 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
     result.route = std::bind_front(&peer_connections::handle, peers);
   }
   result.head = head;
-  if (order.policy.is_enforced)
+  if (spec.policy.is_enforced)
     result.outgoing = withhold_text;
-  result.limits = limits_of(plan, order.where, order.process);
+  result.limits = limits_of(plan, spec.placement, spec.process);
   result.authorize
-    = [where = order.where](size_t process, node_id from, node_id to,
-                            const caf::message& content) {
+    = [where = spec.placement](size_t process, node_id from, node_id to,
+                               const caf::message& content) {
         return authorization_error_at_worker(where, process, from, to, content);
       };
   result.broken = [over, head](size_t process, const std::string& text) {
@@ -166,7 +166,7 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
   };
-  result.note = [i = order.process](event_severity, const std::string& text) {
+  result.note = [i = spec.process](event_severity, const std::string& text) {
     print_diagnostic("process {}: warning: {}\n", i, text);
   };
   return result;
@@ -175,13 +175,14 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& order,
 /// Describes how the local nodes reach other nodes and the head's actors.
 /// Spawns a client of the simulated network, unless that is ideal.
 remote_actors peers_of(caf::actor_system& system, const run_plan& plan,
-                       const launch_spec& order,
+                       const launch_spec& spec,
                        const std::shared_ptr<data_plane>& plane) {
   remote_actors result;
-  result.node_proxy = [plane, where = order.where](node_id from, node_id to) {
-    return plane->make_proxy(from, to, where.process_of(to));
-  };
-  auto head = order.where.processes();
+  result.node_proxy
+    = [plane, where = spec.placement](node_id from, node_id to) {
+        return plane->make_proxy(from, to, where.process_of(to));
+      };
+  auto head = spec.placement.processes();
   result.head.coordinator = plane->make_proxy(to_host, to_coordinator, head);
   result.head.evaluator = plane->make_proxy(to_host, to_evaluator, head);
   if (plan.membership != nullptr)
@@ -189,7 +190,7 @@ remote_actors peers_of(caf::actor_system& system, const run_plan& plan,
   if (!plan.training.network->is_ideal())
     result.head.network = spawn_network_client(
       system,
-      {order.incarnation, plane->make_proxy(to_network, to_network, head),
+      {spec.incarnation, plane->make_proxy(to_network, to_network, head),
        result.head.coordinator});
   return result;
 }
@@ -282,20 +283,20 @@ void inherit_states(const std::vector<node_handle>& nodes,
 } // namespace
 
 run_end run_worker_process(const run_plan& plan, const run_settings& settings,
-                           const launch_spec& order, event_sink* events) {
-  auto process = order.process;
-  auto head = order.where.processes();
+                           const launch_spec& spec, event_sink* events) {
+  auto process = spec.process;
+  auto head = spec.placement.processes();
   // Actors, network and clocks need threads in addition to the compute threads.
   ensure_threads(settings.threads, settings.threads + 4);
   shutdown_watchdog leaving;
   plan.model->reserve(settings.threads);
   snapshot_endpoint snapshots{process};
-  local_actors local{order.where.nodes_of(process), nullptr,
+  local_actors local{spec.placement.nodes_of(process), nullptr,
                      std::bind_front(&snapshot_endpoint::submit, &snapshots),
-                     order.incarnation > 0};
+                     spec.incarnation > 0};
   caf::actor_system_config config;
   configure_process(config, settings.threads, plan);
-  auto store = std::make_unique<file_state_store>(order.states);
+  auto store = std::make_unique<file_state_store>(spec.states);
   const auto& states = *store;
   real_process here{plan,   config,  settings.threads, std::move(local),
                     events, nullptr, std::move(store)};
@@ -303,15 +304,15 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
   return leaving.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
     std::shared_ptr<peer_connections> peers;
-    if (order.network)
+    if (spec.network)
       peers = std::make_shared<peer_connections>(
-        order, neighbors_of(plan, order.where, process),
+        spec, neighbors_of(plan, spec.placement, process),
         shortest_failure_timeout(plan));
     auto plane = std::make_shared<data_plane>(
-      system, worker_data_plane_settings(plan, order, peers, over));
-    auto actors = here.spawn(peers_of(system, plan, order, plane));
+      system, worker_data_plane_settings(plan, spec, peers, over));
+    auto actors = here.spawn(peers_of(system, plan, spec, plane));
     const auto& nodes = actors.local_nodes();
-    if (order.incarnation > 0)
+    if (spec.incarnation > 0)
       inherit_states(nodes, states);
     std::map<node_id, caf::actor> receivers;
     for (const auto& [id, handle] : nodes)
@@ -334,19 +335,19 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
     receivers[to_host] = actors.adopt(
       caf::actor_cast<caf::actor>(system.spawn(host, std::move(own))));
     plane->start(receivers);
-    if (order.streams >= 0)
-      plane->take_streams_from(order.streams);
+    if (spec.streams >= 0)
+      plane->take_streams_from(spec.streams);
     if (peers)
       peers->start(*plane);
     // Peers must have their routes before they learn of this process's nodes.
-    wait_for_routes(*over, *plane, std::move(peers), order);
+    wait_for_routes(*over, *plane, std::move(peers), spec);
     caf::anon_send(to_hub_here, hello);
     // Always returns: the link to the head and the heartbeat detect a lost
     // head.
-    auto end = report_links(*over, *plane, order, to_hub_here);
+    auto end = report_links(*over, *plane, spec, to_hub_here);
     // The head gives no reason when it ends the run. A local process that loses
     // the head is never restarted.
-    if (!end.text.empty() && plan.membership != nullptr && order.network)
+    if (!end.text.empty() && plan.membership != nullptr && spec.network)
       withdraw_nodes(nodes, states);
     return run_end{static_cast<exit_code>(end.code), end.text};
   });

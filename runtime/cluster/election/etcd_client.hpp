@@ -21,7 +21,8 @@ namespace caps {
 /// effect.
 class etcd_error : public error {
 public:
-  explicit etcd_error(const std::string& what) : error(what, exit_code::lost) {}
+  explicit etcd_error(const std::string& message)
+    : error(message, exit_code::lost) {}
 };
 
 /// Calls the etcd v3 API through its JSON gateway, with one connection per

@@ -42,14 +42,14 @@ fs::path identity_or_default(const fs::path& identity) {
 
 /// Serves runs in a scheduler job. The job's first host is reserved for the
 /// user to start the head on.
-void serve_job(const job& where, const join_options& options,
+void serve_job(const job& job, const join_options& options,
                const host_service_settings& settings) {
-  if (!where.is_head()) {
-    join_job(where, options, settings);
+  if (!job.is_head()) {
+    join_job(job, options, settings);
     return;
   }
   print_diagnostic("host {} is the head of this job: start a run here\n",
-                   where.own);
+                   job.own);
   // Stay alive: Kubernetes restarts a pod that exits.
   while (options.kubernetes && !*settings.interrupted)
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
@@ -168,7 +168,7 @@ exit_code join_cluster(const join_options& options) {
   settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
   auto has_head = !options.head.empty() || !options.rendezvous.empty();
-  if (auto where = job_of(options, has_head)) {
+  if (auto scheduler_job = job_of(options, has_head)) {
     if (!options.token_file.empty() || !options.identity.empty())
       throw input_error("--token-file and --identity cannot be used in a "
                         "scheduler job, where hosts "
@@ -176,7 +176,7 @@ exit_code join_cluster(const join_options& options) {
     if (!options.permissions.empty())
       settings.policy
         = make_host_policy(options.permissions, {options.cluster_folder});
-    serve_job(*where, options, settings);
+    serve_job(*scheduler_job, options, settings);
   } else {
     serve_head(options, settings);
   }

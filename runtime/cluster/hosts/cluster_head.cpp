@@ -64,11 +64,12 @@ public:
   }
 
   void start() {
-    for (const auto& x : hosts_.hosts) {
+    for (const auto& host : hosts_.hosts) {
       // Other users could read the token in a command line.
       subprocess_options options;
-      options.input = create_host_token(hosts_.identity, x.name).text() + "\n";
-      commands_.emplace_back(ssh_command(hosts_, x), options);
+      options.input
+        = create_host_token(hosts_.identity, host.name).text() + "\n";
+      commands_.emplace_back(ssh_command(hosts_, host), options);
     }
   }
 
@@ -98,17 +99,18 @@ public:
                    const hosts_file& hosts,
                    const std::filesystem::path& scenario_file,
                    memory_meter& memory, std::function<nlohmann::json()> status)
-    : plan_(plan), hosts_(hosts), own_(load_head_identity(hosts.identity)),
+    : plan_(plan), hosts_(hosts), identity_(load_head_identity(hosts.identity)),
       head_socket_(listen_on(hosts.listen)),
       head_port_(port_of(head_socket_.get())),
       worker_socket_(hosts.head ? listen_on({hosts.listen.host, 0}) : -1),
       group_(plan, settings,
              {process_names(all_), scenario_file,
               network_spec{run_, hosts.identity.string(), worker_socket_.get(),
-                           own_.subject.name, "", head_port_},
+                           identity_.subject.name, "", head_port_},
               nullptr, &memory}),
       rendezvous_(hosts, run_, group_, std::move(status)),
-      listener_({head_socket_.release(), std::make_shared<tls_context>(own_),
+      listener_({head_socket_.release(),
+                 std::make_shared<tls_context>(identity_),
                  std::bind_front(&rendezvous::decide, &rendezvous_),
                  std::bind_front(&process_group::warn, &group_)}) {
     if (auto& own = hosts.head)
@@ -193,7 +195,7 @@ private:
   /// By process index.
   std::vector<host_entry> all_ = hosts_.all();
   std::string run_ = random_secret(8);
-  identity own_;
+  identity identity_;
   ssh_agents ssh_{hosts_};
   unique_fd head_socket_;
   uint16_t head_port_;

@@ -64,13 +64,13 @@ struct session_outcome {
 /// This host's files and log in one session with a head.
 class host_session final : public agent_delegate {
 public:
-  host_session(const host_service_settings& settings, const identity& own,
+  host_session(const host_service_settings& settings, const identity& identity,
                int listener)
-    : settings_(settings), own_(own), listener_(listener) {}
+    : settings_(settings), own_(identity), listener_(listener) {}
 
-  fs::path prepare(launch_request& x) override {
+  fs::path prepare(launch_request& request) override {
     outcome_.had_run = outcome_.lost_run = true;
-    auto& spec = x.spec;
+    auto& spec = request.spec;
     auto& network = spec.network.value();
     network.identity = fs::absolute(settings_.identity);
     network.listener = listener_;
@@ -80,10 +80,10 @@ public:
                                     checked_run_id(network.run));
     spec.part = shard_ = shard_path(spec.run, spec.process);
     auto file = folder_.emplace().path() / "scenario.toml";
-    if (!(std::ofstream{file} << x.scenario << std::flush))
+    if (!(std::ofstream{file} << request.scenario << std::flush))
       throw error(
         fmt::format("{}: cannot write file; is the disk full?", file.string()));
-    log(fmt::format("running '{}' as process {}", x.name, spec.process));
+    log(fmt::format("running '{}' as process {}", request.name, spec.process));
     return file;
   }
 
@@ -105,10 +105,10 @@ public:
     return close_shard() ? shard_ : "";
   }
 
-  void on_release(const release_request& x) override {
-    outcome_.left = x.leave;
+  void on_release(const release_request& request) override {
+    outcome_.left = request.leave;
     auto shard = std::exchange(shard_, {});
-    if (!x.leave && !shard.empty())
+    if (!request.leave && !shard.empty())
       remove_shard(shard);
     else if (exists(shard))
       log(fmt::format("recording shard sent to the head; {} is needed only to "

@@ -15,8 +15,9 @@ namespace caps {
 
 namespace {
 
-[[noreturn]] void fail_at(const toml::node& x, const std::string& what) {
-  throw input_error(fmt::format("{}: {}", location_of(x.source()), what));
+[[noreturn]] void fail_at(const toml::node& x, const std::string& description) {
+  throw input_error(
+    fmt::format("{}: {}", location_of(x.source()), description));
 }
 
 std::string text_of(const toml::node& x, const char* key) {
@@ -53,21 +54,21 @@ public:
   explicit known_keys(const toml::table& x) : table_(x) {}
 
   const toml::node* take(const char* key) {
-    known_.insert(key);
+    known_keys_.insert(key);
     return table_.get(key);
   }
 
   void finish() const {
     for (const auto& [key, value] : table_)
-      if (!known_.contains(std::string{key.str()}))
-        fail_at(value,
-                fmt::format("unknown key '{}'; valid keys: {}",
-                            std::string{key.str()}, fmt::join(known_, ", ")));
+      if (!known_keys_.contains(std::string{key.str()}))
+        fail_at(value, fmt::format("unknown key '{}'; valid keys: {}",
+                                   std::string{key.str()},
+                                   fmt::join(known_keys_, ", ")));
   }
 
 private:
   const toml::table& table_;
-  std::set<std::string> known_;
+  std::set<std::string> known_keys_;
 };
 
 host_entry read_host(const toml::table& x) {
@@ -338,17 +339,17 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
     result.push_back(*x);
   }
   move_servers_off_late_hosts(hosts, servers, result);
-  placement where{std::move(result), hosts.size()};
+  placement placement{std::move(result), hosts.size()};
   for (size_t i = 0; i < hosts.size(); ++i)
-    if (where.nodes_of(i).empty() && hosts[i].is_unlisted)
+    if (placement.nodes_of(i).empty() && hosts[i].is_unlisted)
       throw input_error(
         fmt::format("max_hosts: {} nodes are too few for {} hosts, counting "
                     "the head if it runs nodes; lower max_hosts or add nodes",
                     nodes, hosts.size()));
-    else if (where.nodes_of(i).empty())
+    else if (placement.nodes_of(i).empty())
       throw input_error(fmt::format("{}: no node is left for {}",
                                     hosts[i].place, description_of(hosts[i])));
-  return where;
+  return placement;
 }
 
 } // namespace caps

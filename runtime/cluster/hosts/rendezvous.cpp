@@ -50,47 +50,48 @@ rendezvous::rendezvous(const hosts_file& hosts, std::string run,
     table_->slots.push_back({x.name, x.is_unlisted});
 }
 
-void rendezvous::mark_started(const placement& where,
+void rendezvous::mark_started(const placement& placement,
                               const std::set<node_id>& servers) {
   std::lock_guard lock{table_->mutex};
   table_->started = true;
-  for (size_t i = 0; i < where.processes(); ++i)
-    table_->slots[i].nodes = where.nodes_of(i);
+  for (size_t i = 0; i < placement.processes(); ++i)
+    table_->slots[i].nodes = placement.nodes_of(i);
   for (auto id : servers)
-    table_->slots[where.process_of(id)].has_server = true;
+    table_->slots[placement.process_of(id)].has_server = true;
 }
 
-connection_decision rendezvous::decide(const connection_request& x) {
-  if (x.request.contains("enrol"))
-    return enroll_host(x);
-  if (!x.subject)
+connection_decision rendezvous::decide(const connection_request& request) {
+  if (request.request.contains("enrol"))
+    return enroll_host(request);
+  if (!request.subject)
     return refused(
       "no client certificate presented; create a token with `caps_runtime "
       "cluster add` on the head, then enroll with `join --token-file`");
-  if (x.request.contains("run"))
-    return processes_.decide(x);
-  if (x.request.contains("host"))
-    return admit_agent(x);
-  if (x.request.contains("renew"))
-    return renew_host(x);
-  if (x.request.contains("leave"))
-    return release_host(x.subject->name);
-  if (x.request.contains("status"))
+  if (request.request.contains("run"))
+    return processes_.decide(request);
+  if (request.request.contains("host"))
+    return admit_agent(request);
+  if (request.request.contains("renew"))
+    return renew_host(request);
+  if (request.request.contains("leave"))
+    return release_host(request.subject->name);
+  if (request.request.contains("status"))
     return report_status();
   return refused("unknown request");
 }
 
-connection_decision rendezvous::admit_agent(const connection_request& x) {
-  const auto& name = x.subject->name;
-  auto version = x.request.value("version", std::string{});
+connection_decision rendezvous::admit_agent(const connection_request& request) {
+  const auto& name = request.subject->name;
+  auto version = request.request.value("version", std::string{});
   if (version != version_text())
     return refused(
       fmt::format("version mismatch: host {} runs {}, the head runs {}", name,
                   version, version_text()));
-  if (auto term = hosts_.term.number; x.request.value("term", term) != term)
+  if (auto term = hosts_.term.number;
+      request.request.value("term", term) != term)
     return refused_temporarily(fmt::format("this head is in term {}", term));
-  host_spec host{x.request.value("threads", size_t{1}),
-                 x.request.value("gpus", size_t{0})};
+  host_spec host{request.request.value("threads", size_t{1}),
+                 request.request.value("gpus", size_t{0})};
   std::lock_guard lock{table_->mutex};
   auto place = table_->find_or_vacant(name);
   if (place == nullptr)
@@ -106,12 +107,13 @@ connection_decision rendezvous::admit_agent(const connection_request& x) {
   if (table_->started && !group_.is_elastic())
     return refused_temporarily("a run is in progress without this host");
   return {{{"welcome", true}},
-          std::bind_front(&rendezvous::connect_agent, this, x, host)};
+          std::bind_front(&rendezvous::connect_agent, this, request, host)};
 }
 
-void rendezvous::connect_agent(const connection_request& x, host_spec host,
+void rendezvous::connect_agent(const connection_request& request,
+                               host_spec host,
                                std::unique_ptr<byte_stream> stream) {
-  const auto& name = x.subject->name;
+  const auto& name = request.subject->name;
   std::lock_guard lock{table_->mutex};
   auto place = table_->find_or_vacant(name);
   if (place == nullptr || place->is_connected)
@@ -122,13 +124,13 @@ void rendezvous::connect_agent(const connection_request& x, host_spec host,
   processes_.assign(process, name);
   if (auto threads = hosts_.all()[process].threads; threads > 0)
     host.threads = threads;
-  group_.add_remote_host(
-    process, host,
-    {name, std::move(stream), x.certificate, revocation_list{hosts_.identity}},
-    [table = table_, place] {
-      std::lock_guard guard{table->mutex};
-      place->is_connected = false;
-    });
+  group_.add_remote_host(process, host,
+                         {name, std::move(stream), request.certificate,
+                          revocation_list{hosts_.identity}},
+                         [table = table_, place] {
+                           std::lock_guard guard{table->mutex};
+                           place->is_connected = false;
+                         });
   place->is_connected = true;
 }
 
@@ -163,23 +165,25 @@ connection_decision rendezvous::report_status() const {
   return {result, {}};
 }
 
-connection_decision rendezvous::renew_host(const connection_request& x) const {
+connection_decision
+rendezvous::renew_host(const connection_request& request) const {
   // A head cannot be revoked, so a stolen copy of its key must expire.
-  if (x.subject->role == cluster_role::head)
+  if (request.subject->role == cluster_role::head)
     return refused("on the head, run `cluster renew` without an address");
   try {
     return {{{"certificate",
-              renew_certificate(hosts_.identity, x.certificate.get())}},
+              renew_certificate(hosts_.identity, request.certificate.get())}},
             {}};
   } catch (const error& e) {
     return refused(e.what());
   }
 }
 
-connection_decision rendezvous::enroll_host(const connection_request& x) const {
+connection_decision
+rendezvous::enroll_host(const connection_request& request) const {
   try {
-    const auto& secret = x.request["enrol"];
-    auto key = x.request.value("key", std::string{});
+    const auto& secret = request.request["enrol"];
+    auto key = request.request.value("key", std::string{});
     if (!secret.is_string())
       return refused("invalid token: expected a string");
     return {

@@ -30,11 +30,12 @@ public:
   rendezvous(const hosts_file& hosts, std::string run, process_group& group,
              std::function<nlohmann::json()> status);
 
-  connection_decision decide(const connection_request& x);
+  connection_decision decide(const connection_request& request);
 
   /// Records that the processes are being launched.
   /// @param servers the IDs of the parameter servers
-  void mark_started(const placement& where, const std::set<node_id>& servers);
+  void mark_started(const placement& placement,
+                    const std::set<node_id>& servers);
 
 private:
   /// The place of one process.
@@ -60,10 +61,10 @@ private:
     slot* find_or_vacant(const std::string& host);
   };
 
-  connection_decision enroll_host(const connection_request& x) const;
-  connection_decision renew_host(const connection_request& x) const;
-  connection_decision admit_agent(const connection_request& x);
-  void connect_agent(const connection_request& x, host_spec host,
+  connection_decision enroll_host(const connection_request& request) const;
+  connection_decision renew_host(const connection_request& request) const;
+  connection_decision admit_agent(const connection_request& request);
+  void connect_agent(const connection_request& request, host_spec host,
                      std::unique_ptr<byte_stream> stream);
   connection_decision release_host(const std::string& host);
   connection_decision report_status() const;

@@ -122,9 +122,9 @@ std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
       if (word.starts_with(slots))
         x.slots
           = number_in(std::string_view{word}.substr(slots.size())).value_or(0);
-    auto known = std::ranges::find(result, x.name, &mpi_host::name);
-    if (known != result.end())
-      known->slots += x.slots;
+    auto found = std::ranges::find(result, x.name, &mpi_host::name);
+    if (found != result.end())
+      found->slots += x.slots;
     else
       result.push_back(std::move(x));
   }

@@ -43,14 +43,16 @@ std::optional<job> job_of(const scheduler_options& options,
   return result;
 }
 
-void join_job(const job& where, const scheduler_options& options,
-              host_service_settings how) {
+void join_job(const job& job, const scheduler_options& options,
+              host_service_settings service_settings) {
   scratch_directory scratch;
-  how.head = where.head;
-  how.identity = scratch.path() / "identity";
-  create_host_identity(options.cluster_folder, where.own, how.identity);
-  how.threads = where.threads > 0 ? where.threads : options.thread_count();
-  serve_runs(how);
+  service_settings.head = job.head;
+  service_settings.identity = scratch.path() / "identity";
+  create_host_identity(options.cluster_folder, job.own,
+                       service_settings.identity);
+  service_settings.threads
+    = job.threads > 0 ? job.threads : options.thread_count();
+  serve_runs(service_settings);
 }
 
 } // namespace caps

@@ -32,8 +32,8 @@ std::optional<job> job_of(const scheduler_options& options,
                           bool has_explicit_hosts);
 
 /// Serves runs as a worker host of a job. Fills in the head's address, the
-/// thread count and a temporary identity in `how`.
-void join_job(const job& where, const scheduler_options& options,
-              host_service_settings how);
+/// thread count and a temporary identity in `service_settings`.
+void join_job(const job& job, const scheduler_options& options,
+              host_service_settings service_settings);
 
 } // namespace caps

@@ -78,8 +78,8 @@ void sign(X509* x, EVP_PKEY* key) {
     throw_openssl("cannot sign a certificate");
 }
 
-std::string field_of(X509* x, int field) {
-  auto name = X509_get_subject_name(x);
+std::string field_of(X509* certificate, int field) {
+  auto name = X509_get_subject_name(certificate);
   auto i = X509_NAME_get_index_by_NID(name, field, -1);
   if (i < 0)
     return {};
@@ -166,10 +166,10 @@ openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
   return result;
 }
 
-certificate_subject subject_of(X509* x) {
+certificate_subject subject_of(X509* certificate) {
   certificate_subject result;
-  result.name = field_of(x, NID_commonName);
-  auto role = field_of(x, NID_organizationalUnitName);
+  result.name = field_of(certificate, NID_commonName);
+  auto role = field_of(certificate, NID_organizationalUnitName);
   if (result.name.empty()
       || (role != to_string(cluster_role::head)
           && role != to_string(cluster_role::host)))
@@ -179,10 +179,10 @@ certificate_subject subject_of(X509* x) {
   return result;
 }
 
-std::string fingerprint_of(X509* x) {
+std::string fingerprint_of(X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> bytes{};
   unsigned length = 0;
-  if (X509_digest(x, EVP_sha256(), bytes.data(), &length) != 1)
+  if (X509_digest(certificate, EVP_sha256(), bytes.data(), &length) != 1)
     throw_openssl("cannot compute the certificate fingerprint");
   return hexadecimal(std::span{bytes}.first(length));
 }
@@ -214,30 +214,31 @@ std::string public_to_pem(EVP_PKEY* key) {
 }
 
 openssl_ptr<X509> certificate_from(std::string_view pem,
-                                   const std::string& what) {
+                                   const std::string& description) {
   openssl_ptr<X509> result{
     PEM_read_bio_X509(reader_of(pem).get(), nullptr, nullptr, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": not a PEM certificate");
+    throw_openssl(description + ": not a PEM certificate");
   return result;
 }
 
-openssl_ptr<EVP_PKEY> key_from(std::string_view pem, const std::string& what) {
+openssl_ptr<EVP_PKEY> key_from(std::string_view pem,
+                               const std::string& description) {
   // Keeps OpenSSL from prompting for the passphrase of an encrypted key.
   auto no_passphrase = [](char*, int, int, void*) { return -1; };
   openssl_ptr<EVP_PKEY> result{PEM_read_bio_PrivateKey(
     reader_of(pem).get(), nullptr, no_passphrase, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": not a PEM private key");
+    throw_openssl(description + ": not a PEM private key");
   return result;
 }
 
 openssl_ptr<EVP_PKEY> public_key_from(std::string_view pem,
-                                      const std::string& what) {
+                                      const std::string& description) {
   openssl_ptr<EVP_PKEY> result{
     PEM_read_bio_PUBKEY(reader_of(pem).get(), nullptr, nullptr, nullptr)};
   if (result == nullptr)
-    throw_openssl(what + ": not a PEM public key");
+    throw_openssl(description + ": not a PEM public key");
   return result;
 }
 

@@ -42,10 +42,10 @@ openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
                                     std::chrono::hours lifetime);
 
 /// @throws error if the certificate has no host name or cluster role
-certificate_subject subject_of(X509* x);
+certificate_subject subject_of(X509* certificate);
 
 /// SHA-256 of a certificate, in hexadecimal.
-std::string fingerprint_of(X509* x);
+std::string fingerprint_of(X509* certificate);
 
 /// Returns the Unix time at which `issue_certificate` created a certificate.
 std::time_t issue_time_of(X509* x);
@@ -59,12 +59,13 @@ std::string to_pem(X509* x);
 std::string to_pem(EVP_PKEY* private_key);
 std::string public_to_pem(EVP_PKEY* key);
 
-/// The parsers throw `error`, prefixed with `what`, on invalid PEM.
+/// The parsers throw `error`, prefixed with `description`, on invalid PEM.
 openssl_ptr<X509> certificate_from(std::string_view pem,
-                                   const std::string& what);
-openssl_ptr<EVP_PKEY> key_from(std::string_view pem, const std::string& what);
+                                   const std::string& description);
+openssl_ptr<EVP_PKEY> key_from(std::string_view pem,
+                               const std::string& description);
 openssl_ptr<EVP_PKEY> public_key_from(std::string_view pem,
-                                      const std::string& what);
+                                      const std::string& description);
 
 // -- secrets ------------------------------------------------------------------
 

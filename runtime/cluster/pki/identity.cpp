@@ -73,29 +73,29 @@ void make_identity_folder(const fs::path& folder) {
 
 /// Rejects a key file that is missing or accessible to other users.
 void check_secret(const fs::path& file) {
-  struct stat facts{};
-  if (::stat(file.c_str(), &facts) != 0)
+  struct stat status{};
+  if (::stat(file.c_str(), &status) != 0)
     throw input_error(
       fmt::format("{}: {}; check --identity, create a head identity with "
                   "`caps_runtime cluster init`, or enroll this host with `join "
                   "--token-file`",
                   file.string(), std::strerror(errno)));
-  if ((facts.st_mode & 077) != 0)
+  if ((status.st_mode & 077) != 0)
     throw input_error(
       fmt::format("{}: private key is accessible to other users (mode {:04o}); "
                   "run chmod 600 and consider it possibly compromised",
-                  file.string(), facts.st_mode & 07777));
+                  file.string(), status.st_mode & 07777));
 }
 
 /// @throws input_error unless the certificate is currently valid and matches
 ///   the key
-void check_certificate(const identity& x, const std::string& where) {
+void check_certificate(const identity& x, const std::string& location) {
   auto store = X509_STORE_new();
   X509_STORE_add_cert(store, x.authority.get());
   auto context = X509_STORE_CTX_new();
   X509_STORE_CTX_init(context, store, x.certificate.get(), nullptr);
   auto ok = X509_verify_cert(context) == 1;
-  std::string why
+  std::string reason
     = X509_verify_cert_error_string(X509_STORE_CTX_get_error(context));
   X509_STORE_CTX_free(context);
   X509_STORE_free(store);
@@ -103,9 +103,9 @@ void check_certificate(const identity& x, const std::string& where) {
     throw input_error(
       fmt::format("{}: {} (valid from {}; check this machine's clock, or see "
                   "`caps_runtime cluster --help` for renewal)",
-                  where, why, validity_of(x.certificate.get())));
+                  location, reason, validity_of(x.certificate.get())));
   if (X509_check_private_key(x.certificate.get(), x.key.get()) != 1)
-    throw input_error(where + ": certificate does not match host.key");
+    throw input_error(location + ": certificate does not match host.key");
 }
 
 fs::path token_file(const fs::path& folder, const std::string& secret) {
@@ -166,12 +166,12 @@ bool is_hexadecimal(std::string_view x) {
 } // namespace
 
 void check_host_name(const std::string& name) {
-  auto known = [](char c) {
+  auto is_allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
            || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
   };
   if (name.empty() || name.size() > host_name_max || name.front() == '.'
-      || !std::ranges::all_of(name, known))
+      || !std::ranges::all_of(name, is_allowed))
     throw input_error(fmt::format("invalid host name '{}': expected at most {} "
                                   "letters, digits, '.', '-' or '_'",
                                   name, host_name_max));
@@ -202,12 +202,12 @@ identity load_identity(const fs::path& folder) {
   result.revocations = revocation_list{folder};
   auto key_file = folder / "host.key";
   result.key = key_from(read_text(key_file), key_file.string());
-  auto where = (folder / "host.pem").string();
-  check_certificate(result, where);
+  auto location = (folder / "host.pem").string();
+  check_certificate(result, location);
   try {
     result.subject = subject_of(result.certificate.get());
   } catch (const error& e) {
-    throw input_error(where + ": " + e.what());
+    throw input_error(location + ": " + e.what());
   }
   return result;
 }

@@ -15,8 +15,8 @@ std::string take_openssl_error() {
   return reason == nullptr ? "OpenSSL error " + std::to_string(code) : reason;
 }
 
-void throw_openssl(const std::string& what) {
-  throw error(what + ": " + take_openssl_error());
+void throw_openssl(const std::string& description) {
+  throw error(description + ": " + take_openssl_error());
 }
 
 } // namespace caps

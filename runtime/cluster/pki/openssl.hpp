@@ -24,7 +24,7 @@ using openssl_ptr = std::unique_ptr<T, openssl_free>;
 /// queue.
 std::string take_openssl_error();
 
-/// Throws `error` with `what`, followed by the OpenSSL error.
-[[noreturn]] void throw_openssl(const std::string& what);
+/// Throws `error` with `description`, followed by the OpenSSL error.
+[[noreturn]] void throw_openssl(const std::string& description);
 
 } // namespace caps

@@ -61,13 +61,13 @@ void revocation_list::check(X509* certificate) const {
 bool revocation_list::revoke(const std::string& host,
                              EVP_PKEY* kept_key) const {
   auto all = parse_revocations(text(), file_);
-  auto known = all.contains(host);
+  auto is_known = all.contains(host);
   auto& entry = all[host];
   // The clock may have been set back.
   entry.issued_until = std::max(entry.issued_until, std::time(nullptr));
   entry.except_key = key_fingerprint(kept_key);
   store(nlohmann::json(all).dump(2) + "\n");
-  return known;
+  return is_known;
 }
 
 std::string revocation_list::text() const {

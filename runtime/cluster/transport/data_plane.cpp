@@ -28,10 +28,10 @@ slot_shape pool_shape(const std::vector<wire_limits>& links) {
   constexpr size_t mapped_bytes_max = size_t{256} << 30;
   slot_shape largest;
   size_t total = 0;
-  for (const auto& x : links) {
-    total += x.slots.count;
-    if (x.slots.count > largest.count)
-      largest = x.slots;
+  for (const auto& link : links) {
+    total += link.slots.count;
+    if (link.slots.count > largest.count)
+      largest = link.slots;
   }
   total = std::min(total, mapped_bytes_max / largest.stride());
   return {largest.bytes, std::max(largest.count, static_cast<uint32_t>(total))};
@@ -344,25 +344,25 @@ void data_plane::note_route(size_t source, const route_report& report) {
                                first, second));
 }
 
-void data_plane::introduce(peer_started x) {
-  auto& peer = peers_[x.process];
-  if (x.incarnation < peer.incarnation_min)
+void data_plane::introduce(peer_started message) {
+  auto& peer = peers_[message.process];
+  if (message.incarnation < peer.incarnation_min)
     return;
-  x.address = peer.address;
+  message.address = peer.address;
   if (!peer.host.empty())
-    x.host = peer.host;
+    message.host = peer.host;
   for (const auto& other : peers_)
     if (other.started)
-      route_sender(x.process)(caf::make_message(*other.started));
-  peer.started = x;
-  broadcast(caf::make_message(x));
+      route_sender(message.process)(caf::make_message(*other.started));
+  peer.started = message;
+  broadcast(caf::make_message(message));
 }
 
-void data_plane::announce(const peer_evicted& x) {
-  boost::asio::post(io_, [this, x] {
-    peers_[x.process].started.reset();
-    peers_[x.process].incarnation_min = uint64_t{x.incarnation} + 1;
-    broadcast(caf::make_message(x));
+void data_plane::announce(const peer_evicted& message) {
+  boost::asio::post(io_, [this, message] {
+    peers_[message.process].started.reset();
+    peers_[message.process].incarnation_min = uint64_t{message.incarnation} + 1;
+    broadcast(caf::make_message(message));
   });
 }
 

@@ -81,7 +81,7 @@ public:
 
   /// Stops relaying for a lost process, and tells the workers on other hosts to
   /// close their routes to it. Thread-safe.
-  void announce(const peer_evicted& x);
+  void announce(const peer_evicted& message);
 
   /// Replaces the route to a process with a new link. Thread-safe after
   /// `start`, and immediate on the I/O thread.
@@ -141,7 +141,7 @@ private:
 
   void forward(size_t source, relayed_bytes message);
   void note_route(size_t source, const route_report& report);
-  void introduce(peer_started x);
+  void introduce(peer_started message);
   void broadcast(const caf::message& content);
 
   caf::actor_system& system_;

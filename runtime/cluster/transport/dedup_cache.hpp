@@ -33,12 +33,13 @@ class dedup_cache {
 public:
   /// Returns how to send a payload. Call once per payload, in transmission
   /// order.
-  payload_reuse next(dedup_key place, const payload_segment& x) {
+  payload_reuse next(dedup_key place, const payload_segment& segment) {
     auto& last = last_[place];
-    auto is_same = last.storage.lock() == x.storage && last.bytes == x.bytes;
+    auto is_same
+      = last.storage.lock() == segment.storage && last.bytes == segment.bytes;
     if (is_same && last.is_cached)
       return payload_reuse::kept;
-    last = {x.storage, x.bytes, is_same || last.is_cached};
+    last = {segment.storage, segment.bytes, is_same || last.is_cached};
     return last.is_cached ? payload_reuse::keep : payload_reuse::none;
   }
 

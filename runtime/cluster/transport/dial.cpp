@@ -19,9 +19,9 @@ constexpr int dial_attempts_max = 3;
 constexpr size_t session_id_bytes = 16;
 
 /// Completes a handshake and returns the reply; throws if it is a refusal.
-nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
+nlohmann::json await_reply(client_handshake& handshake, const endpoint& address,
                            clock::time_point deadline) {
-  auto prefix = where.text() + ": ";
+  auto prefix = address.text() + ": ";
   std::optional<nlohmann::json> reply;
   try {
     while (!(reply = handshake.advance()))
@@ -43,7 +43,7 @@ nlohmann::json await_reply(client_handshake& handshake, const endpoint& where,
   throw error(text);
 }
 
-dialed_connection dial_once(const endpoint& where, const tls_context& tls,
+dialed_connection dial_once(const endpoint& address, const tls_context& tls,
                             const certificate_subject& expected,
                             const nlohmann::json& request,
                             clock::time_point deadline, session_expiry expiry) {
@@ -53,9 +53,9 @@ dialed_connection dial_once(const endpoint& where, const tls_context& tls,
     result.subject = authenticate_listener(x, tls, expected);
     fingerprint = fingerprint_of(peer_certificate(x).get());
   };
-  client_handshake handshake{connect_to(where, deadline, &result.address), tls,
-                             authenticate, request};
-  result.reply = await_reply(handshake, where, deadline);
+  client_handshake handshake{connect_to(address, deadline, &result.address),
+                             tls, authenticate, request};
+  result.reply = await_reply(handshake, address, deadline);
   if (result.reply.erase("session") > 0) {
     auto check_same_certificate = [fingerprint](SSL* x) {
       if (fingerprint_of(peer_certificate(x).get()) != fingerprint)
@@ -90,7 +90,7 @@ certificate_subject authenticate_listener(SSL* connection,
   return found;
 }
 
-dialed_connection dial(const endpoint& where, const tls_context& tls,
+dialed_connection dial(const endpoint& address, const tls_context& tls,
                        const certificate_subject& expected,
                        nlohmann::json request, clock::time_point deadline,
                        session_expiry expiry) {
@@ -99,7 +99,7 @@ dialed_connection dial(const endpoint& where, const tls_context& tls,
   request["expires"] = expiry == session_expiry::timeout;
   for (int attempt = 1;; ++attempt) {
     try {
-      return dial_once(where, tls, expected, request, deadline, expiry);
+      return dial_once(address, tls, expected, request, deadline, expiry);
     } catch (const disconnected_error&) {
       if (attempt == dial_attempts_max)
         throw;
@@ -107,17 +107,17 @@ dialed_connection dial(const endpoint& where, const tls_context& tls,
   }
 }
 
-enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
-                  clock::time_point deadline) {
+enrollment enroll(const endpoint& address, const host_token& token,
+                  EVP_PKEY* key, clock::time_point deadline) {
   enrollment result;
   auto authenticate = [&](SSL* x) {
     result.authority = authority_by_fingerprint(x, token.authority_fingerprint);
   };
   nlohmann::json request{{"enrol", token.secret}, {"key", public_to_pem(key)}};
-  client_handshake handshake{connect_to(where, deadline), tls_context{},
+  client_handshake handshake{connect_to(address, deadline), tls_context{},
                              authenticate, request};
   result.certificate
-    = await_reply(handshake, where, deadline).value("certificate", "");
+    = await_reply(handshake, address, deadline).value("certificate", "");
   return result;
 }
 

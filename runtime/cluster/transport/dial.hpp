@@ -43,7 +43,7 @@ certificate_subject authenticate_listener(SSL* connection,
 /// @throws revoked_error if the peer reports this host's certificate as revoked
 /// @throws error naming the endpoint if it is unreachable, rejects the request,
 ///   or does not reply by `deadline`
-dialed_connection dial(const endpoint& where, const tls_context& tls,
+dialed_connection dial(const endpoint& address, const tls_context& tls,
                        const certificate_subject& expected,
                        nlohmann::json request,
                        std::chrono::steady_clock::time_point deadline,
@@ -57,7 +57,8 @@ struct enrollment {
 
 /// Redeems a token at the head to obtain a certificate for `key`.
 /// @throws error if the connection fails or the head rejects the token
-enrollment enroll(const endpoint& where, const host_token& token, EVP_PKEY* key,
+enrollment enroll(const endpoint& address, const host_token& token,
+                  EVP_PKEY* key,
                   std::chrono::steady_clock::time_point deadline);
 
 } // namespace caps

@@ -39,12 +39,12 @@ size_t raise_descriptor_limit() {
 
 } // namespace
 
-connection_decision refused(const std::string& why) {
-  return {{{"refused", why}}, {}};
+connection_decision refused(const std::string& reason) {
+  return {{{"refused", reason}}, {}};
 }
 
-connection_decision refused_temporarily(const std::string& why) {
-  return {{{"refused", why}, {"later", true}}, {}};
+connection_decision refused_temporarily(const std::string& reason) {
+  return {{{"refused", reason}, {"later", true}}, {}};
 }
 
 class tls_listener::impl {

@@ -34,11 +34,11 @@ struct connection_decision {
 };
 
 /// Rejects a request with a reason.
-connection_decision refused(const std::string& why);
+connection_decision refused(const std::string& reason);
 
 /// Rejects a request that may be retried; the client's `dial` throws
 /// `retryable_error`.
-connection_decision refused_temporarily(const std::string& why);
+connection_decision refused_temporarily(const std::string& reason);
 
 /// Accepts TCP connections from other hosts, completes the mutual TLS
 /// handshake, and passes each client's request to a callback. Its sessions can

@@ -7,19 +7,19 @@
 
 namespace caps {
 
-caf::message with_trace(caf::message x) {
-  if (!x.match_elements<observed_message>())
-    return x;
-  const auto& [content, origin] = x.get_as<observed_message>(0);
+caf::message with_trace(caf::message message) {
+  if (!message.match_elements<observed_message>())
+    return message;
+  const auto& [content, origin] = message.get_as<observed_message>(0);
   return caf::make_message(
     traced_message{origin.stamp, origin.versioned, origin.bytes, origin.digest,
                    origin.cause, origin.states, content});
 }
 
-caf::message from_trace(caf::message x) {
-  if (!x.match_elements<traced_message>())
-    return x;
-  auto& traced = x.get_mutable_as<traced_message>(0);
+caf::message from_trace(caf::message message) {
+  if (!message.match_elements<traced_message>())
+    return message;
+  auto& traced = message.get_mutable_as<traced_message>(0);
   observed_message result;
   auto& origin = result.origin;
   origin.kind = message_kind(traced.content);

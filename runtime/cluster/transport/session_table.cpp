@@ -2,24 +2,25 @@
 
 namespace caps {
 
-session_table::response session_table::respond(const connection_request& x) {
-  if (!x.subject)
-    return {decide_(x).reply};
+session_table::response
+session_table::respond(const connection_request& request) {
+  if (!request.subject)
+    return {decide_(request).reply};
   std::erase_if(sessions_,
                 [](const auto& entry) { return entry.second.session.ended(); });
-  std::pair key{fingerprint_of(x.certificate.get()),
-                x.request.value("session", "")};
+  std::pair key{fingerprint_of(request.certificate.get()),
+                request.request.value("session", "")};
   if (auto i = sessions_.find(key); i != sessions_.end())
     return i->second;
-  if (x.request.contains("resume"))
+  if (request.request.contains("resume"))
     return {refused("unknown session").reply};
-  auto expiry = x.request.value("expires", true) ? session_expiry::timeout
-                                                 : session_expiry::never;
-  auto decision = decide_(x);
+  auto expiry = request.request.value("expires", true) ? session_expiry::timeout
+                                                       : session_expiry::never;
+  auto decision = decide_(request);
   if (!decision.take)
     return {std::move(decision.reply), decision.session};
   auto stream = std::make_unique<session_stream>(
-    session_settings{x.subject->name, expiry, {}, x.address});
+    session_settings{request.subject->name, expiry, {}, request.address});
   decision.reply["session"] = true;
   response result{std::move(decision.reply), stream->session()};
   decision.take(std::move(stream));

@@ -28,7 +28,7 @@ public:
   explicit session_table(request_handler decide) : decide_(std::move(decide)) {}
 
   /// Resumes the session that a request names, or opens it if it is admitted.
-  response respond(const connection_request& x);
+  response respond(const connection_request& request);
 
 private:
   request_handler decide_;

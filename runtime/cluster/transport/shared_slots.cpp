@@ -26,9 +26,9 @@ size_t whole_pages(size_t bytes) {
   return (bytes + page_bytes - 1) / page_bytes * page_bytes;
 }
 
-[[noreturn]] void fail_to_share(std::string_view what) {
-  throw error(fmt::format("cannot share memory between processes: {}: {}", what,
-                          std::strerror(errno)));
+[[noreturn]] void fail_to_share(std::string_view description) {
+  throw error(fmt::format("cannot share memory between processes: {}: {}",
+                          description, std::strerror(errno)));
 }
 
 slot_references references_in(const mapped_memory& table, uint32_t slots) {
@@ -50,11 +50,11 @@ unique_fd make_sealed_memory(size_t bytes) {
 
 /// Returns 0 if the file can be resized.
 size_t sealed_size(const unique_fd& file) {
-  struct stat facts{};
+  struct stat status{};
   auto seals = fcntl(file.get(), F_GET_SEALS);
   auto is_sealed = seals >= 0 && (seals & slot_seals) == slot_seals;
-  return is_sealed && fstat(file.get(), &facts) == 0
-           ? static_cast<size_t>(facts.st_size)
+  return is_sealed && fstat(file.get(), &status) == 0
+           ? static_cast<size_t>(status.st_size)
            : 0;
 }
 
@@ -142,18 +142,18 @@ void slot_pool::close() {
   closed_ = true;
 }
 
-std::optional<slot_pool::grant> slot_pool::acquire(const payload_segment& x,
-                                                   slot_references receiver,
-                                                   uint32_t quota) {
+std::optional<slot_pool::grant>
+slot_pool::acquire(const payload_segment& segment, slot_references receiver,
+                   uint32_t quota) {
   std::lock_guard lock{mutex_};
-  if (closed_ || x.bytes > shape_.bytes)
+  if (closed_ || segment.bytes > shape_.bytes)
     return std::nullopt;
-  auto filled = find_filled(x);
+  auto filled = find_filled(segment);
   auto is_held = [](const auto& references) { return references > 0; };
   if (slots_.size() >= quota && !(filled && is_held(receiver[*filled]))
       && std::ranges::count_if(receiver.first(slots_.size()), is_held) >= quota)
     return std::nullopt;
-  auto slot = filled ? filled : take_free(x.bytes);
+  auto slot = filled ? filled : take_free(segment.bytes);
   if (!slot)
     return std::nullopt;
   ++receiver[*slot];
@@ -166,11 +166,12 @@ void slot_pool::mark_filled(uint32_t slot, const payload_segment& x) {
   slots_[slot].content_bytes = x.bytes;
 }
 
-std::optional<uint32_t> slot_pool::find_filled(const payload_segment& x) const {
+std::optional<uint32_t>
+slot_pool::find_filled(const payload_segment& segment) const {
   for (uint32_t i = 0; i < slots_.size(); ++i)
-    if (const auto& y = slots_[i]; y.content_bytes == x.bytes
-                                   && !y.content.owner_before(x.storage)
-                                   && !x.storage.owner_before(y.content))
+    if (const auto& y = slots_[i]; y.content_bytes == segment.bytes
+                                   && !y.content.owner_before(segment.storage)
+                                   && !segment.storage.owner_before(y.content))
       return i;
   return std::nullopt;
 }
@@ -215,14 +216,14 @@ slot_writer::~slot_writer() {
   pool_->remove_receiver(references_);
 }
 
-std::optional<uint32_t> slot_writer::write(const payload_segment& x) {
-  auto granted = pool_->acquire(x, references_, quota_);
+std::optional<uint32_t> slot_writer::write(const payload_segment& segment) {
+  auto granted = pool_->acquire(segment, references_, quota_);
   if (!granted)
     return std::nullopt;
   auto [slot, is_filled] = *granted;
   if (!is_filled) {
-    x.storage->copy_to(pool_->data(slot));
-    pool_->mark_filled(slot, x);
+    segment.storage->copy_to(pool_->data(slot));
+    pool_->mark_filled(slot, segment);
   }
   return slot;
 }

@@ -75,10 +75,10 @@ public:
     bool is_filled;
   };
 
-  /// Adds a reference to the slot that holds `x`, or else to a free one.
+  /// Adds a reference to the slot that holds `segment`, or else to a free one.
   /// @returns `nullopt` if there is none, or if the receiver would then refer
   ///   to more than `quota` slots
-  std::optional<grant> acquire(const payload_segment& x,
+  std::optional<grant> acquire(const payload_segment& segment,
                                slot_references receiver, uint32_t quota);
 
   /// Declares that an acquired slot now holds `x`.
@@ -96,7 +96,7 @@ private:
     size_t resident_bytes = 0;
   };
 
-  std::optional<uint32_t> find_filled(const payload_segment& x) const;
+  std::optional<uint32_t> find_filled(const payload_segment& segment) const;
   std::optional<uint32_t> take_free(size_t bytes);
   bool is_free(uint32_t slot) const;
 
@@ -127,7 +127,7 @@ public:
 
   /// Puts a payload in a slot and returns its index; `nullopt` if the payload
   /// is too large or no slot is available. Thread-safe.
-  std::optional<uint32_t> write(const payload_segment& x);
+  std::optional<uint32_t> write(const payload_segment& segment);
 
   /// Releases a slot that was never announced to the reader.
   void give_back(uint32_t slot);

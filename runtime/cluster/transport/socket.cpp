@@ -22,15 +22,15 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using clock = std::chrono::steady_clock;
 
-tcp::resolver::results_type resolve(const endpoint& where,
+tcp::resolver::results_type resolve(const endpoint& address,
                                     tcp::resolver::flags flags = {}) {
   asio::io_context io;
   boost::system::error_code problem;
   auto result = tcp::resolver{io}.resolve(
-    where.host, std::to_string(where.port),
+    address.host, std::to_string(address.port),
     flags | tcp::resolver::numeric_service, problem);
   if (problem)
-    throw error(fmt::format("{}: cannot resolve host ({})", where.text(),
+    throw error(fmt::format("{}: cannot resolve host ({})", address.text(),
                             problem.message()));
   return result;
 }
@@ -42,13 +42,13 @@ std::string endpoint::text() const {
                                      : fmt::format("[{}]:{}", host, port);
 }
 
-endpoint parse_endpoint(const std::string& text, const std::string& what,
+endpoint parse_endpoint(const std::string& text, const std::string& description,
                         uint16_t port) {
   endpoint result;
   auto fail = [&] {
     throw input_error(fmt::format("{}: '{}': expected HOST:PORT, such as "
                                   "10.0.0.1:7470 or [fd00::1]:7470",
-                                  what, text));
+                                  description, text));
   };
   std::string rest;
   if (text.starts_with('[')) {
@@ -77,9 +77,9 @@ endpoint parse_endpoint(const std::string& text, const std::string& what,
   return result;
 }
 
-int listen_on(const endpoint& where) {
+int listen_on(const endpoint& address) {
   boost::system::error_code problem;
-  for (const auto& x : resolve(where, tcp::resolver::passive)) {
+  for (const auto& x : resolve(address, tcp::resolver::passive)) {
     try {
       asio::io_context io;
       tcp::acceptor acceptor{io, x.endpoint()};
@@ -91,7 +91,7 @@ int listen_on(const endpoint& where) {
     }
   }
   throw error(
-    fmt::format("cannot listen on {}: {}", where.text(), problem.message()));
+    fmt::format("cannot listen on {}: {}", address.text(), problem.message()));
 }
 
 std::string local_host_name() {
@@ -116,9 +116,9 @@ uint16_t port_of(int socket) {
   return result;
 }
 
-int connect_to(const endpoint& where, clock::time_point deadline,
+int connect_to(const endpoint& address, clock::time_point deadline,
                endpoint* resolved) {
-  auto addresses = resolve(where);
+  auto addresses = resolve(address);
   auto left = std::ssize(addresses);
   boost::system::error_code problem;
   for (const auto& x : addresses) {
@@ -132,11 +132,11 @@ int connect_to(const endpoint& where, clock::time_point deadline,
     if (problem)
       continue;
     if (resolved != nullptr)
-      *resolved = {x.endpoint().address().to_string(), where.port};
+      *resolved = {x.endpoint().address().to_string(), address.port};
     return release_connection(socket);
   }
-  auto text
-    = fmt::format("cannot connect to {}: {}", where.text(), problem.message());
+  auto text = fmt::format("cannot connect to {}: {}", address.text(),
+                          problem.message());
   if (problem == asio::error::connection_refused)
     throw retryable_error(text);
   if (problem == asio::error::connection_reset

@@ -18,14 +18,14 @@ struct endpoint {
 
 /// Parses "HOST[:PORT]".
 /// @param port the default port; 0 makes the port mandatory
-/// @throws input_error prefixed with `what` if `text` is malformed
-endpoint parse_endpoint(const std::string& text, const std::string& what,
+/// @throws input_error prefixed with `description` if `text` is malformed
+endpoint parse_endpoint(const std::string& text, const std::string& description,
                         uint16_t port = 0);
 
 /// Returns a non-blocking listening socket, which the caller must close. Port 0
 /// selects a free port.
 /// @throws error if the address cannot be resolved or bound
-int listen_on(const endpoint& where);
+int listen_on(const endpoint& address);
 
 /// Returns the system's host name; empty if unavailable.
 std::string local_host_name();
@@ -53,7 +53,7 @@ public:
 /// @param resolved if not null, receives the numeric address that was used
 /// @throws retryable_error if the connection is refused
 /// @throws error on any other failure
-int connect_to(const endpoint& where,
+int connect_to(const endpoint& address,
                std::chrono::steady_clock::time_point deadline,
                endpoint* resolved = nullptr);
 

@@ -32,15 +32,15 @@ constexpr int verify_mode = SSL_VERIFY_PEER;
 
 } // namespace
 
-tls_context::tls_context(const identity& own)
-  : context_(blank_context()), revocations_(own.revocations) {
+tls_context::tls_context(const identity& identity)
+  : context_(blank_context()), revocations_(identity.revocations) {
   auto x = context_->native_handle();
   auto store = SSL_CTX_get_cert_store(x);
-  if (SSL_CTX_use_certificate(x, own.certificate.get()) != 1
-      || SSL_CTX_use_PrivateKey(x, own.key.get()) != 1
-      || SSL_CTX_add1_chain_cert(x, own.authority.get()) != 1
-      || X509_STORE_add_cert(store, own.authority.get()) != 1
-      || SSL_CTX_add_client_CA(x, own.authority.get()) != 1)
+  if (SSL_CTX_use_certificate(x, identity.certificate.get()) != 1
+      || SSL_CTX_use_PrivateKey(x, identity.key.get()) != 1
+      || SSL_CTX_add1_chain_cert(x, identity.authority.get()) != 1
+      || X509_STORE_add_cert(store, identity.authority.get()) != 1
+      || SSL_CTX_add_client_CA(x, identity.authority.get()) != 1)
     throw_openssl("cannot use the identity of this host");
   SSL_CTX_set_verify(x, verify_mode, nullptr);
 }
@@ -63,9 +63,9 @@ std::optional<certificate_subject> peer_of(SSL* x) {
   return subject_of(certificate.get());
 }
 
-std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint) {
-  auto certificate = peer_certificate(x);
-  auto chain = SSL_get_peer_cert_chain(x);
+std::string authority_by_fingerprint(SSL* ssl, const std::string& fingerprint) {
+  auto certificate = peer_certificate(ssl);
+  auto chain = SSL_get_peer_cert_chain(ssl);
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     auto authority = sk_X509_value(chain, i);
     if (fingerprint_of(authority) != fingerprint)

@@ -17,7 +17,7 @@ namespace caps {
 class tls_context {
 public:
   /// @throws error if OpenSSL rejects the identity
-  explicit tls_context(const identity& own);
+  explicit tls_context(const identity& identity);
 
   /// Creates a context for enrollment that presents no certificate and verifies
   /// none. The caller must authenticate the peer with
@@ -47,6 +47,6 @@ std::optional<certificate_subject> peer_of(SSL* x);
 /// Returns the CA certificate (PEM) with this fingerprint from the peer's
 /// chain.
 /// @throws error unless the peer is a head whose certificate that CA signed
-std::string authority_by_fingerprint(SSL* x, const std::string& fingerprint);
+std::string authority_by_fingerprint(SSL* ssl, const std::string& fingerprint);
 
 } // namespace caps

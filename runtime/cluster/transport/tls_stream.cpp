@@ -133,11 +133,12 @@ std::vector<asio::const_buffer> first_batch(std::span<const iovec> parts) {
   return result;
 }
 
-std::string handshake_problem(SSL* x, const boost::system::error_code& status) {
-  auto verdict = SSL_get_verify_result(x);
+std::string handshake_problem(SSL* ssl,
+                              const boost::system::error_code& status) {
+  auto verdict = SSL_get_verify_result(ssl);
   if (verdict == X509_V_OK)
     return status.message();
-  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(ssl)};
   auto result = fmt::format("invalid peer certificate: {}",
                             X509_verify_cert_error_string(verdict));
   if (certificate != nullptr)

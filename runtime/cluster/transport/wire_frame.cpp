@@ -13,12 +13,12 @@ namespace caps {
 namespace {
 
 /// Returns the payload in host memory, copying it from its device if needed.
-payload_segment in_host_memory(payload_segment x) {
-  if (x.storage->host_data() != nullptr)
-    return x;
-  auto copy = std::make_shared<host_storage>(x.bytes);
-  x.storage->copy_to(copy->data());
-  return {std::move(copy), x.bytes};
+payload_segment in_host_memory(payload_segment segment) {
+  if (segment.storage->host_data() != nullptr)
+    return segment;
+  auto copy = std::make_shared<host_storage>(segment.bytes);
+  segment.storage->copy_to(copy->data());
+  return {std::move(copy), segment.bytes};
 }
 
 } // namespace
@@ -65,18 +65,19 @@ wire_frame::~wire_frame() {
         writer_->give_back(x.slot);
 }
 
-void wire_frame::add_entry(const payload_segment& x) {
+void wire_frame::add_entry(const payload_segment& segment) {
   wire_entry entry;
-  entry.bytes = x.bytes;
-  if (writer_ != nullptr && x.bytes >= slot_payload_min)
-    if (auto slot = writer_->write(x)) {
+  entry.bytes = segment.bytes;
+  if (writer_ != nullptr && segment.bytes >= slot_payload_min)
+    if (auto slot = writer_->write(segment)) {
       entry.slot = *slot;
-      slot_bytes_ += x.bytes;
+      slot_bytes_ += segment.bytes;
     }
   entries_.push_back(entry);
   if (entry.slot == wire_entry::no_slot) {
-    inline_payloads_.push_back({entries_.size() - 1, x, in_host_memory(x)});
-    bytes_ += x.bytes;
+    inline_payloads_.push_back(
+      {entries_.size() - 1, segment, in_host_memory(segment)});
+    bytes_ += segment.bytes;
   }
 }
 
@@ -94,14 +95,15 @@ void wire_frame::finish_header(size_t message_bytes, node_id from, node_id to) {
   bytes_ += text_.size();
 }
 
-void wire_frame::deduplicate(dedup_cache& known, node_id from) {
+void wire_frame::deduplicate(dedup_cache& cache, node_id from) {
   auto table = text_.size() - entries_.size() * sizeof(wire_entry);
-  for (const auto& x : inline_payloads_) {
-    auto& entry = entries_[x.entry];
-    entry.reuse = known.next({from, x.entry}, x.own);
+  for (const auto& payload : inline_payloads_) {
+    auto& entry = entries_[payload.entry];
+    entry.reuse = cache.next({from, payload.entry}, payload.own);
     if (entry.reuse == payload_reuse::kept)
       bytes_ -= entry.bytes;
-    std::memcpy(&text_[table + x.entry * sizeof entry], &entry, sizeof entry);
+    std::memcpy(&text_[table + payload.entry * sizeof entry], &entry,
+                sizeof entry);
   }
 }
 

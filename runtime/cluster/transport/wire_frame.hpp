@@ -98,7 +98,7 @@ public:
 
   /// Omits the payloads that the receiver has cached. The frame must then be
   /// sent next, because later frames may refer to its payloads.
-  void deduplicate(dedup_cache& known, node_id from);
+  void deduplicate(dedup_cache& cache, node_id from);
 
   /// Appends the unsent byte ranges to `result`.
   void append_unsent(std::vector<iovec>& result) const;
@@ -116,7 +116,7 @@ private:
     payload_segment in_host;
   };
 
-  void add_entry(const payload_segment& x);
+  void add_entry(const payload_segment& segment);
   void finish_header(size_t message_bytes, node_id from, node_id to);
 
   std::shared_ptr<slot_writer> writer_;

@@ -29,12 +29,12 @@ namespace asio = boost::asio;
 using descriptor = asio::posix::stream_descriptor;
 
 /// Whether a joining node waits for this message, or the one that it wraps.
-bool holds_state_transfer(const caf::message& x) {
-  if (x.match_elements<traced_message>())
-    return holds_state_transfer(x.get_as<traced_message>(0).content);
-  if (x.match_elements<sent_in_view>())
-    return holds_state_transfer(x.get_as<sent_in_view>(0).content);
-  return x.match_elements<state_transfer>();
+bool holds_state_transfer(const caf::message& message) {
+  if (message.match_elements<traced_message>())
+    return holds_state_transfer(message.get_as<traced_message>(0).content);
+  if (message.match_elements<sent_in_view>())
+    return holds_state_transfer(message.get_as<sent_in_view>(0).content);
+  return message.match_elements<state_transfer>();
 }
 
 /// Maximum number of buffers per write, and the size beyond which no more
@@ -224,13 +224,14 @@ bool wire_link::has_more() const {
   return !closed_ && (!queue_.empty() || stream_->unsent());
 }
 
-void wire_link::begin(queued_frame& x) {
-  x.begun = true;
-  auto whole = x.frame.bytes();
-  if (limits_.has_node(x.from))
-    x.frame.deduplicate(dedup_, x.from);
-  queued_bytes_ -= whole - x.frame.bytes();
-  meter_->begin(x.from, x.to, x.frame.all_bytes(), stream_->retransmissions());
+void wire_link::begin(queued_frame& frame) {
+  frame.begun = true;
+  auto whole = frame.frame.bytes();
+  if (limits_.has_node(frame.from))
+    frame.frame.deduplicate(dedup_, frame.from);
+  queued_bytes_ -= whole - frame.frame.bytes();
+  meter_->begin(frame.from, frame.to, frame.frame.all_bytes(),
+                stream_->retransmissions());
 }
 
 void wire_link::write() {
@@ -405,43 +406,44 @@ bool wire_link::on_body() {
   next_ = &wire_link::on_payloads;
   auto next = text_.data() + head_.message_bytes;
   for (uint32_t i = 0; i < head_.payloads; ++i, next += sizeof(wire_entry)) {
-    wire_entry x;
-    std::memcpy(&x, next, sizeof x);
-    if (x.bytes > limits_.payload_bytes)
+    wire_entry entry;
+    std::memcpy(&entry, next, sizeof entry);
+    if (entry.bytes > limits_.payload_bytes)
       return fail(fmt::format("a payload of {} bytes, but the limit is {}",
-                              x.bytes, limits_.payload_bytes));
-    if (x.slot == wire_entry::no_slot) {
-      if (!expect_inline_payload(x))
+                              entry.bytes, limits_.payload_bytes));
+    if (entry.slot == wire_entry::no_slot) {
+      if (!expect_inline_payload(entry))
         return false;
       continue;
     }
     auto storage
-      = reader_ != nullptr ? reader_->read(x.slot, x.bytes) : nullptr;
+      = reader_ != nullptr ? reader_->read(entry.slot, entry.bytes) : nullptr;
     if (storage == nullptr)
       return fail(
-        fmt::format("a payload in invalid shared-memory slot {}", x.slot));
-    payloads_.push_back({std::move(storage), x.bytes});
+        fmt::format("a payload in invalid shared-memory slot {}", entry.slot));
+    payloads_.push_back({std::move(storage), entry.bytes});
   }
   return true;
 }
 
-bool wire_link::expect_inline_payload(const wire_entry& x) {
+bool wire_link::expect_inline_payload(const wire_entry& entry) {
   dedup_key place{head_.from, payloads_.size()};
-  if (x.reuse == payload_reuse::kept) {
+  if (entry.reuse == payload_reuse::kept) {
     auto i = kept_.find(place);
-    if (i == kept_.end() || i->second.bytes != x.bytes)
+    if (i == kept_.end() || i->second.bytes != entry.bytes)
       return fail("a reference to a payload that is not cached");
     payloads_.push_back(i->second);
     return true;
   }
-  auto keeps = x.reuse == payload_reuse::keep && limits_.has_node(head_.from);
-  if (!keeps && x.reuse != payload_reuse::none)
+  auto keeps
+    = entry.reuse == payload_reuse::keep && limits_.has_node(head_.from);
+  if (!keeps && entry.reuse != payload_reuse::none)
     return fail("a payload with an invalid cache mode");
   if (keeps)
     kept_.erase(place); // its buffer may be reusable
-  auto memory = pool_->take(x.bytes);
-  wanted_.push_back({memory.data, x.bytes});
-  payloads_.push_back({std::move(memory.storage), x.bytes});
+  auto memory = pool_->take(entry.bytes);
+  wanted_.push_back({memory.data, entry.bytes});
+  payloads_.push_back({std::move(memory.storage), entry.bytes});
   if (keeps)
     kept_[place] = payloads_.back();
   return true;
@@ -497,8 +499,8 @@ void wire_link::probe_peer_clock() {
   });
 }
 
-bool wire_link::fail(const std::string& why) {
-  events_.broken("received " + why);
+bool wire_link::fail(const std::string& reason) {
+  events_.broken("received " + reason);
   close();
   return false;
 }

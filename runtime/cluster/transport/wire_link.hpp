@@ -121,7 +121,7 @@ private:
   void make_room(node_id from, node_id to, size_t bytes);
   /// Whether data is waiting for the stream to become writable.
   bool has_more() const;
-  void begin(queued_frame& x);
+  void begin(queued_frame& frame);
   /// Writes as much as the stream accepts.
   void write();
   /// Stops sending and discards the queue.
@@ -144,10 +144,10 @@ private:
   bool is_throttled() const;
   bool on_header();
   bool on_body();
-  bool expect_inline_payload(const wire_entry& x);
+  bool expect_inline_payload(const wire_entry& entry);
   bool on_payloads();
   bool on_probe();
-  bool fail(const std::string& why);
+  bool fail(const std::string& reason);
   void close();
 
   /// Sends a clock probe and schedules the next one.

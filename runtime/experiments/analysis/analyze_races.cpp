@@ -44,28 +44,28 @@ struct analyzed_race {
   std::optional<race_outcome> outcome;
 };
 
-json_object json_of(const analyzed_race& x) {
-  json_object result{{"first", event_of(x.pair.first)},
-                     {"second", event_of(x.pair.second)},
-                     {"decided", x.pair.changes_state},
-                     {"parameters_apart", x.pair.weight_distance}};
-  if (x.outcome)
-    result["losses"]
-      = {{"recorded", x.outcome->recorded}, {"swapped", x.outcome->swapped}};
+json_object json_of(const analyzed_race& race) {
+  json_object result{{"first", event_of(race.pair.first)},
+                     {"second", event_of(race.pair.second)},
+                     {"decided", race.pair.changes_state},
+                     {"parameters_apart", race.pair.weight_distance}};
+  if (race.outcome)
+    result["losses"] = {{"recorded", race.outcome->recorded},
+                        {"swapped", race.outcome->swapped}};
   return result;
 }
 
 std::string text_of(const event_row& x) {
-  auto what = x.source == x.destination
-                ? x.kind
-                : fmt::format("{} from node {}", x.kind, x.source);
-  return fmt::format("{:>8} {:26}", x.sequence, what);
+  auto description = x.source == x.destination
+                       ? x.kind
+                       : fmt::format("{} from node {}", x.kind, x.source);
+  return fmt::format("{:>8} {:26}", x.sequence, description);
 }
 
-std::string text_of(const analyzed_race& x) {
-  if (!x.outcome)
+std::string text_of(const analyzed_race& race) {
+  if (!race.outcome)
     return {};
-  const auto& [recorded, swapped] = *x.outcome;
+  const auto& [recorded, swapped] = *race.outcome;
   auto both = std::min(recorded.size(), swapped.size());
   if (both == 0)
     return "no gradient follows";
@@ -94,7 +94,8 @@ void print_races(const race_window& window,
 
 } // namespace
 
-exit_code analyze_races(const race_options& options, const components& known) {
+exit_code analyze_races(const race_options& options,
+                        const components& registry) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -103,7 +104,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   recording_file file{options.recording};
   if (auto differs = select_kernels_for(file))
     print_diagnostic("warning: {}\n", *differs);
-  auto plan = verified_plan_of(file, known, setup);
+  auto plan = verified_plan_of(file, registry, setup);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))
     throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",
                                   options.node, file.path().string(),
@@ -128,7 +129,7 @@ exit_code analyze_races(const race_options& options, const components& known) {
   auto left = std::min(state_changes, static_cast<size_t>(options.simulations));
   if (left > 0 && plan.scenario.clock == "real") {
     scratch_directory times;
-    plan = make_calibrated_plan(std::move(plan), file, times.path(), known,
+    plan = make_calibrated_plan(std::move(plan), file, times.path(), registry,
                                 &setup);
   }
   setup.begin("simulating reordered events");

@@ -26,6 +26,7 @@ struct race_options : common_options {
 /// order, and the effect of reordering them.
 /// @throws input_error for an unknown node or event, or an event after a
 ///   membership change
-exit_code analyze_races(const race_options& options, const components& known);
+exit_code analyze_races(const race_options& options,
+                        const components& registry);
 
 } // namespace caps

@@ -117,7 +117,7 @@ struct comparison_plan {
 
 /// Validates all scenarios up front instead of failing hours later.
 comparison_plan plan_comparison(const compare_options& options,
-                                const components& known) {
+                                const components& registry) {
   comparison_plan result;
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
   shared_kernels kernels;
@@ -125,7 +125,7 @@ comparison_plan plan_comparison(const compare_options& options,
   metric_names primary, tested;
   for (const auto& file : options.scenarios) {
     setup.begin("reading the scenarios");
-    auto loaded = load_scenario(file, options.settings, known);
+    auto loaded = load_scenario(file, options.settings, registry);
     kernels.select_for(loaded.scenario, file.string());
     reject_overridden_keys(loaded);
     auto name = unused_name(loaded.scenario.name, names);
@@ -147,8 +147,8 @@ comparison_plan plan_comparison(const compare_options& options,
 std::string comparison_header(const std::vector<compared_metric>& columns) {
   std::string titles = "| scenario |";
   std::string rule = "|---|";
-  for (const auto& x : columns) {
-    titles += fmt::format(" {} |", x.title);
+  for (const auto& column : columns) {
+    titles += fmt::format(" {} |", column.title);
     rule += "---|";
   }
   return fmt::format("{}\n{}\n", titles, rule);
@@ -180,9 +180,9 @@ json_object comparison_json(const std::vector<compared_metric>& columns,
 } // namespace
 
 exit_code compare_scenarios(const compare_options& options,
-                            const components& known) {
+                            const components& registry) {
   const auto& interrupted = watch_interrupts();
-  auto plan = plan_comparison(options, known);
+  auto plan = plan_comparison(options, registry);
   auto out
     = options.out.empty() ? default_output_directory("compare") : options.out;
   output_directory folder{out, options.force};
@@ -211,11 +211,11 @@ exit_code compare_scenarios(const compare_options& options,
       run.force = true;
       run.quiet = true;
       folder.claim({run.out.filename().string()});
-      auto run_code = run_scenario(run, known);
+      auto run_code = run_scenario(run, registry);
       auto summary = read_run_summary(run.out);
       // A run that failed to start must not replace the earlier results.
       if (summary)
-        folder.keep();
+        folder.commit();
       if (run_code == exit_code::interrupted)
         break;
       if (!summary)

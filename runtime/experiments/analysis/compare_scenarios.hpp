@@ -28,6 +28,6 @@ struct compare_options : common_options {
 /// @returns the exit code of a run that failed or diverged, if any
 /// @throws input_error before any run if a scenario is invalid
 exit_code compare_scenarios(const compare_options& options,
-                            const components& known);
+                            const components& registry);
 
 } // namespace caps

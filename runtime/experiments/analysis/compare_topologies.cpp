@@ -58,13 +58,13 @@ std::optional<double> gap_of(const mixing_matrix& weights) {
 
 /// Builds the graph that a scenario with these settings would use.
 graph graph_of(const std::string& kind, const topology_options& options,
-               const components& known) {
+               const components& registry) {
   std::vector<std::string> settings{
     fmt::format("nodes.count={}", options.nodes),
     fmt::format("topology.kind=\"{}\"", kind)};
   settings.insert(settings.end(), options.settings.begin(),
                   options.settings.end());
-  auto x = parse_scenario("", "the command line", settings, known).scenario;
+  auto x = parse_scenario("", "the command line", settings, registry).scenario;
   auto seed = static_cast<uint64_t>(options.seed.value_or(x.seed));
   random_stream stream{seed, no_node, "topology"};
   return x.topology.factory()->make(x.nodes, stream);
@@ -144,12 +144,12 @@ void check_graph_settings(const std::vector<std::string>& settings) {
 
 /// Returns the requested topologies; by default, all that need no edge list.
 std::vector<std::string> kinds_of(const topology_options& options,
-                                  const components& known) {
-  auto all = known.topologies->names();
-  for (const auto& x : options.kinds)
-    if (std::ranges::find(all, x) == all.end())
+                                  const components& registry) {
+  auto all = registry.topologies->names();
+  for (const auto& kind : options.kinds)
+    if (std::ranges::find(all, kind) == all.end())
       throw input_error(fmt::format(
-        "unknown topology '{}'; see caps_runtime list topologies", x));
+        "unknown topology '{}'; see caps_runtime list topologies", kind));
   if (!options.kinds.empty())
     return options.kinds;
   std::erase(all, "edges");
@@ -159,7 +159,7 @@ std::vector<std::string> kinds_of(const topology_options& options,
 } // namespace
 
 exit_code compare_topologies(const topology_options& options,
-                             const components& known) {
+                             const components& registry) {
   check_graph_settings(options.settings);
   auto graphs = json_object::array();
   auto drawings = json_object::array();
@@ -169,10 +169,10 @@ exit_code compare_topologies(const topology_options& options,
           "", "", "", "spectral", "rounds", "with the", "fastest", "topology",
           "edges", "degree", "gap", "to 1 %", "weights:", "rounds");
   auto one = !options.kinds.empty();
-  for (const auto& kind : kinds_of(options, known)) {
+  for (const auto& kind : kinds_of(options, registry)) {
     std::optional<examined_graph> x;
     try {
-      x = examine(kind, graph_of(kind, options, known));
+      x = examine(kind, graph_of(kind, options, registry));
     } catch (const input_error& e) {
       // When listing all topologies, some do not support this node count.
       if (one)

@@ -27,6 +27,6 @@ struct topology_options : common_options {
 /// Prints the edge count, degree, spectral gap and mixing time of topologies.
 /// @throws input_error if a requested topology is unknown or cannot be built
 exit_code compare_topologies(const topology_options& options,
-                             const components& known);
+                             const components& registry);
 
 } // namespace caps

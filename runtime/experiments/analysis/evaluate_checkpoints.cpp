@@ -91,12 +91,12 @@ fs::path scenario_of(const fs::path& file, const evaluate_options& options) {
 checkpoint_eval_context
 make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                              const evaluate_options& options,
-                             const components& known, setup_phase& setup) {
+                             const components& registry, setup_phase& setup) {
   setup.begin(""); // loading plugins may prompt the user
   auto loaded
     = options.scenario.empty()
-        ? load_recorded(text_of_file(scenario), scenario.string(), known)
-        : load_scenario(scenario, {}, known);
+        ? load_recorded(text_of_file(scenario), scenario.string(), registry)
+        : load_scenario(scenario, {}, registry);
   loaded.scenario.compute_on_cpu();
   // The files of one command share a process, and thus its kernels.
   loaded.scenario.cpu_kernels = "native";
@@ -146,26 +146,26 @@ void print_data_warnings(const run_plan& plan,
 }
 
 evaluated_checkpoint measure(const fs::path& file,
-                             const checkpoint_eval_context& by,
+                             const checkpoint_eval_context& context,
                              const evaluate_options& options) {
-  const auto& plan = by.plan;
+  const auto& plan = context.plan;
   const auto& model = *plan.model;
   auto like = plan.training.options.device(at::kCPU);
   auto weights = at::zeros({model.layout().numel()}, like);
   auto buffers = at::zeros({model.layout().buffer_numel()}, like);
   auto contents = read_safetensors(file);
   model.load_state_dict(contents, file.string(), weights, buffers);
-  auto chunks = evaluation_chunks(by.samples.indices,
+  auto chunks = evaluation_chunks(context.samples.indices,
                                   options.batch_size > 0
                                     ? options.batch_size
                                     : plan.scenario.evaluation_batch_size);
   auto sum_of = [&](int64_t top) {
     std::vector<evaluation_sum> parts(chunks.size());
-    run_jobs(
-      parts.size(), options.thread_count(), &watch_interrupts(), [&](size_t i) {
-        parts[i]
-          = model.evaluate(weights, buffers, *by.samples.data, chunks[i], top);
-      });
+    run_jobs(parts.size(), options.thread_count(), &watch_interrupts(),
+             [&](size_t i) {
+               parts[i] = model.evaluate(weights, buffers,
+                                         *context.samples.data, chunks[i], top);
+             });
     if (watch_interrupts())
       throw error("interrupted", exit_code::interrupted);
     return combine(parts);
@@ -180,8 +180,8 @@ evaluated_checkpoint measure(const fs::path& file,
   result.epoch = metadata_value("epoch");
   result.step = metadata_value("step");
   auto sum = sum_of(1);
-  result.samples = std::ssize(by.samples.indices);
-  result.found = to_evaluation(sum, by.samples.data->shape());
+  result.samples = std::ssize(context.samples.indices);
+  result.found = to_evaluation(sum, context.samples.data->shape());
   // Infinite initial values are legitimate, unless they came from this file.
   auto has_finite_buffers = plan.scenario.init_from == file.string()
                               ? buffers.isfinite().all().item<bool>()
@@ -197,17 +197,17 @@ evaluated_checkpoint measure(const fs::path& file,
   return result;
 }
 
-json_object json_of(const evaluated_checkpoint& x) {
-  return {{"file", x.file.string()},
-          {"scenario", x.scenario.string()},
-          {"node", x.node},
-          {"epoch", x.epoch},
-          {"step", x.step},
-          {"samples", x.samples},
-          {"loss", json_number(x.found.loss)},
-          {"accuracy", json_number(x.found.accuracy)},
-          {"top_accuracy", json_number(x.top)},
-          {"metrics", x.found.metrics}};
+json_object json_of(const evaluated_checkpoint& checkpoint) {
+  return {{"file", checkpoint.file.string()},
+          {"scenario", checkpoint.scenario.string()},
+          {"node", checkpoint.node},
+          {"epoch", checkpoint.epoch},
+          {"step", checkpoint.step},
+          {"samples", checkpoint.samples},
+          {"loss", json_number(checkpoint.found.loss)},
+          {"accuracy", json_number(checkpoint.found.accuracy)},
+          {"top_accuracy", json_number(checkpoint.top)},
+          {"metrics", checkpoint.found.metrics}};
 }
 
 /// Layout of the columns that identify a file.
@@ -232,18 +232,18 @@ void print_evaluation_header(const evaluate_options& options,
   print("\n");
 }
 
-void print_row(const evaluated_checkpoint& x,
+void print_row(const evaluated_checkpoint& checkpoint,
                const metric_text_columns& columns,
                const checkpoint_columns& labels) {
   auto or_dash = [](const std::string& text) {
     return text.empty() ? std::string{"-"} : text;
   };
   print("{}{}",
-        labels.row(x.file.string(), or_dash(x.node), or_dash(x.epoch),
-                   or_dash(x.step)),
-        columns.row(to_metric_set(x.found)));
-  if (x.top)
-    print(" {:>10}", metric_format{accuracy_metric}.text(x.top));
+        labels.row(checkpoint.file.string(), or_dash(checkpoint.node),
+                   or_dash(checkpoint.epoch), or_dash(checkpoint.step)),
+        columns.row(to_metric_set(checkpoint.found)));
+  if (checkpoint.top)
+    print(" {:>10}", metric_format{accuracy_metric}.text(checkpoint.top));
   print("\n");
   flush_standard_output();
 }
@@ -251,7 +251,7 @@ void print_row(const evaluated_checkpoint& x,
 } // namespace
 
 exit_code evaluate_checkpoints(const evaluate_options& options,
-                               const components& known) {
+                               const components& registry) {
   ignore_sigpipe();
   setup_phase setup{{&watch_interrupts(), !options.json}};
   // By scenario and saved preprocessing.
@@ -259,11 +259,11 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     known_scenarios;
   auto files = files_of(options.checkpoints);
   checkpoint_columns labels;
-  for (const auto& x : files) {
-    labels.file_width = std::max(labels.file_width, x.string().size());
+  for (const auto& file : files) {
+    labels.file_width = std::max(labels.file_width, file.string().size());
     labels.has_epoch
       = labels.has_epoch
-        || read_safetensors_header(x, checksums::verified_if_present)
+        || read_safetensors_header(file, checksums::verified_if_present)
              .metadata.contains("epoch");
   }
   auto list = json_object::array();
@@ -278,7 +278,7 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     if (by == known_scenarios.end()) {
       by = known_scenarios
              .emplace(key, make_checkpoint_eval_context(scenario, file, options,
-                                                        known, setup))
+                                                        registry, setup))
              .first;
       setup.end();
       // With --scenario, different data is intended.

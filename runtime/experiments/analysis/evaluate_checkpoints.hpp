@@ -29,6 +29,6 @@ struct evaluate_options : common_options {
 /// @returns `exit_code::diverged` if weights, buffers or a loss are not finite
 /// @throws data_error if a checkpoint does not match the model or data
 exit_code evaluate_checkpoints(const evaluate_options& options,
-                               const components& known);
+                               const components& registry);
 
 } // namespace caps

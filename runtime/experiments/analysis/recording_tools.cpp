@@ -81,14 +81,14 @@ exit_code merge_shards(const merge_options& options) {
 namespace {
 
 exit_code verify_replay(const replay_options& options,
-                        const components& known) {
+                        const components& registry) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
   setup_phase setup{{settings.interrupted, true}};
   recording_file file{options.recording};
   auto differs = select_kernels_for(file);
-  auto plan = verified_plan_of(file, known, setup);
+  auto plan = verified_plan_of(file, registry, setup);
   setup.end();
   stopwatch all;
   auto report
@@ -106,9 +106,9 @@ exit_code verify_replay(const replay_options& options,
 } // namespace
 
 exit_code replay_recording(const replay_options& options,
-                           const components& known) {
+                           const components& registry) {
   if (options.verify)
-    return verify_replay(options, known);
+    return verify_replay(options, registry);
   ignore_sigpipe();
   recording_file file{options.recording};
   auto differs = select_kernels_for(file);
@@ -117,7 +117,7 @@ exit_code replay_recording(const replay_options& options,
   debugger.set_exact_provider([&] {
     if (differs)
       print_diagnostic("warning: {}\n", *differs);
-    return std::make_unique<states_on_demand>(file, plan_of(file, known),
+    return std::make_unique<states_on_demand>(file, plan_of(file, registry),
                                               options.thread_count());
   });
   if (!options.time_limit.empty())

@@ -57,6 +57,6 @@ struct replay_options : common_options {
 /// Opens a recording in the replay debugger, or re-executes it.
 /// @returns `exit_code::failure` if the re-execution differs from the recording
 exit_code replay_recording(const replay_options& options,
-                           const components& known);
+                           const components& registry);
 
 } // namespace caps

@@ -58,11 +58,12 @@ json_object json_of(const calibration& all) {
     result["nodes"][std::to_string(id)] = json_of(compute);
   result["network"] = json_object::object();
   result["hosts"] = json_object::object();
-  for (const auto& x : all.network.parameters) {
-    auto& table
-      = x.host ? result["hosts"][all.hosts[*x.host].name] : result["network"];
-    table[std::string{name_of(x.key)}] = value_text(x);
-    result["status"][key_of(all, x)] = words_for(x.status).json;
+  for (const auto& parameter : all.network.parameters) {
+    auto& table = parameter.host
+                    ? result["hosts"][all.hosts[*parameter.host].name]
+                    : result["network"];
+    table[std::string{name_of(parameter.key)}] = value_text(parameter);
+    result["status"][key_of(all, parameter)] = words_for(parameter.status).json;
   }
   result["network"]["packet_loss"] = all.scenario.network.packet_loss;
   result["network"]["congestion_control"]
@@ -100,7 +101,7 @@ void print_calibration(const fs::path& recording, const calibration& all) {
     print("note: {}\n", x);
 }
 
-void write_scenario(scenario& x, const fs::path& file,
+void write_scenario(scenario& scenario, const fs::path& file,
                     const fs::path& recording) {
   std::error_code reported_below;
   fs::create_directories(file.parent_path(), reported_below);
@@ -108,7 +109,7 @@ void write_scenario(scenario& x, const fs::path& file,
                      "# Virtual-clock scenario with [compute] and [network] "
                      "fitted to\n#   {}\n#\n#   caps_runtime --scenario {}\n{}",
                      printable(recording.string()), printable(file.string()),
-                     to_toml(x)));
+                     to_toml(scenario)));
 }
 
 void check_options(const calibrate_options& options) {
@@ -134,7 +135,7 @@ void check_options(const calibrate_options& options) {
 
 loaded_scenario scenario_to_calibrate(recording_file& file,
                                       const calibrate_options& options,
-                                      const components& known) {
+                                      const components& registry) {
   auto path = file.path().string();
   if (file.events() == 0)
     throw input_error(fmt::format("{}: cannot calibrate to a recording without "
@@ -145,16 +146,16 @@ loaded_scenario scenario_to_calibrate(recording_file& file,
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
   return parse_recorded_scenario(*text, path + " (scenario)", options.settings,
-                                 known);
+                                 registry);
 }
 
 } // namespace
 
 exit_code calibrate_run(const calibrate_options& options,
-                        const components& known) {
+                        const components& registry) {
   check_options(options);
   recording_file file{options.recording};
-  auto result = calibrate(file, scenario_to_calibrate(file, options, known),
+  auto result = calibrate(file, scenario_to_calibrate(file, options, registry),
                           options.settings, options.pooled);
   if (!options.out.empty())
     write_scenario(result.scenario, options.out, options.recording);

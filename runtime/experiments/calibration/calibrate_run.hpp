@@ -26,6 +26,6 @@ struct calibrate_options : common_options {
 /// a scenario for the virtual clock.
 /// @throws input_error if `out` exists or does not end in .toml
 exit_code calibrate_run(const calibrate_options& options,
-                        const components& known);
+                        const components& registry);
 
 } // namespace caps

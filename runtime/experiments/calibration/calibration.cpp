@@ -76,9 +76,9 @@ void set_compute(scenario& run, const compute_fit& fit) {
   for (auto& x : nodes)
     x.compute = fit.shared;
   for (const auto& [id, compute] : fit.nodes)
-    if (auto known = std::ranges::find(nodes, id, &node_override::id);
-        known != nodes.end())
-      known->compute = compute;
+    if (auto found = std::ranges::find(nodes, id, &node_override::id);
+        found != nodes.end())
+      found->compute = compute;
     else
       nodes.push_back({id, {}, compute});
 }
@@ -97,17 +97,17 @@ host_options& table_of(network_options& options,
 
 void set_network(network_options& options, const network_description& network,
                  const network_fit& fit) {
-  for (const auto& x : fit.parameters) {
+  for (const auto& parameter : fit.parameters) {
     auto set_capacity = [&](auto& link) {
-      (x.key == network_key::uplink ? link.uplink : link.downlink)
-        = value_text(x);
+      (parameter.key == network_key::uplink ? link.uplink : link.downlink)
+        = value_text(parameter);
     };
-    if (x.key == network_key::latency) {
-      options.latency = rounded_time(x);
-    } else if (x.key == network_key::message_overhead) {
-      options.message_overhead = rounded_time(x);
-    } else if (x.host) {
-      set_capacity(table_of(options, network, *x.host).link);
+    if (parameter.key == network_key::latency) {
+      options.latency = rounded_time(parameter);
+    } else if (parameter.key == network_key::message_overhead) {
+      options.message_overhead = rounded_time(parameter);
+    } else if (parameter.host) {
+      set_capacity(table_of(options, network, *parameter.host).link);
     } else {
       set_capacity(options);
       for (auto& host : options.hosts)
@@ -167,7 +167,7 @@ calibration calibrate(recording_file& file, loaded_scenario run,
   auto has_own_hosts = !x.network.hosts.empty();
   if (!was_simulated(x.network, settings))
     x.network.hosts = hosts_of_processes(file);
-  auto topology = plan_network(x.network, nodes, run.places);
+  auto topology = plan_network(x.network, nodes, run.locations);
   const auto& network = topology->description();
   auto traffic = read_traffic(file, x, *topology);
   result.network

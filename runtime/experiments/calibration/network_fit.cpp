@@ -23,18 +23,20 @@ constexpr size_t searched_hosts_max = 32;
 /// Differences in the error below this are rounding.
 constexpr double error_resolution = 1e-3;
 
-void set_parameter(network_description& network, const network_parameter& x) {
-  if (x.key == network_key::message_overhead) {
-    network.transport.message_overhead = bounded_duration(x.value);
-  } else if (x.key == network_key::latency) {
-    if (x.status != fit_status::given) // otherwise a matrix may override it
-      network.paths.front().latency = bounded_duration(x.value);
+void set_parameter(network_description& network,
+                   const network_parameter& parameter) {
+  if (parameter.key == network_key::message_overhead) {
+    network.transport.message_overhead = bounded_duration(parameter.value);
+  } else if (parameter.key == network_key::latency) {
+    if (parameter.status
+        != fit_status::given) // otherwise a matrix may override it
+      network.paths.front().latency = bounded_duration(parameter.value);
   } else {
     for (size_t i = 0; i < network.hosts.size(); ++i) {
       auto& link = network.hosts[i].link;
-      if (x.host.value_or(i) == i)
-        (x.key == network_key::uplink ? link.up : link.down).capacity
-          = x.value > 0 ? 1 / x.value : unlimited;
+      if (parameter.host.value_or(i) == i)
+        (parameter.key == network_key::uplink ? link.up : link.down).capacity
+          = parameter.value > 0 ? 1 / parameter.value : unlimited;
     }
   }
 }
@@ -67,12 +69,13 @@ public:
                  const network_description& network, uint64_t seed)
     : traffic_(traffic), network_(network), replay_(traffic, network, seed) {
     double seconds = 0, bytes = 0;
-    for (const auto& x : traffic.messages) {
+    for (const auto& message : traffic.messages) {
       auto delay = std::max(
-        1e-6, std::chrono::duration<double>(x.arrived - x.sent).count());
+        1e-6,
+        std::chrono::duration<double>(message.arrived - message.sent).count());
       shortest_delay_ = std::min(shortest_delay_, delay);
       seconds += delay;
-      bytes += packetize(x.request.bytes).wire_bytes;
+      bytes += packetize(message.request.bytes).wire_bytes;
     }
     seconds_per_byte_ = seconds / bytes;
   }

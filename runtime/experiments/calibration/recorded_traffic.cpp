@@ -121,10 +121,10 @@ const link_model& link_between(const scenario& run, node_id from, node_id to) {
 
 bool recorded_traffic::has_different_sizes() const {
   uint64_t smallest = UINT64_MAX, largest = 0;
-  for (const auto& x : messages)
-    if (x.is_scored) {
-      smallest = std::min(smallest, x.request.bytes);
-      largest = std::max(largest, x.request.bytes);
+  for (const auto& message : messages)
+    if (message.is_scored) {
+      smallest = std::min(smallest, message.request.bytes);
+      largest = std::max(largest, message.request.bytes);
     }
   return smallest < largest / 4;
 }
@@ -137,8 +137,8 @@ recorded_traffic read_traffic(recording_file& file, const scenario& run,
     std::max(0LL, std::strtoll(uncertainty.c_str(), nullptr, 10))};
   message_reader reader{file, network, result.clock_uncertainty};
   result.messages = read_messages(reader);
-  for (const auto& x : result.messages) {
-    std::pair edge{x.request.from, x.request.to};
+  for (const auto& message : result.messages) {
+    std::pair edge{message.request.from, message.request.to};
     const auto& link = link_between(run, edge.first, edge.second);
     if (link.ideal() && link.trace.empty())
       continue;

@@ -64,12 +64,12 @@ traffic_replay::traffic_replay(const recorded_traffic& traffic,
   : traffic_(traffic), seed_(seed), host_count_(network.hosts.size()),
     is_random_(has_packet_loss(network_topology{network})
                || has_jitter(traffic)) {
-  for (const auto& x : traffic.messages) {
+  for (const auto& message : traffic.messages) {
     hosts_.emplace_back(
-      network.host_of_node[static_cast<size_t>(x.request.from)],
-      network.host_of_node[static_cast<size_t>(x.request.to)]);
-    sent_.push_back(to_seconds(x.sent));
-    arrived_.push_back(to_seconds(x.arrived));
+      network.host_of_node[static_cast<size_t>(message.request.from)],
+      network.host_of_node[static_cast<size_t>(message.request.to)]);
+    sent_.push_back(to_seconds(message.sent));
+    arrived_.push_back(to_seconds(message.arrived));
   }
   recorded_ = log_drain_times(arrived_);
   weights_ = message_weights();
@@ -149,15 +149,16 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
   network_model model{network, seed};
   times result;
   for (const auto& message : traffic_.messages) {
-    transfer x{message.request, {}, {}};
-    auto link = links.find({x.request.from, x.request.to});
+    transfer transfer{message.request, {}, {}};
+    auto link = links.find({transfer.request.from, transfer.request.to});
     // As in a run, messages bypass an ideal network.
     if (link != links.end() && network->is_ideal())
-      x.outcome = link->second.send(message.sent, x.request.bytes);
+      transfer.outcome
+        = link->second.send(message.sent, transfer.request.bytes);
     else if (link != links.end())
-      link->second.apply_to(x, message.sent, x.request.bytes);
-    model.send(message.sent, x.request);
-    result.push_back(to_seconds(x.outcome.delays[0]));
+      link->second.apply_to(transfer, message.sent, transfer.request.bytes);
+    model.send(message.sent, transfer.request);
+    result.push_back(to_seconds(transfer.outcome.delays[0]));
   }
   while (auto next = model.next_event())
     model.advance(*next);

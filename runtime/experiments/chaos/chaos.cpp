@@ -68,8 +68,8 @@ void reject_replaced_settings(const std::vector<std::string>& settings) {
 }
 
 /// Returns the scenario as TOML, with its training task replaced.
-std::string chaos_scenario_text(scenario& x, const used_settings& used) {
-  auto all = toml::parse(to_toml(x));
+std::string chaos_scenario_text(scenario& scenario, const used_settings& used) {
+  auto all = toml::parse(to_toml(scenario));
   for (const auto& key : replaced_tables)
     all.erase(key);
   if (auto optimizer = all["optimizer"].as_table())
@@ -78,9 +78,9 @@ std::string chaos_scenario_text(scenario& x, const used_settings& used) {
     all.erase("optimizer");
   std::ostringstream text;
   text << all << "\n"
-       << fmt::format(fmt::runtime(chaos_problem), chaos_samples * x.nodes,
-                      chaos_epochs, chaos_batch, chaos_epochs,
-                      used.consensus ? 1 : 0)
+       << fmt::format(fmt::runtime(chaos_problem),
+                      chaos_samples * scenario.nodes, chaos_epochs, chaos_batch,
+                      chaos_epochs, used.consensus ? 1 : 0)
        << (used.optimizer
              ? fmt::format(fmt::runtime(cosine_decay_toml), chaos_epochs)
              : "");
@@ -89,14 +89,14 @@ std::string chaos_scenario_text(scenario& x, const used_settings& used) {
 
 class chaos_runner {
 public:
-  chaos_runner(const chaos_options& options, const components& known,
+  chaos_runner(const chaos_options& options, const components& registry,
                const std::function<void(const chaos_summary&)>& on_progress)
-    : options_(options), known_(known), on_progress_(on_progress) {
+    : options_(options), registry_(registry), on_progress_(on_progress) {
     reject_replaced_settings(options.settings);
-    auto loaded = load_scenario(options.scenario, options.settings, known);
+    auto loaded = load_scenario(options.scenario, options.settings, registry);
     normalize_scenario(loaded);
     auto& x = loaded.scenario;
-    auto communication = plan_communication(x, loaded.places).second;
+    auto communication = plan_communication(x, loaded.locations).second;
     text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));
     auto baseline = plan_with({}, options.first_seed);
     targets_.nodes = x.nodes;
@@ -139,7 +139,7 @@ private:
         all.push_back("membership.failure_timeout=" + deadline_);
     }
     return make_plan(
-      parse_scenario(text_, options_.scenario.string(), all, known_));
+      parse_scenario(text_, options_.scenario.string(), all, registry_));
   }
 
   /// Selects faults by 1-based index.
@@ -202,8 +202,8 @@ private:
     }
     summary_.views += result.views;
     summary_.events += result.events;
-    for (const auto& x : faults) {
-      auto kind = x.substr(x.find('"') + 1);
+    for (const auto& fault : faults) {
+      auto kind = fault.substr(fault.find('"') + 1);
       ++summary_.faults[kind.substr(0, kind.find('"'))];
     }
     if (failure)
@@ -212,7 +212,7 @@ private:
   }
 
   const chaos_options& options_;
-  const components& known_;
+  const components& registry_;
   const std::function<void(const chaos_summary&)>& on_progress_;
   std::string text_;
   fault_targets targets_;
@@ -226,9 +226,9 @@ private:
 } // namespace
 
 chaos_summary
-chaos(const chaos_options& options, const components& known,
+chaos(const chaos_options& options, const components& registry,
       const std::function<void(const chaos_summary&)>& on_progress) {
-  return chaos_runner{options, known, on_progress}.run();
+  return chaos_runner{options, registry, on_progress}.run();
 }
 
 } // namespace caps

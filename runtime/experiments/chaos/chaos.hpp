@@ -66,7 +66,7 @@ struct chaos_summary {
 /// concurrently.
 /// @throws input_error if the scenario is unsuitable or fails without faults
 chaos_summary
-chaos(const chaos_options& options, const components& known,
+chaos(const chaos_options& options, const components& registry,
       const std::function<void(const chaos_summary&)>& on_progress);
 
 } // namespace caps

@@ -44,22 +44,23 @@ public:
     return {++result_.events, x.time};
   }
 
-  void end(const event_end& x) override {
-    const auto& origin = x.origin;
-    mix(static_cast<uint64_t>(x.node));
+  void end(const event_end& event) override {
+    const auto& origin = event.origin;
+    mix(static_cast<uint64_t>(event.node));
     mix(static_cast<uint64_t>(origin.stamp.source));
     mix(origin.stamp.sequence);
-    mix(static_cast<uint64_t>(x.ticket.time));
-    mix(x.state.value_or(0));
-    mix(x.digest.value_or(0));
-    auto& step = steps_[static_cast<size_t>(x.node)];
-    auto made = x.node_step - step;
-    if ((made < 0 || made > updates_at_once(x.node)) && !may_jump(origin.kind))
+    mix(static_cast<uint64_t>(event.ticket.time));
+    mix(event.state.value_or(0));
+    mix(event.digest.value_or(0));
+    auto& step = steps_[static_cast<size_t>(event.node)];
+    auto made = event.node_step - step;
+    if ((made < 0 || made > updates_at_once(event.node))
+        && !may_jump(origin.kind))
       report_violation(
-        fmt::format("node {} jumped from update {} to {} on a {} event", x.node,
-                    step, x.node_step, origin.kind));
-    step = x.node_step;
-    result_.duration = std::chrono::nanoseconds{x.ticket.time};
+        fmt::format("node {} jumped from update {} to {} on a {} event",
+                    event.node, step, event.node_step, origin.kind));
+    step = event.node_step;
+    result_.duration = std::chrono::nanoseconds{event.ticket.time};
   }
 
   // -- implementation of run_observer -----------------------------------------
@@ -180,10 +181,10 @@ private:
 chaos_result run_with_invariant_checks(const run_plan& plan, size_t threads,
                                        const chaos_limits& limits) {
   invariant_checker watch{plan, limits};
-  run_settings how;
-  how.threads = threads;
-  how.interrupted = &watch.interrupted();
-  run_virtual(plan, how, {watch, &watch});
+  run_settings run_settings;
+  run_settings.threads = threads;
+  run_settings.interrupted = &watch.interrupted();
+  run_virtual(plan, run_settings, {watch, &watch});
   return watch.conclude();
 }
 

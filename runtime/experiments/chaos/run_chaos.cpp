@@ -43,12 +43,12 @@ public:
   chaos_progress(const chaos_progress&) = delete;
   chaos_progress& operator=(const chaos_progress&) = delete;
 
-  void show(const chaos_summary& x, int64_t runs) {
+  void show(const chaos_summary& summary, int64_t runs) {
     if (!visible_ || time_.seconds() < due_)
       return;
     due_ = time_.seconds() + 0.2;
-    print_diagnostic("\r\x1b[K{} of {} runs, {} failed", x.runs, runs,
-                     x.failures.size());
+    print_diagnostic("\r\x1b[K{} of {} runs, {} failed", summary.runs, runs,
+                     summary.failures.size());
   }
 
 private:
@@ -57,58 +57,60 @@ private:
   double due_ = 0;
 };
 
-json_object json_of(const chaos_test_options& options, const chaos_summary& x,
-                    double seconds) {
+json_object json_of(const chaos_test_options& options,
+                    const chaos_summary& summary, double seconds) {
   auto failures = json_object::array();
-  for (const auto& y : x.failures)
+  for (const auto& y : summary.failures)
     failures.push_back({{"seed", y.seed},
                         {"broken", y.violation},
                         {"faults", y.texts},
                         {"command", command_of(options, y)}});
   return {{"scenario", options.scenario.string()},
-          {"runs", x.runs},
-          {"gave_up", x.aborted},
-          {"first_gave_up", x.first_aborted.text},
-          {"views", x.views},
-          {"events", x.events},
-          {"faults", x.faults},
+          {"runs", summary.runs},
+          {"gave_up", summary.aborted},
+          {"first_gave_up", summary.first_aborted.text},
+          {"views", summary.views},
+          {"events", summary.events},
+          {"faults", summary.faults},
           {"failures", failures},
           {"wall_seconds", seconds}};
 }
 
 void print_chaos_summary(const chaos_test_options& options,
-                         const chaos_summary& x, double seconds) {
-  for (const auto& y : x.failures) {
+                         const chaos_summary& summary, double seconds) {
+  for (const auto& y : summary.failures) {
     print("seed {}: {}\n", y.seed, y.violation);
     for (const auto& fault : y.texts)
       print("  {}\n", fault);
     print("  {}\n\n", command_of(options, y));
   }
-  if (x.aborted > 0)
-    print("seed {} aborted: {}\n", x.first_aborted.seed, x.first_aborted.text);
+  if (summary.aborted > 0)
+    print("seed {} aborted: {}\n", summary.first_aborted.seed,
+          summary.first_aborted.text);
   int64_t faults = 0;
-  for (const auto& [kind, count] : x.faults)
+  for (const auto& [kind, count] : summary.faults)
     faults += count;
   print("{} runs: {} failed, {} aborted cleanly; {} faults, {} views, {} "
         "events; {:.1f} s, {:.0f} runs per minute\n",
-        x.runs, x.failures.size(), x.aborted, faults, x.views, x.events,
-        seconds, 60. * static_cast<double>(x.runs) / seconds);
+        summary.runs, summary.failures.size(), summary.aborted, faults,
+        summary.views, summary.events, seconds,
+        60. * static_cast<double>(summary.runs) / seconds);
 }
 
 } // namespace
 
 exit_code run_chaos(const chaos_test_options& options,
-                    const components& known) {
+                    const components& registry) {
   const auto& interrupted = watch_interrupts(true);
-  auto loaded = load_scenario(options.scenario, options.settings, known);
+  auto loaded = load_scenario(options.scenario, options.settings, registry);
   select_kernels_for(loaded.scenario);
-  chaos_options wanted = options;
-  wanted.interrupted = &interrupted;
+  chaos_options chaos_settings = options;
+  chaos_settings.interrupted = &interrupted;
   stopwatch all;
   chaos_summary totals;
   {
     chaos_progress progress{!options.json};
-    totals = chaos(wanted, known, [&](const chaos_summary& x) {
+    totals = chaos(chaos_settings, registry, [&](const chaos_summary& x) {
       progress.show(x, options.runs);
     });
   }

@@ -12,6 +12,7 @@ struct chaos_test_options : common_options, chaos_options {};
 /// Runs `chaos` until it completes or is interrupted, and prints each invariant
 /// violation with a command that reproduces it.
 /// @returns `exit_code::failure` if an invariant was violated
-exit_code run_chaos(const chaos_test_options& options, const components& known);
+exit_code run_chaos(const chaos_test_options& options,
+                    const components& registry);
 
 } // namespace caps

@@ -68,9 +68,9 @@ struct conformance_run_outcome {
 
 class checker {
 public:
-  checker(const conformance_options& options, const components& known,
+  checker(const conformance_options& options, const components& registry,
           const std::function<void(conformance_check)>& on_result)
-    : options_(options), known_(known), on_result_(on_result) {}
+    : options_(options), registry_(registry), on_result_(on_result) {}
 
   void run() {
     // Reject invalid settings before the first run.
@@ -110,22 +110,22 @@ public:
   }
 
 private:
-  loaded_scenario scenario_with(const setting_list& more) const {
+  loaded_scenario scenario_with(const setting_list& extra_settings) const {
     auto key = names_python_protocol(options_.protocol) ? "python" : "name";
     setting_list all{
       fmt::format("protocol.{}={}", key, toml_string(options_.protocol))};
     all.insert(all.end(), round_.begin(), round_.end());
     all.insert(all.end(), options_.settings.begin(), options_.settings.end());
-    all.insert(all.end(), more.begin(), more.end());
+    all.insert(all.end(), extra_settings.begin(), extra_settings.end());
     return parse_scenario(least_squares_scenario, "the conformance scenario",
-                          all, known_);
+                          all, registry_);
   }
 
   /// Selects the first exchange schedule or graph that the protocol accepts.
   /// Falls back to the default, whose error is then reported.
   void choose_round() {
-    for (const auto& x : rounds) {
-      round_ = x;
+    for (const auto& round : rounds) {
+      round_ = round;
       try {
         make_plan(scenario_with({}));
         return;
@@ -135,9 +135,10 @@ private:
   }
 
   /// Writes a scenario with these overrides and runs it.
-  conformance_run_outcome run(const std::string& name, const setting_list& more,
+  conformance_run_outcome run(const std::string& name,
+                              const setting_list& extra_settings,
                               size_t threads = 1, size_t processes = 1) const {
-    auto loaded = scenario_with(more);
+    auto loaded = scenario_with(extra_settings);
     normalize_scenario(loaded);
     auto& scenario = loaded.scenario;
     scenario.name = name;
@@ -188,8 +189,8 @@ private:
   }
 
   void ends(const std::string& check, const std::string& name,
-            const setting_list& more, bool may_abort = false) const {
-    auto x = run(name, more);
+            const setting_list& extra_settings, bool may_abort = false) const {
+    auto x = run(name, extra_settings);
     if (may_abort && aborted_cleanly(x)) {
       pass(check, "aborts cleanly: " + x.end.text);
       return;
@@ -202,10 +203,11 @@ private:
 
   void check_options() const {
     auto is_python = names_python_protocol(options_.protocol);
-    auto known
-      = is_python ? with_python_protocol(known_, {options_.protocol}) : known_;
+    auto components = is_python
+                        ? with_python_protocol(registry_, {options_.protocol})
+                        : registry_;
     auto factory
-      = known.protocols->at(entry_point_name(options_.protocol)).factory();
+      = components.protocols->at(entry_point_name(options_.protocol)).factory();
     auto problem = check_option_schema(*factory);
     if (problem.text.empty()) {
       pass("options",
@@ -219,7 +221,8 @@ private:
 
   /// Returns the `--plugin` option for commands that reproduce a failure.
   std::string plugin_option() const {
-    return known_.plugins.empty() ? "" : " --plugin " + known_.plugins.back();
+    return registry_.plugins.empty() ? ""
+                                     : " --plugin " + registry_.plugins.back();
   }
 
   /// Injects a fault into each node in turn. The remaining nodes must finish or
@@ -227,12 +230,12 @@ private:
   /// @param fault the fault's TOML fields, except the node and time
   void check_each_node(const std::string& check, const std::string& name,
                        const std::string& fault,
-                       const setting_list& more) const {
+                       const setting_list& extra_settings) const {
     size_t finished = 0;
     for (size_t node = 0; node < nodes_; ++node) {
       setting_list all{
         fmt::format("fault=[{{node={}, at=\"105ms\", {}}}]", node, fault)};
-      all.insert(all.end(), more.begin(), more.end());
+      all.insert(all.end(), extra_settings.begin(), extra_settings.end());
       auto x = run(fmt::format("{}{}", name, node), all);
       if (x.end.text.find("protocol::neighbors_changed") != std::string::npos) {
         on_result_({check, verdict::not_checked,
@@ -403,9 +406,9 @@ private:
 
   exit_code resume(const std::filesystem::path& path, int64_t at) const {
     recording_file file{path};
-    auto known = known_;
-    known.policy = trust_all; // the recording is the suite's own
-    auto plan = plan_of(file, known);
+    auto components = registry_;
+    components.policy = trust_all; // the recording is the suite's own
+    auto plan = plan_of(file, components);
     auto report = check_resumed_replay(file, plan, {.threads = 1}, at);
     if (!report.first)
       return exit_code::success;
@@ -414,7 +417,7 @@ private:
   }
 
   const conformance_options& options_;
-  const components& known_;
+  const components& registry_;
   const std::function<void(conformance_check)>& on_result_;
   size_t nodes_ = 0;
   /// Exchange schedule of all scenarios, unless the user overrides it.
@@ -427,9 +430,9 @@ private:
 } // namespace
 
 void check_conformance(
-  const conformance_options& options, const components& known,
+  const conformance_options& options, const components& registry,
   const std::function<void(conformance_check)>& on_result) {
-  checker{options, known, on_result}.run();
+  checker{options, registry, on_result}.run();
 }
 
 } // namespace caps

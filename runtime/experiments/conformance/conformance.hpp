@@ -46,7 +46,7 @@ struct conformance_check {
 /// @pre the process is single-threaded
 /// @throws input_error if the protocol is unknown or rejects the settings
 void check_conformance(const conformance_options& options,
-                       const components& known,
+                       const components& registry,
                        const std::function<void(conformance_check)>& on_result);
 
 } // namespace caps

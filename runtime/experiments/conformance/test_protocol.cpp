@@ -43,66 +43,68 @@ std::string_view word(verdict x) {
 /// Selects the kernels in advance, or each forked run would re-execute the
 /// whole command.
 void select_kernels(std::vector<std::string> settings,
-                    const components& known) {
+                    const components& registry) {
   std::erase_if(settings, [](const std::string& x) {
     return !x.starts_with("cpu_kernels") && !x.starts_with("intra_op_threads");
   });
   select_kernels_for(
-    parse_scenario("", "the command line", settings, known).scenario);
+    parse_scenario("", "the command line", settings, registry).scenario);
 }
 
 } // namespace
 
 exit_code test_protocol(const protocol_test_options& options,
-                        const components& known) {
+                        const components& registry) {
   reject_settings(options.settings, {"protocol.name", "protocol.python"},
                   "use --protocol");
-  select_kernels(options.settings, known);
-  conformance_options wanted;
-  wanted.protocol = options.protocol;
-  wanted.settings = options.settings;
+  select_kernels(options.settings, registry);
+  conformance_options conformance_settings;
+  conformance_settings.protocol = options.protocol;
+  conformance_settings.settings = options.settings;
   auto name = options.protocol;
   if (name.empty() || name.ends_with(".py"))
     throw input_error("name the protocol to test: --protocol NAME, or "
                       "file.py:Class");
   if (!names_python_protocol(name))
-    known.protocols->at(name);
+    registry.protocols->at(name);
   else
     name.erase(0, name.rfind(':') + 1);
   output_directory results{options.out.empty()
                              ? default_output_directory("test-protocol-" + name)
                              : options.out,
                            options.force};
-  wanted.folder = results.path();
-  wanted.claim
+  conformance_settings.folder = results.path();
+  conformance_settings.claim
     = [&](const std::vector<std::string>& names) { results.claim(names); };
-  wanted.limit = std::chrono::seconds{options.timeout_seconds};
+  conformance_settings.limit = std::chrono::seconds{options.timeout_seconds};
 
   stopwatch all;
   if (!options.json)
     print("{}: scenarios and results in {}\n\n{:<31}{:<7}{}\n",
-          options.protocol, wanted.folder.string(), "check", "", "found");
+          options.protocol, conformance_settings.folder.string(), "check", "",
+          "found");
   std::vector<std::string> commands;
   auto checks = json_object::array();
-  check_conformance(wanted, known, [&](const conformance_check& x) {
-    auto failed = x.result == verdict::failed;
-    checks.push_back(
-      {{"name", x.name},
-       {"result", json_word(x.result)},
-       {"found", x.finding},
-       {"command", failed ? json_object(x.command) : json_object(nullptr)}});
-    results.keep();
-    if (failed)
-      commands.push_back(fmt::format("{}:\n  {}\n", x.name, x.command));
-    if (options.json)
-      return;
-    print("{:<31}{:<7}{}\n", x.name, word(x.result), x.finding);
-    std::fflush(stdout);
-  });
+  check_conformance(
+    conformance_settings, registry, [&](const conformance_check& x) {
+      auto failed = x.result == verdict::failed;
+      checks.push_back(
+        {{"name", x.name},
+         {"result", json_word(x.result)},
+         {"found", x.finding},
+         {"command", failed ? json_object(x.command) : json_object(nullptr)}});
+      results.commit();
+      if (failed)
+        commands.push_back(fmt::format("{}:\n  {}\n", x.name, x.command));
+      if (options.json)
+        return;
+      print("{:<31}{:<7}{}\n", x.name, word(x.result), x.finding);
+      std::fflush(stdout);
+    });
   auto code = commands.empty() ? exit_code::success : exit_code::failure;
   if (options.json) {
     print_json({{"protocol", options.protocol},
-                {"folder", wanted.folder.string()},
+                {"folder", conformance_settings.folder.string()},
                 {"checks", checks},
                 {"failed", commands.size()},
                 {"wall_seconds", all.seconds()}});

@@ -27,6 +27,6 @@ struct protocol_test_options : common_options {
 /// reproduces each failure.
 /// @returns `exit_code::failure` if a check failed
 exit_code test_protocol(const protocol_test_options& options,
-                        const components& known);
+                        const components& registry);
 
 } // namespace caps

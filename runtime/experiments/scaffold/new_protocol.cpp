@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-void check_protocol_name(const std::string& name, const components& known) {
+void check_protocol_name(const std::string& name, const components& registry) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z'
       || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_")
            != name.npos)
@@ -23,7 +23,7 @@ void check_protocol_name(const std::string& name, const components& known) {
       "invalid protocol name '{}'; use lowercase letters, digits and "
       "underscores, starting with a letter, as in my_sgd",
       name));
-  if (known.protocols->find(name) != nullptr)
+  if (registry.protocols->find(name) != nullptr)
     throw input_error(fmt::format(
       "protocol '{}' is built in; choose another name, such as my_{}", name,
       name));
@@ -60,9 +60,9 @@ project_files(const new_protocol_options& options) {
 } // namespace
 
 exit_code new_protocol(const new_protocol_options& options,
-                       const components& known) {
+                       const components& registry) {
   namespace fs = std::filesystem;
-  check_protocol_name(options.name, known);
+  check_protocol_name(options.name, registry);
   auto folder = options.out.empty() ? fs::path{options.name} : options.out;
   if (fs::exists(folder) && !(fs::is_directory(folder) && fs::is_empty(folder)))
     throw input_error(

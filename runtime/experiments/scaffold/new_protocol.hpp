@@ -26,6 +26,6 @@ struct new_protocol_options : common_options {
 /// @throws input_error if the name is invalid or taken, or the directory is not
 ///   empty
 exit_code new_protocol(const new_protocol_options& options,
-                       const components& known);
+                       const components& registry);
 
 } // namespace caps

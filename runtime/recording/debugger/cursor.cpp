@@ -160,8 +160,8 @@ void cursor::to(int64_t n, stride unit) {
   throw input_error("this recording has no training nodes");
 }
 
-bool cursor::until(const event_query& what) {
-  auto q = what.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
+bool cursor::until(const event_query& filter) {
+  auto q = filter.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
   q.bind(position_);
   if (!q.next())
     return false;
@@ -169,9 +169,9 @@ bool cursor::until(const event_query& what) {
   return true;
 }
 
-bool cursor::until_back(const event_query& what) {
+bool cursor::until_back(const event_query& filter) {
   auto q
-    = what.ask("sequence", "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
+    = filter.ask("sequence", "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
   q.bind(position_);
   if (!q.next())
     return false;
@@ -248,9 +248,9 @@ bool cursor::move_rounds(int64_t n) {
 bool cursor::move_epochs(int64_t n) {
   const auto& ends = epoch_ends();
   if (n > 0) {
-    for (const auto& x : ends)
-      if (x.sequence > position_ && --n == 0) {
-        position_ = x.sequence;
+    for (const auto& end : ends)
+      if (end.sequence > position_ && --n == 0) {
+        position_ = end.sequence;
         return true;
       }
     to_end();

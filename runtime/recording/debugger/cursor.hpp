@@ -71,8 +71,8 @@ public:
 
   /// Moves to the next (`until`) or previous (`until_back`) matching event.
   /// Returns false without moving if there is none.
-  bool until(const event_query& what);
-  bool until_back(const event_query& what);
+  bool until(const event_query& filter);
+  bool until_back(const event_query& filter);
 
   /// The numbers of rounds and epochs that all live training nodes have
   /// finished.

@@ -80,13 +80,13 @@ class trace_slice_writer {
 public:
   explicit trace_slice_writer(trace_writer& out) : out_(out) {}
 
-  void add(event_row x) {
-    auto& open = open_[x.destination];
-    if (!open.empty() && open.back().time != x.time) {
-      draw(open, x.time);
+  void add(event_row event) {
+    auto& open = open_[event.destination];
+    if (!open.empty() && open.back().time != event.time) {
+      draw(open, event.time);
       open.clear();
     }
-    open.push_back(std::move(x));
+    open.push_back(std::move(event));
   }
 
   void finish() {
@@ -96,24 +96,24 @@ public:
 
 private:
   void draw(const std::vector<event_row>& events, int64_t until) {
-    for (const auto& x : events) {
-      auto width = std::clamp<int64_t>(until - x.time, 1, event_width);
-      nlohmann::ordered_json args{{"sequence", x.sequence},
-                                  {"step", x.step},
-                                  {"version", x.version},
-                                  {"node_step", x.node_step}};
-      if (is_between_nodes(x))
-        args["bytes"] = x.bytes;
-      if (x.staleness)
-        args["staleness"] = *x.staleness;
-      if (x.loss)
-        args["loss"] = *x.loss;
+    for (const auto& event : events) {
+      auto width = std::clamp<int64_t>(until - event.time, 1, event_width);
+      nlohmann::ordered_json args{{"sequence", event.sequence},
+                                  {"step", event.step},
+                                  {"version", event.version},
+                                  {"node_step", event.node_step}};
+      if (is_between_nodes(event))
+        args["bytes"] = event.bytes;
+      if (event.staleness)
+        args["staleness"] = *event.staleness;
+      if (event.loss)
+        args["loss"] = *event.loss;
       out_.add({{"ph", "X"},
-                {"pid", x.destination},
+                {"pid", event.destination},
                 {"tid", actor_thread},
-                {"ts", microseconds(x.time)},
+                {"ts", microseconds(event.time)},
                 {"dur", microseconds(width)},
-                {"name", x.kind},
+                {"name", event.kind},
                 {"args", std::move(args)}});
     }
   }
@@ -124,31 +124,33 @@ private:
 
 /// Writes the interval from an event's cause to the event: a flow arrow for a
 /// message, or a slice for a computation.
-void add_flow_or_compute_slice(trace_writer& out, const event_row& x) {
-  if (!x.sent)
+void add_flow_or_compute_slice(trace_writer& out, const event_row& event) {
+  if (!event.sent)
     return;
-  if (x.kind == "gradient_ready") {
+  if (event.kind == "gradient_ready") {
     out.add({{"ph", "X"},
-             {"pid", x.destination},
+             {"pid", event.destination},
              {"tid", compute_thread},
-             {"ts", microseconds(*x.sent)},
-             {"dur", microseconds(x.time - *x.sent)},
+             {"ts", microseconds(*event.sent)},
+             {"dur", microseconds(event.time - *event.sent)},
              {"name", "gradient"},
-             {"args", {{"sequence", x.sequence}, {"step", x.step}}}});
+             {"args", {{"sequence", event.sequence}, {"step", event.step}}}});
     return;
   }
-  if (!is_between_nodes(x))
+  if (!is_between_nodes(event))
     return;
-  nlohmann::ordered_json arrow{
-    {"ph", "s"},           {"pid", x.source},
-    {"tid", actor_thread}, {"ts", microseconds(*x.sent)},
-    {"id", x.sequence},    {"cat", "message"},
-    {"name", x.kind}};
+  nlohmann::ordered_json arrow{{"ph", "s"},
+                               {"pid", event.source},
+                               {"tid", actor_thread},
+                               {"ts", microseconds(*event.sent)},
+                               {"id", event.sequence},
+                               {"cat", "message"},
+                               {"name", event.kind}};
   out.add(arrow);
   arrow["ph"] = "f";
   arrow["bp"] = "e"; // bind to the enclosing slice, not the next
-  arrow["pid"] = x.destination;
-  arrow["ts"] = microseconds(x.time);
+  arrow["pid"] = event.destination;
+  arrow["ts"] = microseconds(event.time);
   out.add(arrow);
 }
 
@@ -200,8 +202,8 @@ int64_t export_metrics(recording_file& recording,
 
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file) {
-  event_query what{recording, {condition, {}, {}}};
-  auto q = what.ask(event_columns, "ORDER BY sequence");
+  event_query filter{recording, {condition, {}, {}}};
+  auto q = filter.ask(event_columns, "ORDER BY sequence");
   export_file out{file};
   int64_t count = 0;
   for (; q.next(); ++count)

@@ -10,28 +10,28 @@
 namespace caps {
 
 event_row event_of(query& row) {
-  event_row x;
+  event_row event;
   int i = 0;
   auto number = [&] { return row.integer(i++).value_or(0); };
-  x.sequence = number();
-  x.time = number();
-  x.wall = number();
-  x.kind = row.text(i++);
-  x.source = static_cast<node_id>(number());
-  x.destination = static_cast<node_id>(number());
-  x.message = number();
-  x.step = number();
-  x.version = number();
-  x.staleness = row.integer(i++);
-  x.bytes = number();
-  x.digest = number();
-  x.state = row.integer(i++);
-  x.node_step = number();
-  x.loss = row.real(i++);
-  x.norm = row.real(i++);
-  x.cause = row.integer(i++);
-  x.sent = row.integer(i++);
-  return x;
+  event.sequence = number();
+  event.time = number();
+  event.wall = number();
+  event.kind = row.text(i++);
+  event.source = static_cast<node_id>(number());
+  event.destination = static_cast<node_id>(number());
+  event.message = number();
+  event.step = number();
+  event.version = number();
+  event.staleness = row.integer(i++);
+  event.bytes = number();
+  event.digest = number();
+  event.state = row.integer(i++);
+  event.node_step = number();
+  event.loss = row.real(i++);
+  event.norm = row.real(i++);
+  event.cause = row.integer(i++);
+  event.sent = row.integer(i++);
+  return event;
 }
 
 std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
@@ -43,39 +43,48 @@ std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
   return event_of(q);
 }
 
-nlohmann::ordered_json to_json(const event_row& x) {
+nlohmann::ordered_json to_json(const event_row& event) {
   nlohmann::ordered_json result{
-    {"sequence", x.sequence}, {"time", x.time},
-    {"wall", x.wall},         {"kind", x.kind},
-    {"source", x.source},     {"destination", x.destination},
-    {"message", x.message},   {"step", x.step},
-    {"version", x.version},   {"staleness", nullptr},
-    {"bytes", x.bytes},       {"digest", digest_text(x.digest)},
-    {"state", nullptr},       {"node_step", x.node_step},
-    {"loss", nullptr},        {"norm", nullptr},
-    {"cause", nullptr},       {"sent", nullptr},
+    {"sequence", event.sequence},
+    {"time", event.time},
+    {"wall", event.wall},
+    {"kind", event.kind},
+    {"source", event.source},
+    {"destination", event.destination},
+    {"message", event.message},
+    {"step", event.step},
+    {"version", event.version},
+    {"staleness", nullptr},
+    {"bytes", event.bytes},
+    {"digest", digest_text(event.digest)},
+    {"state", nullptr},
+    {"node_step", event.node_step},
+    {"loss", nullptr},
+    {"norm", nullptr},
+    {"cause", nullptr},
+    {"sent", nullptr},
   };
   auto set = [&](const char* name, const auto& value) {
     if (value)
       result[name] = *value;
   };
-  set("staleness", x.staleness);
-  if (x.state)
-    result["state"] = digest_text(*x.state);
-  set("loss", x.loss);
-  set("norm", x.norm);
-  set("cause", x.cause);
-  set("sent", x.sent);
+  set("staleness", event.staleness);
+  if (event.state)
+    result["state"] = digest_text(*event.state);
+  set("loss", event.loss);
+  set("norm", event.norm);
+  set("cause", event.cause);
+  set("sent", event.sent);
   return result;
 }
 
-std::string to_text(const event_row& x) {
-  auto description
-    = is_between_nodes(x)
-        ? fmt::format("from node {} to node {}", x.source, x.destination)
-        : fmt::format("at node {}", x.destination);
-  return fmt::format("#{} at {}: {} {}", x.sequence, time_text(x.time), x.kind,
-                     description);
+std::string to_text(const event_row& event) {
+  auto description = is_between_nodes(event)
+                       ? fmt::format("from node {} to node {}", event.source,
+                                     event.destination)
+                       : fmt::format("at node {}", event.destination);
+  return fmt::format("#{} at {}: {} {}", event.sequence, time_text(event.time),
+                     event.kind, description);
 }
 
 std::string time_text(int64_t nanoseconds) {

@@ -25,10 +25,10 @@ event_row event_of(query& row);
 std::optional<event_row> find_event(recording_file& file, int64_t sequence);
 
 /// Returns all fields as a JSON object, with digests as 16 hexadecimal digits.
-nlohmann::ordered_json to_json(const event_row& x);
+nlohmann::ordered_json to_json(const event_row& event);
 
 /// Describes an event, e.g. "#118 at 40ms: gradient from node 2 to node 3".
-std::string to_text(const event_row& x);
+std::string to_text(const event_row& event);
 
 /// Formats a time in the largest unit that gives a magnitude of at least 1,
 /// e.g. "1.25ms" or "3.0421s".

@@ -124,15 +124,15 @@ std::vector<std::string> series_names(const recording_file& file) {
 std::vector<series> read_series(recording_file& file, const std::string& name,
                                 plot_axis axis,
                                 const std::vector<int64_t>& nodes) {
-  auto known = series_names(file);
-  if (!holds(known, name)) {
-    auto close = nearest(name, known);
+  auto valid_names = series_names(file);
+  if (!holds(valid_names, name)) {
+    auto close = nearest(name, valid_names);
     throw input_error(fmt::format("unknown metric '{}'{}; known: {}", name,
                                   close.empty() ? ""
                                                 : fmt::format(" (did you mean "
                                                               "'{}'?)",
                                                               close),
-                                  join(known)));
+                                  join(valid_names)));
   }
   if (axis == plot_axis::epoch && file.unit() != progress_unit::epoch)
     throw input_error(

@@ -16,10 +16,10 @@ namespace {
 
 const replay_command& command_of(const std::string& name) {
   std::vector<std::string> names;
-  for (const auto& x : replay_commands()) {
-    if (x.name == name)
-      return x;
-    names.emplace_back(x.name);
+  for (const auto& command : replay_commands()) {
+    if (command.name == name)
+      return command;
+    names.emplace_back(command.name);
   }
   auto close = nearest(name, names);
   throw input_error(

@@ -29,15 +29,18 @@ std::vector<double> widened(const std::string& bytes) {
 /// Converts a snapshot to doubles.
 /// @throws data_error unless it is a float32 or float64 vector
 std::vector<double> widened(const recording_file& file,
-                            const stored_snapshot& x) {
-  if (x.content == "float32" && x.bytes.size() % sizeof(float) == 0)
-    return widened<float>(x.bytes);
-  if (x.content == "float64" && x.bytes.size() % sizeof(double) == 0)
-    return widened<double>(x.bytes);
+                            const stored_snapshot& snapshot) {
+  if (snapshot.content == "float32"
+      && snapshot.bytes.size() % sizeof(float) == 0)
+    return widened<float>(snapshot.bytes);
+  if (snapshot.content == "float64"
+      && snapshot.bytes.size() % sizeof(double) == 0)
+    return widened<double>(snapshot.bytes);
   throw data_error(fmt::format("{}: corrupt: the snapshot of node {} at event "
                                "{} has {} bytes of '{}'",
-                               file.path().string(), x.node, x.sequence,
-                               x.bytes.size(), x.content));
+                               file.path().string(), snapshot.node,
+                               snapshot.sequence, snapshot.bytes.size(),
+                               snapshot.content));
 }
 
 } // namespace

@@ -34,8 +34,9 @@ bool begins_quoted(char c) {
 } // namespace
 
 void check_sql_text(std::string_view text) {
-  auto refuse = [&](const std::string& what) {
-    return input_error(fmt::format("invalid expression '{}': {}", text, what));
+  auto refuse = [&](const std::string& description) {
+    return input_error(
+      fmt::format("invalid expression '{}': {}", text, description));
   };
   size_t depth = 0;
   for (size_t i = 0; i < text.size();) {

@@ -57,9 +57,9 @@ std::optional<found_term> next_term(std::string_view text, size_t at) {
       ++end;
     auto name = text.substr(at, end - at);
     auto open = text.find_first_not_of(' ', end);
-    auto known = std::ranges::any_of(
+    auto is_known = std::ranges::any_of(
       measures, [&](const auto& x) { return x.first == name; });
-    if (known && open != std::string_view::npos && text[open] == '(') {
+    if (is_known && open != std::string_view::npos && text[open] == '(') {
       auto close = text.find(')', open);
       return found_term{name, text.substr(open + 1, close - open - 1), at,
                         close + 1};
@@ -89,17 +89,17 @@ double distance_of(const std::vector<double>& xs,
   return std::sqrt(squares);
 }
 
-double measure_of(state_measure what, const std::vector<double>& xs) {
+double measure_of(state_measure measure, const std::vector<double>& xs) {
   double result = 0;
   for (auto x : xs)
-    if (what == state_measure::nan)
+    if (measure == state_measure::nan)
       result += std::isfinite(x) ? 0 : 1;
-    else if (what == state_measure::largest)
+    else if (measure == state_measure::largest)
       // Propagates NaN: `std::max` returns a NaN only as its first argument.
       result = std::isnan(x) ? x : std::max(result, std::abs(x));
     else
       result += x * x;
-  return what == state_measure::norm ? std::sqrt(result) : result;
+  return measure == state_measure::norm ? std::sqrt(result) : result;
 }
 
 } // namespace
@@ -194,18 +194,18 @@ bool state_condition::holds(node_states& states, int64_t event) {
   return is_true(file_, with_values());
 }
 
-double state_condition::value_of(const state_term& x, node_states& states,
+double state_condition::value_of(const state_term& term, node_states& states,
                                  int64_t event) {
   auto largest = -std::numeric_limits<double>::infinity();
   std::vector<double> from;
-  if (x.measure == state_measure::distance)
-    from = x.other < 0 ? mean_of(x.layer, states, event)
-                       : vector_of(x.other, x.layer, states, event);
-  for (auto node : x.nodes) {
-    const auto& values = vector_of(node, x.layer, states, event);
-    auto value = x.measure == state_measure::distance
+  if (term.measure == state_measure::distance)
+    from = term.other < 0 ? mean_of(term.layer, states, event)
+                          : vector_of(term.other, term.layer, states, event);
+  for (auto node : term.nodes) {
+    const auto& values = vector_of(node, term.layer, states, event);
+    auto value = term.measure == state_measure::distance
                    ? distance_of(values, from)
-                   : measure_of(x.measure, values);
+                   : measure_of(term.measure, values);
     if (std::isnan(value))
       return value;
     largest = std::max(largest, value);
@@ -218,8 +218,8 @@ const std::vector<double>& state_condition::vector_of(int64_t node,
                                                       node_states& states,
                                                       int64_t event) {
   auto& layers = cache_[node];
-  if (auto known = layers.find(layer); known != layers.end())
-    return known->second;
+  if (auto found = layers.find(layer); found != layers.end())
+    return found->second;
   auto state = states.find(state_kind::weights, node, event);
   if (!state)
     throw input_error(

@@ -66,7 +66,7 @@ private:
   state_term term_of(std::string_view name, std::string_view arguments) const;
   void parse_target(std::string_view text, state_term& to) const;
   int64_t node_of(std::string_view text) const;
-  double value_of(const state_term& x, node_states& states, int64_t event);
+  double value_of(const state_term& term, node_states& states, int64_t event);
   const std::vector<double>& vector_of(int64_t node, const std::string& layer,
                                        node_states& states, int64_t event);
   std::vector<double> mean_of(const std::string& layer, node_states& states,

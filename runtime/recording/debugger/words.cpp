@@ -41,9 +41,9 @@ void words::drop(size_t bytes) {
   rest_ = trimmed(rest_.substr(bytes));
 }
 
-std::string words::word(std::string_view what) {
+std::string words::word(std::string_view description) {
   if (done())
-    throw input_error(fmt::format("{} is missing", what));
+    throw input_error(fmt::format("{} is missing", description));
   auto quote = rest_.front();
   if (quote != '\'' && quote != '"') {
     std::string result{next()};
@@ -54,7 +54,7 @@ std::string words::word(std::string_view what) {
   if (end == std::string_view::npos)
     throw input_error(fmt::format("{} is not closed: {}", quote, rest_));
   if (end == 1)
-    throw input_error(fmt::format("{} is empty", what));
+    throw input_error(fmt::format("{} is empty", description));
   std::string result{rest_.substr(1, end - 1)};
   drop(end + 1);
   return result;
@@ -67,13 +67,13 @@ bool words::accept(std::string_view word) {
   return true;
 }
 
-int64_t words::number(std::string_view what) {
+int64_t words::number(std::string_view description) {
   if (done())
-    throw input_error(fmt::format("{} is missing", what));
+    throw input_error(fmt::format("{} is missing", description));
   if (auto result = accept_number())
     return *result;
-  throw input_error(
-    fmt::format("{} must be a non-negative integer, found '{}'", what, next()));
+  throw input_error(fmt::format("{} must be a non-negative integer, found '{}'",
+                                description, next()));
 }
 
 std::optional<int64_t> words::accept_number() {

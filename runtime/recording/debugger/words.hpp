@@ -21,17 +21,17 @@ public:
   bool done() const noexcept { return rest_.empty(); }
 
   /// Consumes the next word.
-  /// @param what the argument's name, for error messages
+  /// @param description the argument's name, for error messages
   /// @throws input_error if the word is missing or empty, or a quote is
   ///   unclosed
-  std::string word(std::string_view what);
+  std::string word(std::string_view description);
 
   /// Consumes the next word if it equals `word`.
   bool accept(std::string_view word);
 
   /// Consumes a non-negative integer.
   /// @throws input_error if the next word is not one
-  int64_t number(std::string_view what);
+  int64_t number(std::string_view description);
 
   /// Consumes the next word if it is a non-negative integer, as N or #N.
   std::optional<int64_t> accept_number();

@@ -47,8 +47,7 @@ public:
   /// @throws data_error if the recording is corrupt
   /// @throws input_error if the implementation does not support `kind`
   virtual std::optional<node_state> find(state_kind kind, int64_t node,
-                                         int64_t position)
-    = 0;
+                                         int64_t position) = 0;
 };
 
 } // namespace caps

@@ -28,8 +28,8 @@ bool is_number(sqlite3_value* x) {
   return type == SQLITE_INTEGER || type == SQLITE_FLOAT;
 }
 
-void fail(sqlite3_context* context, const char* what) {
-  sqlite3_result_error(context, what, -1);
+void fail(sqlite3_context* context, const char* description) {
+  sqlite3_result_error(context, description, -1);
 }
 
 void step(sqlite3_context* context, int count, sqlite3_value** arguments) {

@@ -151,9 +151,9 @@ void recording_file::read_header() {
 }
 
 void recording_file::check_schema() {
-  auto refuse = [&](const std::string& what) {
+  auto refuse = [&](const std::string& description) {
     return data_error(
-      fmt::format("{}: not a recording: {}", path_.string(), what));
+      fmt::format("{}: not a recording: {}", path_.string(), description));
   };
   std::map<std::string, std::string, std::less<>> found;
   SQLite::Statement schema_objects{connection_,
@@ -161,9 +161,9 @@ void recording_file::check_schema() {
   while (schema_objects.executeStep()) {
     auto type = schema_objects.getColumn(0).getString();
     auto name = schema_objects.getColumn(1).getString();
-    auto known = std::ranges::any_of(
+    auto is_known = std::ranges::any_of(
       recording_tables(), [&](const auto& x) { return x.name == name; });
-    if (type == "table" && known)
+    if (type == "table" && is_known)
       found[name] = schema_objects.getColumn(2).getString();
     else if (type != "index" || !schema_objects.getColumn(2).isNull())
       throw refuse(fmt::format("unexpected {} '{}'", type, name));

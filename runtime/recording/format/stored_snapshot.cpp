@@ -37,18 +37,18 @@ public:
     auto number = [&](int column) { return row.integer(column).value_or(0); };
     stored_snapshot result{number(0),   number(1),   number(2),   number(3),
                            row.text(4), row.text(5), row.bytes(6)};
-    auto refuse = [&](const std::string& what) {
+    auto refuse = [&](const std::string& description) {
       return data_error(fmt::format(
         "{}: corrupt: snapshot {} (node {}, event {}) {}",
-        file_.path().string(), id, result.node, result.sequence, what));
+        file_.path().string(), id, result.node, result.sequence, description));
     };
     if (checksum_of(id, result) != static_cast<uint64_t>(number(7)))
       throw refuse("does not match its checksum");
     try {
-      auto how = parse_snapshot_encoding(result.content);
-      if (how.packed)
-        unpack_row(id, how, depth, result);
-      result.content = how.content;
+      auto encoding = parse_snapshot_encoding(result.content);
+      if (encoding.packed)
+        unpack_row(id, encoding, depth, result);
+      result.content = encoding.content;
     } catch (const data_error& e) {
       throw refuse(fmt::format("cannot be read: {}", e.what()));
     }
@@ -56,30 +56,34 @@ public:
   }
 
 private:
-  uint64_t checksum_of(int64_t id, const stored_snapshot& x) {
+  uint64_t checksum_of(int64_t id, const stored_snapshot& snapshot) {
     query before{file_, "SELECT checksum FROM snapshot WHERE id = ?"};
     before.bind(id - 1);
     auto chain = before.next() ? before.integer(0).value_or(0) : 0;
     row_digest digest{static_cast<uint64_t>(chain)};
-    digest.add(x.sequence).add(x.node).add(x.step).add(x.position);
-    digest.add(std::string_view{x.kind}).add(std::string_view{x.content});
-    return digest.add(bytes_in(x.bytes)).result();
+    digest.add(snapshot.sequence)
+      .add(snapshot.node)
+      .add(snapshot.step)
+      .add(snapshot.position);
+    digest.add(std::string_view{snapshot.kind})
+      .add(std::string_view{snapshot.content});
+    return digest.add(bytes_in(snapshot.bytes)).result();
   }
 
-  void unpack_row(int64_t id, const snapshot_encoding& how, int depth,
-                  stored_snapshot& x) {
+  void unpack_row(int64_t id, const snapshot_encoding& encoding, int depth,
+                  stored_snapshot& snapshot) {
     std::string base;
-    if (how.base != 0) {
-      if (how.base >= id)
-        throw data_error(
-          fmt::format("delta base {} is not an earlier snapshot", how.base));
+    if (encoding.base != 0) {
+      if (encoding.base >= id)
+        throw data_error(fmt::format("delta base {} is not an earlier snapshot",
+                                     encoding.base));
       if (depth == snapshot_depth_max)
         throw data_error(
           fmt::format("the delta chain is longer than {}", snapshot_depth_max));
-      base = read(how.base, depth + 1).bytes;
+      base = read(encoding.base, depth + 1).bytes;
     }
-    x.bytes
-      = delta_decode(bytes_in(x.bytes), bytes_in(base), how.word(), bytes_max);
+    snapshot.bytes = delta_decode(bytes_in(snapshot.bytes), bytes_in(base),
+                                  encoding.word(), bytes_max);
   }
 
   recording_file& file_;

@@ -30,8 +30,8 @@ void prefetcher::read(recording_file& file) {
   rows_.end();
 }
 
-bool prefetcher::next(event_row& x) {
-  if (rows_.take(x))
+bool prefetcher::next(event_row& event) {
+  if (rows_.take(event))
     return true;
   if (thread_.joinable())
     thread_.join();
@@ -52,10 +52,10 @@ async_writer::~async_writer() {
 
 void async_writer::write(recording_writer& writer) {
   try {
-    event_row x;
-    while (rows_.take(x)) {
-      writer.add(x);
-      if (x.sequence % events_between_commits == 0)
+    event_row event;
+    while (rows_.take(event)) {
+      writer.add(event);
+      if (event.sequence % events_between_commits == 0)
         writer.commit();
     }
   } catch (...) {

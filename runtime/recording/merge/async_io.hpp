@@ -108,7 +108,7 @@ public:
 
   /// Reads the next event. Returns false at the end, after which the file may
   /// be used again. Rethrows errors from `event_reader::next`.
-  bool next(event_row& x);
+  bool next(event_row& event);
 
 private:
   void read(recording_file& file);
@@ -130,7 +130,7 @@ public:
 
   /// Queues an event. Rethrows any error that `recording_writer::add` raised
   /// for an earlier event.
-  void add(event_row x);
+  void add(event_row event);
 
   /// Blocks until all events are written. Throws like `add`.
   void finish();

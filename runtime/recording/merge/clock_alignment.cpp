@@ -34,11 +34,11 @@ struct offset_sample {
   double round_trip = 0;
 };
 
-/// Returns the offset of clock b from the reference, given the offset `x` of b
-/// from a and the offset `y` of a from the reference.
-clock_offset chained(const clock_offset& x, const clock_offset& y) {
-  auto result = x;
-  auto time_of_a = static_cast<double>(x.at) - x.offset;
+/// Returns the offset of clock b from the reference, given the offset `offset`
+/// of b from a and the offset `y` of a from the reference.
+clock_offset chained(const clock_offset& offset, const clock_offset& y) {
+  auto result = offset;
+  auto time_of_a = static_cast<double>(offset.at) - offset.offset;
   result.offset += y.offset + y.drift * (time_of_a - static_cast<double>(y.at));
   result.drift += y.drift;
   result.uncertainty += y.uncertainty;
@@ -46,11 +46,11 @@ clock_offset chained(const clock_offset& x, const clock_offset& y) {
 }
 
 /// Returns the offset with clock and reference swapped.
-clock_offset reversed(const clock_offset& x) {
-  auto result = x;
-  result.at = x.at - std::llround(x.offset);
-  result.offset = -x.offset;
-  result.drift = -x.drift;
+clock_offset reversed(const clock_offset& offset) {
+  auto result = offset;
+  result.at = offset.at - std::llround(offset.offset);
+  result.offset = -offset.offset;
+  result.drift = -offset.drift;
   return result;
 }
 
@@ -71,13 +71,13 @@ public:
       numbers[clock_of(*reference)] = 0;
       names_.emplace_back();
     }
-    for (const auto& x : parts) {
-      auto [found, is_new] = numbers.try_emplace(clock_of(x), names_.size());
+    for (const auto& part : parts) {
+      auto [found, is_new] = numbers.try_emplace(clock_of(part), names_.size());
       if (is_new)
         names_.emplace_back();
       host_of_shard_.push_back(found->second);
       auto& own = names_[found->second];
-      own += (own.empty() ? "" : ", ") + x->name();
+      own += (own.empty() ? "" : ", ") + part->name();
     }
   }
 
@@ -140,15 +140,16 @@ first_times(const shard_hosts& all,
   return result;
 }
 
-std::string text_of(const clock_offset& x, const std::string& name) {
-  auto drift = x.drift == 0 ? std::string{}
-                            : fmt::format(" and {} {:.1f} us per second",
-                                          x.drift > 0 ? "gained" : "lost",
-                                          std::abs(x.drift) * 1e6);
+std::string text_of(const clock_offset& offset, const std::string& name) {
+  auto drift = offset.drift == 0
+                 ? std::string{}
+                 : fmt::format(" and {} {:.1f} us per second",
+                               offset.drift > 0 ? "gained" : "lost",
+                               std::abs(offset.drift) * 1e6);
   return fmt::format(
     "the clock of {} read {:.6f} s {} than the reference{} (+- {:.6f} s)", name,
-    std::abs(x.offset) / 1e9, x.offset < 0 ? "less" : "more", drift,
-    x.uncertainty / 1e9);
+    std::abs(offset.offset) / 1e9, offset.offset < 0 ? "less" : "more", drift,
+    offset.uncertainty / 1e9);
 }
 
 } // namespace
@@ -226,18 +227,18 @@ clock_alignment::offsets(size_t clocks) const {
   if (clocks == 0)
     return result;
   result[0] = clock_offset{};
-  std::map<std::pair<size_t, size_t>, clock_offset> known;
+  std::map<std::pair<size_t, size_t>, clock_offset> offsets;
   for (const auto& [pair, all] : pairs_)
     if (auto x = fit(all)) {
-      known[{pair.first, pair.second}] = *x;
-      known[{pair.second, pair.first}] = reversed(*x);
+      offsets[{pair.first, pair.second}] = *x;
+      offsets[{pair.second, pair.first}] = reversed(*x);
     }
   for (;;) {
     // Find the lowest-uncertainty edge from an aligned clock to an unaligned
     // one.
     std::optional<size_t> next;
     std::optional<clock_offset> best;
-    for (const auto& [pair, x] : known) {
+    for (const auto& [pair, x] : offsets) {
       auto [from, to] = pair;
       if (from >= clocks || to >= clocks || !result[from] || result[to])
         continue;

@@ -35,10 +35,10 @@ public:
          const std::filesystem::path& to)
     : shards_(open_shard_streams(files, report_)),
       writer_(to, merged_metadata(shards_), recording_durability::disposable) {
-    for (auto& x : shards_) {
-      shard_by_process_[x.part->process] = &x;
-      for (auto node : x.part->nodes)
-        shard_by_node_[node] = &x;
+    for (auto& shard : shards_) {
+      shard_by_process_[shard.part->process] = &shard;
+      for (auto node : shard.part->nodes)
+        shard_by_node_[node] = &shard;
     }
     if (shards_.back().part->is_head()) {
       head_ = &shards_.back();
@@ -117,35 +117,35 @@ private:
     return event < 0 ? head_ : find_shard(shard_by_node_, node, time);
   }
 
-  /// Returns the part of a run snapshot that holds the last event of `own`
+  /// Returns the part of a run snapshot that holds the last event of `stream`
   /// before it; null if its process was down, or was recording to another
   /// shard.
-  const run_snapshot::process_state* cut_of(const shard_stream& own,
-                                            const run_snapshot& x) const {
-    auto process = own.part->process;
-    auto cut = std::ranges::lower_bound(x.processes, process, {},
+  const run_snapshot::process_state*
+  cut_of(const shard_stream& stream, const run_snapshot& snapshot) const {
+    auto process = stream.part->process;
+    auto cut = std::ranges::lower_bound(snapshot.processes, process, {},
                                         &run_snapshot::process_state::process);
-    auto has_cut = cut != x.processes.end() && cut->process == process
-                   && find_shard(shard_by_process_, process, x.elapsed);
+    auto has_cut = cut != snapshot.processes.end() && cut->process == process
+                   && find_shard(shard_by_process_, process, snapshot.elapsed);
     return has_cut ? &*cut : nullptr;
   }
 
-  /// Returns the shard that holds the cause of the next event of `own`.
-  shard_stream* shard_of_cause(shard_stream& own) {
-    const auto& x = *own.next;
-    if (&own == head_)
+  /// Returns the shard that holds the cause of the next event of `stream`.
+  shard_stream* shard_of_cause(shard_stream& stream) {
+    const auto& x = *stream.next;
+    if (&stream == head_)
       return head_;
     return shard_of(x.source == no_node ? x.destination : x.source, *x.cause,
                     x.time - origin_);
   }
 
-  /// Whether the cause of the next event of `own` is already merged or is in no
-  /// shard.
-  bool is_ready(shard_stream& own) {
-    const auto& cause = own.next->cause;
+  /// Whether the cause of the next event of `stream` is already merged or is in
+  /// no shard.
+  bool is_ready(shard_stream& stream) {
+    const auto& cause = stream.next->cause;
     if (!cause)
       return true;
-    auto home = shard_of_cause(own);
+    auto home = shard_of_cause(stream);
     auto comes
       = home != nullptr && *cause >= 1 && *cause <= home->part->file.last();
     return !comes || home->number_of(*cause);
@@ -156,14 +156,14 @@ private:
     return states_passed_ < states_.size() ? &states_[states_passed_] : nullptr;
   }
 
-  /// Whether the next event of `own` precedes the next run snapshot. False for
-  /// a process that is not part of that snapshot.
-  bool precedes_state(const shard_stream& own) {
+  /// Whether the next event of `stream` precedes the next run snapshot. False
+  /// for a process that is not part of that snapshot.
+  bool precedes_state(const shard_stream& stream) {
     auto state = next_state();
-    if (!own.next || state == nullptr)
-      return own.next.has_value();
-    auto cut = cut_of(own, *state);
-    return cut != nullptr && own.next->sequence <= cut->position;
+    if (!stream.next || state == nullptr)
+      return stream.next.has_value();
+    auto cut = cut_of(stream, *state);
+    return cut != nullptr && stream.next->sequence <= cut->position;
   }
 
   bool has_events_before_state() {
@@ -180,21 +180,21 @@ private:
     if (!has_events_before_state())
       return nullptr;
     shard_stream* result = nullptr;
-    for (auto& x : shards_) {
-      auto was_down = next_state() && cut_of(x, *next_state()) == nullptr;
-      if (x.next && (was_down || precedes_state(x)) && is_ready(x)
-          && (result == nullptr || x.next->time < result->next->time))
-        result = &x;
+    for (auto& shard : shards_) {
+      auto was_down = next_state() && cut_of(shard, *next_state()) == nullptr;
+      if (shard.next && (was_down || precedes_state(shard)) && is_ready(shard)
+          && (result == nullptr || shard.next->time < result->next->time))
+        result = &shard;
     }
     return result;
   }
 
   /// Whether the shards hold all events before a run snapshot.
-  bool has_events_of(const run_snapshot& x) const {
+  bool has_events_of(const run_snapshot& snapshot) const {
     return shards_.size() == shards_.front().part->processes + 1
-           && std::ranges::all_of(x.processes, [&](const auto& cut) {
-                auto home
-                  = find_shard(shard_by_process_, cut.process, x.elapsed);
+           && std::ranges::all_of(snapshot.processes, [&](const auto& cut) {
+                auto home = find_shard(shard_by_process_, cut.process,
+                                       snapshot.elapsed);
                 return home != nullptr
                        && home->part->file.last() >= cut.position;
               });
@@ -233,13 +233,14 @@ private:
   }
 
   /// Numbers and writes an event.
-  int64_t append(event_row x, async_writer& whole) {
-    x.sequence = std::ssize(times_) + 1;
-    latest_.push_back(std::max(x.time, times_.empty() ? 0 : latest_.back()));
-    times_.push_back(x.time);
-    if (x.kind == event_kind::start)
-      starts_.try_emplace(x.destination, x.time);
-    whole.add(std::move(x));
+  int64_t append(event_row event, async_writer& whole) {
+    event.sequence = std::ssize(times_) + 1;
+    latest_.push_back(
+      std::max(event.time, times_.empty() ? 0 : latest_.back()));
+    times_.push_back(event.time);
+    if (event.kind == event_kind::start)
+      starts_.try_emplace(event.destination, event.time);
+    whole.add(std::move(event));
     return std::ssize(times_);
   }
 
@@ -269,10 +270,10 @@ private:
 
   void add_events() {
     auto is_resumed = shards_.front().part->file.meta("resumed").has_value();
-    for (auto& x : shards_) {
-      x.start();
-      if (x.next && !wall_origin_)
-        wall_origin_ = x.created();
+    for (auto& shard : shards_) {
+      shard.start();
+      if (shard.next && !wall_origin_)
+        wall_origin_ = shard.created();
     }
     origin_ = is_resumed ? 0 : origin();
     for (const auto& x : shards_)
@@ -306,11 +307,11 @@ private:
   std::vector<std::tuple<int64_t, recording_file*, int64_t>>
   rows_by_event(const char* select) {
     std::vector<std::tuple<int64_t, recording_file*, int64_t>> result;
-    for (auto& x : shards_) {
-      auto& file = x.part->file;
+    for (auto& shard : shards_) {
+      auto& file = shard.part->file;
       query rows{file, select};
       while (rows.next())
-        if (auto number = x.number_of(rows.integer(1).value_or(0)))
+        if (auto number = shard.number_of(rows.integer(1).value_or(0)))
           result.emplace_back(*number, &file, rows.integer(0).value_or(0));
     }
     std::ranges::stable_sort(result, {},
@@ -338,17 +339,17 @@ private:
   }
 
   /// Returns the mapping for a process's share of a run snapshot at time `now`.
-  shard_mapping mapping_of(const run_snapshot& x,
+  shard_mapping mapping_of(const run_snapshot& snapshot,
                            const run_snapshot::process_state& cut,
                            int64_t now) {
-    auto find = [this, &x](node_id node, int64_t event) {
-      auto home = shard_of(node, event, x.elapsed);
+    auto find = [this, &snapshot](node_id node, int64_t event) {
+      auto home = shard_of(node, event, snapshot.elapsed);
       auto number
         = home != nullptr ? home->number_of(std::abs(event)) : std::nullopt;
       return number ? shard_mapping::place{*number, time_of(*number)}
                     : shard_mapping::place{};
     };
-    auto home = find_shard(shard_by_process_, cut.process, x.elapsed);
+    auto home = find_shard(shard_by_process_, cut.process, snapshot.elapsed);
     // Without events, only the cut relates the two clocks.
     if (home == nullptr || home->merged.empty())
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
@@ -416,8 +417,8 @@ private:
   void add_notes() {
     std::vector<note_row> result;
     std::set<std::pair<node_id, std::string>> seen_notes;
-    for (auto& x : shards_) { // the head comes last
-      query rows{x.part->file,
+    for (auto& shard : shards_) { // the head comes last
+      query rows{shard.part->file,
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
       while (rows.next()) {
@@ -425,9 +426,10 @@ private:
                    static_cast<node_id>(rows.integer(2).value_or(no_node)),
                    rows.text(3) == "failure", rows.text(4)};
         // The head's shard duplicates most notes.
-        if (!seen_notes.insert({y.node, y.text}).second && x.part->is_head())
+        if (!seen_notes.insert({y.node, y.text}).second
+            && shard.part->is_head())
           continue;
-        if (auto number = x.number_of(rows.integer(0).value_or(0))) {
+        if (auto number = shard.number_of(rows.integer(0).value_or(0))) {
           y.sequence = *number;
           y.time = time_of(*number);
         } else {
@@ -465,8 +467,8 @@ private:
   void add_metrics() {
     std::vector<metric_row> result;
     auto ends = last_events_by_position();
-    for (auto& x : shards_) {
-      query rows{x.part->file,
+    for (auto& shard : shards_) {
+      query rows{shard.part->file,
                  "SELECT time, node, epoch, step, name, value FROM "
                  "metric ORDER BY id"};
       while (rows.next()) {
@@ -525,9 +527,9 @@ private:
 
 merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
                               const std::filesystem::path& to) {
-  for (const auto& x : parts) {
+  for (const auto& part : parts) {
     std::error_code unknown;
-    if (std::filesystem::equivalent(x, to, unknown))
+    if (std::filesystem::equivalent(part, to, unknown))
       throw input_error(fmt::format("{}: the output would overwrite an input "
                                     "shard; choose another output file",
                                     to.string()));

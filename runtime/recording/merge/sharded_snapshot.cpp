@@ -54,24 +54,25 @@ std::string remap_node_state(const std::string& bytes, node_id id,
   for (const auto& x : file.tensors)
     if (x.name == "pending.cause")
       cause = count.find(id, integer_in(x));
-  for (auto& x : file.tensors)
-    if (x.name == "started" || x.name == "event_time")
-      set(x, count.time(integer_in(x)));
-    else if (x.name == "pending.cause")
-      set(x, cause.event);
-    else if (x.name == "pending.sent")
-      set(x, cause.time);
+  for (auto& tensor : file.tensors)
+    if (tensor.name == "started" || tensor.name == "event_time")
+      set(tensor, count.time(integer_in(tensor)));
+    else if (tensor.name == "pending.cause")
+      set(tensor, cause.event);
+    else if (tensor.name == "pending.sent")
+      set(tensor, cause.time);
   return to_safetensors(file);
 }
 
 /// Removes and returns the list of nodes in a process's state.
-std::vector<int64_t> take_hosted_nodes(tensor_file& x) {
-  auto list = std::ranges::find(x.tensors, "hosted_nodes", &named_tensor::name);
-  if (list == x.tensors.end() || list->value.scalar_type() != at::kLong)
+std::vector<int64_t> take_hosted_nodes(tensor_file& file) {
+  auto list
+    = std::ranges::find(file.tensors, "hosted_nodes", &named_tensor::name);
+  if (list == file.tensors.end() || list->value.scalar_type() != at::kLong)
     throw data_error("snapshot field 'hosted_nodes' is missing");
   auto first = list->value.data_ptr<int64_t>();
   std::vector<int64_t> result{first, first + list->value.numel()};
-  x.tensors.erase(list);
+  file.tensors.erase(list);
   return result;
 }
 
@@ -80,10 +81,10 @@ class run_state_merger {
 public:
   explicit run_state_merger(int64_t now) : now_(now) {}
 
-  void add(tensor_file x, const shard_mapping& count) {
-    auto causes = causes_in(x, count);
+  void add(tensor_file file, const shard_mapping& count) {
+    auto causes = causes_in(file, count);
     auto begin = due_;
-    for (auto& tensor : x.tensors) {
+    for (auto& tensor : file.tensors) {
       std::string_view name = tensor.name;
       if (name == "now")
         continue;
@@ -95,7 +96,7 @@ public:
         remap(tensor, begin, causes, count);
       merged_.tensors.push_back(std::move(tensor));
     }
-    for (auto& [key, value] : x.metadata) {
+    for (auto& [key, value] : file.metadata) {
       auto& all = merged_.metadata[key];
       all += (all.empty() ? "" : "\n") + value;
     }
@@ -125,10 +126,10 @@ private:
   /// Returns the sending event of each in-flight message, keyed by delivery
   /// number.
   static std::map<int64_t, shard_mapping::place>
-  causes_in(const tensor_file& x, const shard_mapping& count) {
+  causes_in(const tensor_file& file, const shard_mapping& count) {
     std::map<int64_t, node_id> sources;
     std::map<int64_t, int64_t> events;
-    for (const auto& tensor : x.tensors)
+    for (const auto& tensor : file.tensors)
       if (tensor.name.starts_with("due.") && tensor.name.ends_with(".stamp"))
         sources[due_name{tensor.name}.number] = source_in(tensor.value);
       else if (tensor.name.starts_with("due.")
@@ -140,19 +141,19 @@ private:
     return result;
   }
 
-  void remap(named_tensor& x, int64_t begin,
+  void remap(named_tensor& tensor, int64_t begin,
              const std::map<int64_t, shard_mapping::place>& causes,
              const shard_mapping& count) const {
-    due_name name{x.name};
+    due_name name{tensor.name};
     if (name.field == "time")
-      set(x, virtual_start.count()
-               + std::max(now_,
-                          count.time(integer_in(x) - virtual_start.count())));
+      set(tensor, virtual_start.count()
+                    + std::max(now_, count.time(integer_in(tensor)
+                                                - virtual_start.count())));
     else if (name.field == "sent")
-      set(x, causes.at(name.number).time);
+      set(tensor, causes.at(name.number).time);
     else if (name.field == "cause")
-      set(x, causes.at(name.number).event);
-    x.name = fmt::format("due.{}.{}", begin + name.number, name.field);
+      set(tensor, causes.at(name.number).event);
+    tensor.name = fmt::format("due.{}.{}", begin + name.number, name.field);
   }
 
   int64_t now_;
@@ -162,13 +163,13 @@ private:
 
 /// Reads a run snapshot as the head stored it, with all observations since
 /// snapshot number `after`.
-run_snapshot read_shares(const run_snapshot& x, recording_file& head,
+run_snapshot read_shares(const run_snapshot& snapshot, recording_file& head,
                          int64_t after) {
-  auto result = x.run.empty() ? run_snapshot{} : x;
+  auto result = snapshot.run.empty() ? run_snapshot{} : snapshot;
   query rows{head, "SELECT id FROM snapshot WHERE (kind = 'observed' AND epoch "
                    "> ? AND epoch <= ?) OR (kind IN ('run', 'process', 'node') "
                    "AND epoch = ?) ORDER BY id"};
-  rows.bind(after).bind(x.number).bind(x.number);
+  rows.bind(after).bind(snapshot.number).bind(snapshot.number);
   read_snapshot_rows(head, rows, result);
   return result;
 }
@@ -204,12 +205,13 @@ find_sharded_snapshots(recording_file& head,
   return result;
 }
 
-run_snapshot assemble_snapshot(const run_snapshot& x, recording_file& head,
+run_snapshot assemble_snapshot(const run_snapshot& snapshot,
+                               recording_file& head,
                                const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after) {
-  auto shares = read_shares(x, head, after);
+  auto shares = read_shares(snapshot, head, after);
   run_snapshot result;
-  result.position = x.position;
+  result.position = snapshot.position;
   result.observed = std::move(shares.observed);
   run_state_merger run{now};
   run.add(from_safetensors(shares.run, "the run snapshot"), {});

@@ -35,11 +35,12 @@ struct shard_mapping {
 };
 
 /// Reads a run snapshot and translates it to the merged recording.
-/// @param counts one mapping for each process in `x.processes`
+/// @param counts one mapping for each process in `snapshot.processes`
 /// @param now elapsed time in nanoseconds at the snapshot's position
 /// @param after number of the previous run snapshot, or 0; the result includes
 ///   all observations since then
-run_snapshot assemble_snapshot(const run_snapshot& x, recording_file& head,
+run_snapshot assemble_snapshot(const run_snapshot& snapshot,
+                               recording_file& head,
                                const std::map<size_t, shard_mapping>& counts,
                                int64_t now, int64_t after);
 

@@ -24,9 +24,9 @@ using times = std::vector<int64_t>;
 
 /// Writes the times in seconds and returns the path to use in the scenario.
 std::string write_trace(const fs::path& folder, const std::string& name,
-                        const times& all, const std::string& what) {
+                        const times& all, const std::string& description) {
   auto file = folder / name;
-  auto text = fmt::format("# {}, in seconds\n", what);
+  auto text = fmt::format("# {}, in seconds\n", description);
   auto every = (all.size() + times_max - 1) / times_max;
   for (size_t i = 0; i < all.size(); i += every)
     text += fmt::format(
@@ -96,11 +96,11 @@ scenario with_traces(scenario run, const run_timings& measured,
 
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
-                              const components& known, setup_phase* setup) {
+                              const components& registry, setup_phase* setup) {
   auto calibrated
     = with_traces(std::move(original.scenario), measure_run(file), times);
   auto loaded
-    = load_recorded(to_toml(calibrated), "the calibrated scenario", known);
+    = load_recorded(to_toml(calibrated), "the calibrated scenario", registry);
   auto result = make_plan(std::move(loaded), setup);
   result.warnings = std::move(original.warnings);
   return result;

@@ -12,6 +12,6 @@ namespace caps {
 /// @param times the directory to write the timing traces to
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
-                              const components& known, setup_phase* setup);
+                              const components& registry, setup_phase* setup);
 
 } // namespace caps

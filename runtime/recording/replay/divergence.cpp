@@ -70,12 +70,13 @@ std::vector<std::string> differences(const event_row& recorded,
   return result;
 }
 
-std::string event_text(const event_row& x) {
-  auto description = x.source >= 0 && x.source != x.destination
-                       ? fmt::format("{} from node {} to node {}", x.kind,
-                                     x.source, x.destination)
-                       : fmt::format("{} at node {}", x.kind, x.destination);
-  return fmt::format("event {} ({})", x.sequence, description);
+std::string event_text(const event_row& event) {
+  auto description
+    = event.source >= 0 && event.source != event.destination
+        ? fmt::format("{} from node {} to node {}", event.kind, event.source,
+                      event.destination)
+        : fmt::format("{} at node {}", event.kind, event.destination);
+  return fmt::format("event {} ({})", event.sequence, description);
 }
 
 std::optional<divergence> compare_event(const event_row& recorded,

@@ -37,6 +37,6 @@ std::optional<divergence> compare_event(const event_row& recorded,
                                         const event_end& replayed);
 
 /// Describes an event, e.g. "event 118 (gradient from node 2 to node 3)".
-std::string event_text(const event_row& x);
+std::string event_text(const event_row& event);
 
 } // namespace caps

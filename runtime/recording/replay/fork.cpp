@@ -172,11 +172,11 @@ fork_changes(recording_file& file, int64_t after,
 
 run_plan with_changes(run_plan plan,
                       const std::vector<scenario_change>& changes,
-                      const components& known) {
+                      const components& registry) {
   plan.changes.reset();
   if (!changes.empty())
     plan.changes = std::make_shared<change_schedule>(to_toml(plan.scenario),
-                                                     changes, known);
+                                                     changes, registry);
   return plan;
 }
 

@@ -71,6 +71,6 @@ fork_changes(recording_file& file, int64_t after,
 /// @throws input_error if a setting cannot change during a run
 [[nodiscard]] run_plan with_changes(run_plan plan,
                                     const std::vector<scenario_change>& changes,
-                                    const components& known);
+                                    const components& registry);
 
 } // namespace caps

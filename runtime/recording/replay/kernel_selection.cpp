@@ -9,13 +9,14 @@
 namespace caps {
 
 void select_kernels_for(const scenario& x) {
-  auto wanted = x.cpu_kernels == "portable" ? portable_cpu_kernels()
-                                            : current_cpu_kernels();
-  wanted.intra_op_threads = static_cast<int>(x.intra_op_threads);
-  select_cpu_kernels(wanted); // `make_plan` reports the error if this fails
+  auto kernels = x.cpu_kernels == "portable" ? portable_cpu_kernels()
+                                             : current_cpu_kernels();
+  kernels.intra_op_threads = static_cast<int>(x.intra_op_threads);
+  select_cpu_kernels(kernels); // `make_plan` reports the error if this fails
 }
 
-void shared_kernels::select_for(const scenario& x, const std::string& origin) {
+void shared_kernels::select_for(const scenario& scenario,
+                                const std::string& origin) {
   auto require_same = [&](const char* key, const std::string& value) {
     const auto& first = values_.emplace(key, value).first->second;
     if (value != first)
@@ -24,21 +25,21 @@ void shared_kernels::select_for(const scenario& x, const std::string& origin) {
                     "give all the same value, or run them separately",
                     origin, key, value, first));
   };
-  require_same("cpu_kernels", '"' + x.cpu_kernels + '"');
-  require_same("intra_op_threads", std::to_string(x.intra_op_threads));
-  select_kernels_for(x);
+  require_same("cpu_kernels", '"' + scenario.cpu_kernels + '"');
+  require_same("intra_op_threads", std::to_string(scenario.intra_op_threads));
+  select_kernels_for(scenario);
 }
 
 std::optional<std::string> select_kernels_for(recording_file& file) {
   auto recorded = file.meta("arithmetic");
   if (!recorded)
     return std::nullopt;
-  auto wanted = parse_cpu_kernels(*recorded);
-  if (!select_cpu_kernels(wanted))
+  auto kernels = parse_cpu_kernels(*recorded);
+  if (!select_cpu_kernels(kernels))
     return fmt::format(
       "{}: recorded with CPU kernels {}, but this machine uses "
       "{}; results may differ in the last bits",
-      file.path().string(), wanted.text(), current_cpu_kernels().text());
+      file.path().string(), kernels.text(), current_cpu_kernels().text());
   if (file.meta("numerics") != numerics_revision)
     return fmt::format(
       "{}: recorded by a program whose built-in models or update rules compute "

@@ -23,7 +23,7 @@ class shared_kernels {
 public:
   /// @param origin name of the scenario in errors
   /// @throws input_error if an earlier scenario needs other kernels
-  void select_for(const scenario& x, const std::string& origin);
+  void select_for(const scenario& scenario, const std::string& origin);
 
 private:
   std::map<std::string, std::string> values_;

@@ -54,32 +54,32 @@ caf::message decode_membership_message(const event_row& event,
 }
 
 /// Delivers a control message from the coordinator or the membership service.
-std::string deliver_control_event(const event_row& x,
+std::string deliver_control_event(const event_row& event,
                                   const rerun_inputs& inputs,
                                   const std::vector<caf::actor>& nodes) {
-  const auto& to = nodes[static_cast<size_t>(x.destination)];
-  if (x.kind == event_kind::start) {
-    caf::anon_send(to, start_training{0, x.step});
+  const auto& to = nodes[static_cast<size_t>(event.destination)];
+  if (event.kind == event_kind::start) {
+    caf::anon_send(to, start_training{0, event.step});
     return {};
   }
-  if (x.kind == event_kind::stop) {
+  if (event.kind == event_kind::stop) {
     caf::anon_send(to, stop_training{});
     return {};
   }
   auto due = actor_object<node>(to).crash_time();
-  if (x.kind == event_kind::crash && due) {
+  if (event.kind == event_kind::crash && due) {
     caf::anon_send(to, crash_due{*due});
     return {};
   }
-  if (x.kind == event_kind::crash || x.kind == event_kind::down) {
-    caf::anon_send(to, inject_crash{x.kind == event_kind::down});
+  if (event.kind == event_kind::crash || event.kind == event_kind::down) {
+    caf::anon_send(to, inject_crash{event.kind == event_kind::down});
     return {};
   }
-  auto content = decode_membership_message(x, inputs.messages,
+  auto content = decode_membership_message(event, inputs.messages,
                                            static_cast<node_id>(nodes.size()));
   if (content.empty())
     return fmt::format("cannot reconstruct the content of the {} message",
-                       x.kind);
+                       event.kind);
   caf::anon_send(to, std::move(content));
   return {};
 }
@@ -130,16 +130,17 @@ void pending_deliveries::forget(node_id id, compute_pool& pool) {
   });
 }
 
-std::string pending_deliveries::deliver(const event_row& x,
+std::string pending_deliveries::deliver(const event_row& event,
                                         const std::vector<caf::actor>& nodes) {
-  if (x.destination < 0 || static_cast<size_t>(x.destination) >= nodes.size())
-    return fmt::format("node {} does not exist", x.destination);
-  if (x.source == no_node)
-    return deliver_control_event(x, inputs_, nodes);
-  const auto& to = nodes[static_cast<size_t>(x.destination)];
-  auto key = key_of(x);
+  if (event.destination < 0
+      || static_cast<size_t>(event.destination) >= nodes.size())
+    return fmt::format("node {} does not exist", event.destination);
+  if (event.source == no_node)
+    return deliver_control_event(event, inputs_, nodes);
+  const auto& to = nodes[static_cast<size_t>(event.destination)];
+  auto key = key_of(event);
   if (std::get<in_flight_kind>(key) == in_flight_kind::computation) {
-    auto i = computations.find(x.destination);
+    auto i = computations.find(event.destination);
     if (i == computations.end())
       return "the node has no pending computation";
     caf::anon_send(to, computed_message());

@@ -56,7 +56,7 @@ public:
 
   /// Buffers a message intercepted by `event_sink::take`. With lossy links,
   /// discards it if the recording never delivers it.
-  void take(node_id to, const observed_message& x,
+  void take(node_id to, const observed_message& message,
             std::chrono::nanoseconds delay);
 
   /// Buffers a message or computation from a run snapshot. Returns false for a
@@ -66,10 +66,11 @@ public:
   /// Discards the timers and the computation of a terminated node.
   void forget(node_id id, compute_pool& pool);
 
-  /// Enqueues the message of event `x` in its destination's mailbox. Returns an
-  /// error description, or an empty string on success.
+  /// Enqueues the message of event `event` in its destination's mailbox.
+  /// Returns an error description, or an empty string on success.
   /// @param nodes the node actors, indexed by id; all must be idle
-  std::string deliver(const event_row& x, const std::vector<caf::actor>& nodes);
+  std::string deliver(const event_row& event,
+                      const std::vector<caf::actor>& nodes);
 
   std::map<in_flight_key, in_flight> messages;
   /// The pending computation of each node.

@@ -35,13 +35,13 @@ bool is_race(const event_row& first, const event_row& second) {
 
 /// Returns both events with consecutive sequence numbers and the time of the
 /// first.
-pair_of_events ordered_race_events(const race& x, bool swapped) {
-  pair_of_events result{x.first, x.second};
+pair_of_events ordered_race_events(const race& race, bool swapped) {
+  pair_of_events result{race.first, race.second};
   if (swapped)
     std::swap(result[0], result[1]);
   for (size_t i = 0; i < result.size(); ++i) {
-    result[i].sequence = x.first.sequence + static_cast<int64_t>(i);
-    result[i].time = x.first.time;
+    result[i].sequence = race.first.sequence + static_cast<int64_t>(i);
+    result[i].time = race.first.time;
   }
   return result;
 }
@@ -56,12 +56,12 @@ std::vector<race> candidates(recording_file& file, const race_window& window) {
     return result;
   event_reader rows{file, *oldest.integer(0)};
   std::optional<event_row> before;
-  for (event_row x; rows.next(x) && x.sequence <= window.until;) {
-    if (x.destination != window.node)
+  for (event_row event; rows.next(event) && event.sequence <= window.until;) {
+    if (event.destination != window.node)
       continue;
-    if (before && is_race(*before, x))
-      result.push_back({.first = *before, .second = x});
-    before = x;
+    if (before && is_race(*before, event))
+      result.push_back({.first = *before, .second = event});
+    before = event;
   }
   return result;
 }
@@ -82,34 +82,35 @@ std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
                     again.at(node).parameters().weights().read().clone()};
 }
 
-/// Executes both orders and stores the comparison in `x`. Returns false if
+/// Executes both orders and stores the comparison in `race`. Returns false if
 /// either order is impossible.
-bool compare_orders(race& x, const rerun::snapshot& before,
+bool compare_orders(race& race, const rerun::snapshot& before,
                     const run_plan& plan, size_t threads,
                     const rerun_inputs& inputs) {
   std::array<std::optional<after_race>, 2> ends;
   for (size_t i = 0; i < ends.size(); ++i) {
     rerun again{plan, threads, inputs, before};
-    ends[i] = handle(again, ordered_race_events(x, i == 1));
+    ends[i] = handle(again, ordered_race_events(race, i == 1));
     if (!ends[i])
       return false;
   }
-  x.weight_distance
+  race.weight_distance
     = ends[0]->weights.sub(ends[1]->weights).norm().item().toDouble();
-  x.changes_state = !rerun::is_same(*ends[0]->state, *ends[1]->state);
+  race.changes_state = !rerun::is_same(*ends[0]->state, *ends[1]->state);
   return true;
 }
 
 /// Returns the node's next `gradients` batch losses after the race.
 std::vector<double> losses_after(recording_file& file, const run_plan& plan,
-                                 const race& x, bool swapped, int64_t gradients,
+                                 const race& race, bool swapped,
+                                 int64_t gradients,
                                  const run_settings& settings) {
-  auto events = ordered_race_events(x, swapped);
-  replay_spec spec{.order_until = x.first.sequence - 1,
+  auto events = ordered_race_events(race, swapped);
+  replay_spec spec{.order_until = race.first.sequence - 1,
                    .extra_events = {events.begin(), events.end()}};
   std::vector<double> losses;
   resimulation{file, plan, settings, spec}.run_until([&](const event_end& y) {
-    if (y.node == x.first.destination
+    if (y.node == race.first.destination
         && y.ticket.sequence > events.back().sequence
         && y.origin.kind == event_kind::gradient_ready && y.loss)
       losses.push_back(*y.loss);
@@ -148,11 +149,11 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
 }
 
 race_outcome simulate_race(recording_file& file, const run_plan& plan,
-                           const race& x, int64_t gradients,
+                           const race& race, int64_t gradients,
                            const run_settings& settings) {
   race_outcome result;
-  result.recorded = losses_after(file, plan, x, false, gradients, settings);
-  result.swapped = losses_after(file, plan, x, true, gradients, settings);
+  result.recorded = losses_after(file, plan, race, false, gradients, settings);
+  result.swapped = losses_after(file, plan, race, true, gradients, settings);
   return result;
 }
 

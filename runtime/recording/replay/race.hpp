@@ -55,7 +55,7 @@ struct race_outcome {
 ///   it used the real clock
 /// @param gradients number of gradients that the node computes after the race
 race_outcome simulate_race(recording_file& file, const run_plan& plan,
-                           const race& x, int64_t gradients,
+                           const race& race, int64_t gradients,
                            const run_settings& settings);
 
 } // namespace caps

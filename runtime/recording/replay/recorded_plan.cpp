@@ -23,40 +23,41 @@ std::vector<scenario_change> changes_of(recording_file& file) {
 
 std::shared_ptr<const change_schedule>
 make_changes(recording_file& file, const std::vector<scenario_change>& changes,
-             const components& known) {
+             const components& registry) {
   if (changes.empty())
     return nullptr;
   return std::make_shared<change_schedule>(file.meta("scenario").value_or(""),
-                                           changes, known);
+                                           changes, registry);
 }
 
 loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path,
-                              const components& known) {
-  return parse_recorded_scenario(scenario, path + " (scenario)", {}, known);
+                              const components& registry) {
+  return parse_recorded_scenario(scenario, path + " (scenario)", {}, registry);
 }
 
-run_plan plan_of(recording_file& file, const components& known,
+run_plan plan_of(recording_file& file, const components& registry,
                  setup_phase* setup) {
   if (file.events() == 0)
     throw input_error(
       fmt::format("{}: cannot replay a recording without events (level "
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
-  auto plan = plan_without_events_of(file, known, setup);
+  auto plan = plan_without_events_of(file, registry, setup);
   for (auto& text : load_all_node_data(plan))
     plan.warnings.push_back(std::move(text));
   return plan;
 }
 
-run_plan plan_without_events_of(recording_file& file, const components& known,
+run_plan plan_without_events_of(recording_file& file,
+                                const components& registry,
                                 setup_phase* setup) {
   auto path = file.path().string();
   auto text = file.meta("scenario");
   if (!text)
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
-  auto loaded = load_recorded(*text, path, known);
+  auto loaded = load_recorded(*text, path, registry);
   // The scenario may resolve differently on this host. Check the node count
   // first, so that a crafted file cannot trigger planning for nodes that never
   // existed.
@@ -78,7 +79,7 @@ run_plan plan_without_events_of(recording_file& file, const components& known,
   if (warnings.is_array()
       && std::ranges::all_of(warnings, &nlohmann::json::is_string))
     warnings.get_to(plan.warnings);
-  plan.changes = make_changes(file, changes_of(file), known);
+  plan.changes = make_changes(file, changes_of(file), registry);
   return plan;
 }
 
@@ -111,12 +112,12 @@ membership_payloads read_membership_payloads(recording_file& file) {
 
 } // namespace
 
-run_plan verified_plan_of(recording_file& file, const components& known,
+run_plan verified_plan_of(recording_file& file, const components& registry,
                           setup_phase& setup) {
   setup.begin("verifying the recording");
   verify(file);
   setup.begin(""); // loading plugins may prompt the user
-  return plan_of(file, known, &setup);
+  return plan_of(file, registry, &setup);
 }
 
 bool has_lossy_links(const run_plan& plan) {

@@ -21,31 +21,33 @@ std::vector<scenario_change> changes_of(recording_file& file);
 /// null if there are no changes.
 std::shared_ptr<const change_schedule>
 make_changes(recording_file& file, const std::vector<scenario_change>& changes,
-             const components& known);
+             const components& registry);
 
 /// Parses a scenario stored with a run, treating it as untrusted input.
 /// @param path the scenario's origin, for error messages
 /// @throws input_error if the scenario is invalid, or names code that is
-///   neither already loaded nor allowed by `known.policy`
+///   neither already loaded nor allowed by `registry.policy`
 /// @throws data_error if the scenario includes other files
 loaded_scenario load_recorded(const std::string& scenario,
-                              const std::string& path, const components& known);
+                              const std::string& path,
+                              const components& registry);
 
 /// Rebuilds the plan of a recorded run from the scenario stored in the
-/// recording. Its code must be in `known` or allowed by `known.policy`.
+/// recording. Its code must be in `registry` or allowed by `registry.policy`.
 /// @throws input_error if code is not allowed, the recording has no
 ///   events, the scenario is invalid, or its node count or model layout differs
 ///   from the recording's
-run_plan plan_of(recording_file& file, const components& known,
+run_plan plan_of(recording_file& file, const components& registry,
                  setup_phase* setup = nullptr);
 
 /// Like `plan_of`, but first verifies the recording's checksums.
 /// @throws data_error if the recording is corrupt
-run_plan verified_plan_of(recording_file& file, const components& known,
+run_plan verified_plan_of(recording_file& file, const components& registry,
                           setup_phase& setup);
 
 /// Like `plan_of`, but also accepts a recording without events.
-run_plan plan_without_events_of(recording_file& file, const components& known,
+run_plan plan_without_events_of(recording_file& file,
+                                const components& registry,
                                 setup_phase* setup = nullptr);
 
 /// Whether a link can drop or duplicate messages.

@@ -96,19 +96,19 @@ recording_diff diff(recording_file& a, recording_file& b) {
     result.kernels = {parse_cpu_kernels(*of_a), parse_cpu_kernels(*of_b)};
   event_reader rows_a{a};
   event_reader rows_b{b};
-  event_row x, y;
+  event_row event, y;
   for (;;) {
-    auto more_a = rows_a.next(x);
+    auto more_a = rows_a.next(event);
     auto more_b = rows_b.next(y);
     if (more_a && more_b) {
-      result.differences = differences(x, y);
+      result.differences = differences(event, y);
       if (result.differences.empty()) {
         ++result.equal;
         continue;
       }
     }
     if (more_a)
-      result.a = x;
+      result.a = event;
     if (more_b)
       result.b = y;
     break;
@@ -141,11 +141,11 @@ std::string recording_diff::text() const {
   for (const auto& [name, pairs] : metrics) {
     result += fmt::format("\n{:>20}  {:>12}  {:>12}  {:>12}\n", name, "first",
                           "second", "difference");
-    for (const auto& x : pairs)
-      result += fmt::format("{:>20}  {:>12}  {:>12}  {:>12}\n",
-                            fmt::format("{} {}", unit_name(unit), x.position),
-                            number(x.a), number(x.b),
-                            x.a && x.b ? number(*x.b - *x.a) : "-");
+    for (const auto& pair : pairs)
+      result += fmt::format(
+        "{:>20}  {:>12}  {:>12}  {:>12}\n",
+        fmt::format("{} {}", unit_name(unit), pair.position), number(pair.a),
+        number(pair.b), pair.a && pair.b ? number(*pair.b - *pair.a) : "-");
   }
   return result;
 }
@@ -164,10 +164,10 @@ std::string recording_diff::json() const {
     return x ? nlohmann::ordered_json(*x) : nlohmann::ordered_json(nullptr);
   };
   for (const auto& [name, pairs] : metrics)
-    for (const auto& x : pairs)
-      curves_json[name].push_back({{position_key(unit), x.position},
-                                   {"first", value(x.a)},
-                                   {"second", value(x.b)}});
+    for (const auto& pair : pairs)
+      curves_json[name].push_back({{position_key(unit), pair.position},
+                                   {"first", value(pair.a)},
+                                   {"second", value(pair.b)}});
   return result.dump(2) + "\n";
 }
 

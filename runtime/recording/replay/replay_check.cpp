@@ -32,11 +32,11 @@ public:
   tensor_search(recording_file& file, const run_plan& plan)
     : file_(file), plan_(plan) {}
 
-  /// Loads the node's first snapshot at or after the divergent event `x`.
-  void begin(const event_row& x) {
+  /// Loads the node's first snapshot at or after the divergent event `event`.
+  void begin(const event_row& event) {
     query rows{file_, "SELECT id FROM snapshot WHERE node = ? AND sequence >= "
                       "? AND kind = 'parameters' ORDER BY id LIMIT 1"};
-    rows.bind(int64_t{x.destination}).bind(x.sequence);
+    rows.bind(int64_t{event.destination}).bind(event.sequence);
     if (!rows.next())
       return;
     recorded_ = read_snapshot(file_, rows.integer(0).value_or(0));
@@ -68,12 +68,14 @@ public:
     auto abs_difference
       = recorded.to(at::kDouble).sub(host.to(at::kDouble)).abs();
     auto layout = layout_of(plan_, static_cast<node_id>(recorded_.node));
-    for (const auto& x : layout.entries()) {
-      auto largest
-        = abs_difference.narrow(0, x.offset, x.numel).max().item().toDouble();
+    for (const auto& entry : layout.entries()) {
+      auto largest = abs_difference.narrow(0, entry.offset, entry.numel)
+                       .max()
+                       .item()
+                       .toDouble();
       if (largest > result.largest) {
         result.largest = largest;
-        result.tensor = x.name;
+        result.tensor = entry.name;
       }
     }
     return result;
@@ -92,15 +94,16 @@ replay_report check_by_simulation(recording_file& file, const run_plan& plan,
   replay_spec spec{.compare_until = file.last(),
                    .order_until = replay_prefix_length(file)};
   resimulation replay{file, plan, settings, spec};
-  replay.run_until([&](const event_end& x) {
+  replay.run_until([&](const event_end& event) {
     const auto& first = replay.first_divergence();
     if (!first)
       return replay.matched() == spec.compare_until;
-    if (x.ticket.sequence == first->now->sequence)
+    if (event.ticket.sequence == first->now->sequence)
       search.begin(first->recorded);
-    if (search.wants(x.ticket.sequence) && x.snapshot)
-      result.where = search.compare(to_tensor(x.snapshot->weights));
-    return search.over(x.ticket.sequence);
+    if (search.wants(event.ticket.sequence) && event.snapshot)
+      result.differing_tensor
+        = search.compare(to_tensor(event.snapshot->weights));
+    return search.over(event.ticket.sequence);
   });
   result.events = replay.matched();
   result.first = replay.first_divergence();
@@ -175,21 +178,21 @@ public:
   explicit undetermined_nodes(recording_file& file)
     : last_gap_(last_gap(file).value_or(0)) {}
 
-  /// Whether the state of the node that handles `x` is unknown.
-  bool precludes(const event_row& x) {
-    all_ |= x.kind == event_kind::gap;
+  /// Whether the state of the node that handles `event` is unknown.
+  bool precludes(const event_row& event) {
+    all_ |= event.kind == event_kind::gap;
     // A restarted node may load a state that missing events have saved.
-    if (x.kind == event_kind::start && x.message != 0
-        && (x.sequence < last_gap_ || !nodes_.empty()))
-      nodes_.insert(x.destination);
-    return all_ || nodes_.contains(x.destination);
+    if (event.kind == event_kind::start && event.message != 0
+        && (event.sequence < last_gap_ || !nodes_.empty()))
+      nodes_.insert(event.destination);
+    return all_ || nodes_.contains(event.destination);
   }
 
-  /// Whether `x` could not be delivered because the event that sent it is
-  /// missing or was skipped. If so, its receiver is now undetermined too.
-  bool explains(const divergence& x) {
-    const auto& event = x.recorded;
-    if (x.now || event.source == no_node
+  /// Whether `divergence` could not be delivered because the event that sent it
+  /// is missing or was skipped. If so, its receiver is now undetermined too.
+  bool explains(const divergence& divergence) {
+    const auto& event = divergence.recorded;
+    if (divergence.now || event.source == no_node
         || (event.cause && !nodes_.contains(event.source)))
       return false;
     nodes_.insert(event.destination);
@@ -220,18 +223,18 @@ replay_report check_in_recorded_order(recording_file& file,
   auto again = std::make_unique<rerun>(plan, settings.threads,
                                        load_rerun_inputs(file, plan));
   event_reader rows{file};
-  for (event_row x; rows.next(x);) {
+  for (event_row event; rows.next(event);) {
     throw_if_interrupted(settings.interrupted);
-    if (after_gap && x.sequence == after_gap->position + 1) {
+    if (after_gap && event.sequence == after_gap->position + 1) {
       again.reset();
       again = std::make_unique<rerun>(
         plan, settings.threads, load_rerun_inputs(file, plan), *after_gap);
       undetermined.clear();
     }
-    if (failed.contains(x.sequence))
-      x.wall = 0; // see `is_incomplete`
-    auto is_skipped = undetermined.precludes(x);
-    auto found = is_skipped ? std::nullopt : again->handle(x);
+    if (failed.contains(event.sequence))
+      event.wall = 0; // see `is_incomplete`
+    auto is_skipped = undetermined.precludes(event);
+    auto found = is_skipped ? std::nullopt : again->handle(event);
     if (is_skipped || (found && undetermined.explains(*found))) {
       if (result.first)
         break;
@@ -239,10 +242,10 @@ replay_report check_in_recorded_order(recording_file& file,
         result.remarks.push_back(fmt::format(
           "the first skipped one is {}: a shard is missing or ends early, as "
           "after a killed host, a full disk or an incomplete copy",
-          printable(event_text(x))));
+          printable(event_text(event))));
       continue;
     }
-    if (x.sequence == resume_at && !found)
+    if (event.sequence == resume_at && !found)
       again = resumed(file, plan, settings.threads, std::move(again));
     if (!found && !result.first) {
       ++result.events;
@@ -250,14 +253,14 @@ replay_report check_in_recorded_order(recording_file& file,
     }
     if (!result.first) {
       result.first = std::move(found);
-      search.begin(x);
+      search.begin(event);
     }
-    if (again->position() < x.sequence)
+    if (again->position() < event.sequence)
       break; // the event could not be delivered
-    if (search.wants(x.sequence))
-      result.where = search.compare(
-        again->at(x.destination).parameters().weights().read());
-    if (search.over(x.sequence))
+    if (search.wants(event.sequence))
+      result.differing_tensor = search.compare(
+        again->at(event.destination).parameters().weights().read());
+    if (search.over(event.sequence))
       break;
   }
   return result;
@@ -310,17 +313,18 @@ std::string replay_report::text() const {
     events, event_text(first->recorded), first->recorded.node_step);
   for (const auto& x : first->differences)
     result += fmt::format("  {}\n", x);
-  if (!where)
+  if (!differing_tensor)
     result += "cannot identify the divergent tensor: the node has no later "
               "snapshot\n";
-  else if (where->tensor.empty())
+  else if (differing_tensor->tensor.empty())
     result += fmt::format(
       "the node matches the recording again in its snapshot at event {}\n",
-      where->sequence);
+      differing_tensor->sequence);
   else
     result += fmt::format(
       "in the node's snapshot at event {}, {} differs most, by up to {}\n",
-      where->sequence, where->tensor, to_text(where->largest));
+      differing_tensor->sequence, differing_tensor->tensor,
+      to_text(differing_tensor->largest));
   return result;
 }
 

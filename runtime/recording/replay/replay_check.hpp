@@ -32,7 +32,7 @@ struct replay_report {
   /// The first divergent event, if any.
   std::optional<divergence> first;
   /// `nullopt` if the node has no snapshot at or after the divergence.
-  std::optional<tensor_difference> where;
+  std::optional<tensor_difference> differing_tensor;
 
   /// Formats a multi-line report for the user.
   std::string text() const;

@@ -9,8 +9,8 @@
 namespace caps {
 
 replay_driver::replay_driver(std::shared_ptr<const change_schedule> changes,
-                             options how)
-  : changes_(std::move(changes)), options_(std::move(how)) {}
+                             options config)
+  : changes_(std::move(changes)), options_(std::move(config)) {}
 
 void replay_driver::attach(node_environment& environment) {
   environment_ = &environment;
@@ -63,15 +63,15 @@ event_ticket replay_driver::begin(const event_begin& x) {
   return ticket;
 }
 
-void replay_driver::end(const event_end& x) {
+void replay_driver::end(const event_end& event) {
   if (options_.recorder != nullptr)
-    options_.recorder->end(x);
+    options_.recorder->end(event);
   if (changes_)
-    changes_->after(x.ticket.sequence, *environment_);
+    changes_->after(event.ticket.sequence, *environment_);
   if (auto recorded = std::exchange(expected_, std::nullopt))
-    outcome_ = compare_event(*recorded, x);
+    outcome_ = compare_event(*recorded, event);
   if (options_.on_event)
-    options_.on_event(x);
+    options_.on_event(event);
 }
 
 void replay_driver::note(node_id id, const event_ticket& event, bool failure,
@@ -90,8 +90,8 @@ bool replay_driver::wants_run_snapshot() const {
          && options_.recorder->wants_run_snapshot();
 }
 
-void replay_driver::keep(run_snapshot x) {
-  options_.recorder->keep(std::move(x));
+void replay_driver::add_run_snapshot(run_snapshot x) {
+  options_.recorder->add_run_snapshot(std::move(x));
 }
 
 bool replay_driver::take(node_id to, const observed_message& x,

@@ -33,7 +33,7 @@ public:
   };
 
   /// @param changes may be null
-  replay_driver(std::shared_ptr<const change_schedule> changes, options how);
+  replay_driver(std::shared_ptr<const change_schedule> changes, options config);
 
   replay_driver(const replay_driver&) = delete;
   replay_driver& operator=(const replay_driver&) = delete;
@@ -75,14 +75,14 @@ private:
 
   // -- implementation of event_sink -------------------------------------------
 
-  event_ticket begin(const event_begin& x) override;
-  void end(const event_end& x) override;
+  event_ticket begin(const event_begin& event) override;
+  void end(const event_end& event) override;
   void note(node_id id, const event_ticket& event, bool failure,
             const std::string& text) override;
   std::optional<snapshot_frequency> snapshots() const override;
   bool wants_run_snapshot() const override;
-  void keep(run_snapshot x) override;
-  bool take(node_id to, const observed_message& x,
+  void add_run_snapshot(run_snapshot snapshot) override;
+  bool take(node_id to, const observed_message& message,
             std::chrono::nanoseconds delay) override;
 
   // -- implementation of compute_service --------------------------------------

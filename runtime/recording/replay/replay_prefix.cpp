@@ -86,13 +86,13 @@ std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
   for (const auto& [id, x] : pending.computations)
     result[{id, in_flight_kind::computation, id, 0}];
   event_reader later{file_, until_ + 1};
-  for (event_row x; later.next(x);) {
-    auto key = key_of(x);
+  for (event_row event; later.next(event);) {
+    auto key = key_of(event);
     // A node computes one gradient at a time.
     if (std::get<in_flight_kind>(key) == in_flight_kind::computation)
       std::get<int64_t>(key) = 0;
     if (auto i = result.find(key); i != result.end())
-      i->second.push_back(x.time);
+      i->second.push_back(event.time);
   }
   return result;
 }

@@ -180,22 +180,22 @@ private:
     scheduler_.run_ready();
   }
 
-  caf::actor spawn_node(node_config own) {
+  caf::actor spawn_node(node_config config) {
     // The recording already reflects link delays and drops.
-    own.links.clear();
-    return system_.spawn<node>(environment_, std::move(own));
+    config.links.clear();
+    return system_.spawn<node>(environment_, std::move(config));
   }
 
-  void introduce(const node_config& own) {
-    peer_table x;
-    for (auto id : own.out_neighbors)
-      x.neighbors.push_back({id, nodes_[static_cast<size_t>(id)]});
-    x.coordinator = discard_;
-    x.evaluator = discard_;
-    x.membership = discard_;
+  void introduce(const node_config& config) {
+    peer_table table;
+    for (auto id : config.out_neighbors)
+      table.neighbors.push_back({id, nodes_[static_cast<size_t>(id)]});
+    table.coordinator = discard_;
+    table.evaluator = discard_;
+    table.membership = discard_;
     // Never used for delivery: the driver intercepts all messages first.
-    x.resolve_peer = [here = discard_](node_id) { return here; };
-    caf::anon_send(nodes_[static_cast<size_t>(own.id)], std::move(x));
+    table.resolve_peer = [here = discard_](node_id) { return here; };
+    caf::anon_send(nodes_[static_cast<size_t>(config.id)], std::move(table));
   }
 
   /// Replays a process restart by replacing the node with a new incarnation
@@ -260,9 +260,9 @@ std::shared_ptr<const rerun::snapshot> rerun::save() {
   return impl_->save();
 }
 
-size_t rerun::size_bytes(const snapshot& x) {
+size_t rerun::size_bytes(const snapshot& snapshot) {
   size_t result = 0;
-  for (const auto& node : x.nodes)
+  for (const auto& node : snapshot.nodes)
     for (const auto& tensor : node.tensors)
       result += tensor.value.nbytes();
   return result;

@@ -75,7 +75,7 @@ public:
   bool is_settled();
 
   /// Returns the size of the tensors in a snapshot, excluding messages.
-  static size_t size_bytes(const snapshot& x);
+  static size_t size_bytes(const snapshot& snapshot);
 
   /// The event after which a snapshot was taken.
   static int64_t position(const snapshot& x);

@@ -54,9 +54,9 @@ template <class Entries>
 std::vector<state_tensor> cut(const at::Tensor& flat, const Entries& entries) {
   auto values = values_of(flat);
   std::vector<state_tensor> result;
-  for (const auto& x : entries) {
-    auto first = values.begin() + x.offset;
-    result.push_back({x.name, x.shape, {first, first + x.numel}});
+  for (const auto& entry : entries) {
+    auto first = values.begin() + entry.offset;
+    result.push_back({entry.name, entry.shape, {first, first + entry.numel}});
   }
   return result;
 }
@@ -64,9 +64,10 @@ std::vector<state_tensor> cut(const at::Tensor& flat, const Entries& entries) {
 } // namespace
 
 rerun_states::rerun_states(recording_file& file, const run_plan& plan,
-                           options how)
-  : file_(file), plan_(plan), how_(how), inputs_(load_rerun_inputs(file, plan)),
-    snapshot_interval_(how.snapshot_every
+                           options config)
+  : file_(file), plan_(plan), options_(config),
+    inputs_(load_rerun_inputs(file, plan)),
+    snapshot_interval_(config.snapshot_every
                        * static_cast<int64_t>(plan.nodes.size())) {
   restart(nullptr);
 }
@@ -117,11 +118,11 @@ void rerun_states::go_to(int64_t position) {
 void rerun_states::restart(const restart_point* from) {
   rerun_.reset();
   if (from == nullptr)
-    adopt_rerun(std::make_unique<rerun>(plan_, how_.threads, inputs_),
+    adopt_rerun(std::make_unique<rerun>(plan_, options_.threads, inputs_),
                 std::vector<int64_t>(plan_.nodes.size(), 0));
   else
     adopt_rerun(
-      std::make_unique<rerun>(plan_, how_.threads, inputs_, *from->state),
+      std::make_unique<rerun>(plan_, options_.threads, inputs_, *from->state),
       from->newest);
 }
 
@@ -133,7 +134,7 @@ bool rerun_states::restart_from_file(int64_t position, int64_t than) {
     return false;
   std::unique_ptr<rerun> again;
   try {
-    again = std::make_unique<rerun>(plan_, how_.threads, inputs_, *state);
+    again = std::make_unique<rerun>(plan_, options_.threads, inputs_, *state);
   } catch (const input_error&) {
     uses_stored_ = false; // written by another program version
     return false;
@@ -161,11 +162,11 @@ void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
 }
 
 void rerun_states::advance(int64_t position) {
-  auto on_event = [this](const event_row& x) {
-    if (x.state || x.kind == event_kind::gradient_ready)
-      cache_state(x.destination, x.sequence);
+  auto on_event = [this](const event_row& event) {
+    if (event.state || event.kind == event_kind::gradient_ready)
+      cache_state(event.destination, event.sequence);
     auto last = restart_points_.empty() ? 0 : restart_points_.rbegin()->first;
-    if (takes_snapshots_ && x.sequence >= last + snapshot_interval_
+    if (takes_snapshots_ && event.sequence >= last + snapshot_interval_
         && rerun_->is_settled())
       take_snapshot();
   };
@@ -191,7 +192,7 @@ void rerun_states::take_snapshot() {
     added.newest.push_back(x.states.back().sequence);
   restart_point_bytes_ += rerun::size_bytes(*added.state);
   restart_points_.emplace(rerun_->position(), std::move(added));
-  if (restart_point_bytes_ <= how_.snapshot_memory)
+  if (restart_point_bytes_ <= options_.snapshot_memory)
     return;
   // Double the interval and drop every other snapshot.
   snapshot_interval_ *= 2;
@@ -219,7 +220,7 @@ void rerun_states::cache_state(node_id id, int64_t sequence) {
   x.optimizer = std::move(collector.parts);
   bytes_ += x.bytes();
   caches_[static_cast<size_t>(id)].states.push_back(std::move(x));
-  while (bytes_ > how_.memory && evict_one())
+  while (bytes_ > options_.memory && evict_one())
     ;
 }
 
@@ -265,15 +266,15 @@ const rerun_states::memory*
 rerun_states::find_cached(state_kind kind, node_id id, int64_t position) const {
   if (position > rerun_->position())
     return nullptr;
-  const auto& known = caches_[static_cast<size_t>(id)];
+  const auto& cache = caches_[static_cast<size_t>(id)];
   auto next
-    = std::ranges::upper_bound(known.states, position, {}, &memory::sequence);
-  if (next == known.states.begin())
+    = std::ranges::upper_bound(cache.states, position, {}, &memory::sequence);
+  if (next == cache.states.begin())
     return nullptr;
-  auto index = static_cast<size_t>(next - known.states.begin()) - 1;
-  if (index < known.weights_only && kind != state_kind::weights)
+  auto index = static_cast<size_t>(next - cache.states.begin()) - 1;
+  if (index < cache.weights_only && kind != state_kind::weights)
     return nullptr;
-  return &known.states[index];
+  return &cache.states[index];
 }
 
 std::vector<state_tensor> rerun_states::parts(state_kind kind, node_id id,

@@ -38,7 +38,7 @@ public:
 
   /// `file` and `plan`, the recording's plan (`plan_of`), must outlive this
   /// object.
-  rerun_states(recording_file& file, const run_plan& plan, options how);
+  rerun_states(recording_file& file, const run_plan& plan, options config);
 
   ~rerun_states() override;
 
@@ -101,7 +101,7 @@ private:
 
   recording_file& file_;
   const run_plan& plan_;
-  options how_;
+  options options_;
   rerun_inputs inputs_;
   std::unique_ptr<rerun> rerun_;
   std::vector<node_cache> caches_;

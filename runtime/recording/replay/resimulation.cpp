@@ -78,23 +78,23 @@ rerun_inputs resimulation::prefix_inputs() const {
   return inputs;
 }
 
-void resimulation::compare(const event_end& x) {
+void resimulation::compare(const event_end& event) {
   event_row recorded;
-  if (divergence_ || x.ticket.sequence > spec_.compare_until
+  if (divergence_ || event.ticket.sequence > spec_.compare_until
       || !rows_.next(recorded))
     return;
-  divergence_ = compare_event(recorded, x);
+  divergence_ = compare_event(recorded, event);
   if (!divergence_)
-    matched_ = x.ticket.sequence;
+    matched_ = event.ticket.sequence;
 }
 
-void resimulation::on_event(const event_end& x) {
+void resimulation::on_event(const event_end& event) {
   if (settings_.interrupted != nullptr && *settings_.interrupted)
     stop_ = true;
   if (stop_)
     return; // the events of the shutdown are not in the recording
-  compare(x);
-  stop_ = is_done_(x);
+  compare(event);
+  stop_ = is_done_(event);
 }
 
 } // namespace caps

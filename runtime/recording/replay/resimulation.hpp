@@ -60,8 +60,8 @@ public:
 private:
   run_end execute(const run_plan& plan, const run_services& services);
   rerun_inputs prefix_inputs() const;
-  void on_event(const event_end& x);
-  void compare(const event_end& x);
+  void on_event(const event_end& event);
+  void compare(const event_end& event);
 
   recording_file& file_;
   const run_plan& plan_;

@@ -45,7 +45,7 @@ take_length_settings(std::vector<std::string>& settings) {
 
 run_plan extended_plan(recording_file& file, const run_plan& plan,
                        const std::vector<std::string>& settings,
-                       const components& known) {
+                       const components& registry) {
   auto path = file.path().string();
   auto is_federated = plan.scenario.unit() == progress_unit::round;
   auto length = is_federated ? &scenario::rounds : &scenario::steps;
@@ -55,8 +55,9 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
       "--set training.{}: cannot extend {}, whose length was set by "
       "training.epochs; start a new run from its weights with model.init_from",
       unit, path));
-  auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
-                                        path + " (scenario)", settings, known);
+  auto loaded
+    = parse_recorded_scenario(file.meta("scenario").value_or(""),
+                              path + " (scenario)", settings, registry);
   if (loaded.scenario.*length < plan.scenario.*length)
     throw input_error(fmt::format(
       "--set training.{0}: cannot shorten {1}; use at least its {2} {0}", unit,

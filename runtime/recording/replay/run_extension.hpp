@@ -30,6 +30,6 @@ int64_t last_before_final_rounds(recording_file& file, const run_plan& plan);
 ///   at least as large
 run_plan extended_plan(recording_file& file, const run_plan& plan,
                        const std::vector<std::string>& settings,
-                       const components& known);
+                       const components& registry);
 
 } // namespace caps

@@ -102,15 +102,16 @@ void sync_committed_rows(const std::filesystem::path& recording) {
 
 } // namespace
 
-void add_snapshot_reference(recording_writer& to, const run_snapshot& x,
+void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
                             int64_t left_out) {
-  for (const auto& bytes : x.observed)
+  for (const auto& bytes : snapshot.observed)
     to.add(recording_writer::snapshot_row{
-      x.position, no_node, 0, x.number, run_state_kind::observed,
+      snapshot.position, no_node, 0, snapshot.number, run_state_kind::observed,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
-  auto text = nlohmann::json(reference_to(x)).dump();
+  auto text = nlohmann::json(reference_to(snapshot)).dump();
   to.add(recording_writer::snapshot_row{
-    x.position, no_node, x.number > 0 ? x.elapsed : left_out, x.number,
+    snapshot.position, no_node,
+    snapshot.number > 0 ? snapshot.elapsed : left_out, snapshot.number,
     run_state_kind::reference, "json", std::as_bytes(std::span{text})});
 }
 

@@ -20,10 +20,10 @@ namespace caps {
 /// Appended to the name of a recording: "run.caps-snapshot".
 inline constexpr auto latest_snapshot_suffix = "-snapshot";
 
-/// Adds the observations of `x` and its reference row to a recording. Commit
-/// them before `save_latest_snapshot`, so that the file is never ahead.
+/// Adds the observations of `snapshot` and its reference row to a recording.
+/// Commit them before `save_latest_snapshot`, so that the file is never ahead.
 /// @param left_out number of node snapshots skipped so far
-void add_snapshot_reference(recording_writer& to, const run_snapshot& x,
+void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
                             int64_t left_out);
 
 /// Atomically replaces the snapshot file of `recording`.

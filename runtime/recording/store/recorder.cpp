@@ -34,19 +34,19 @@ size_t size_of(const model_snapshot& x) {
 
 /// Serializes a message for the `payload` table. Returns no bytes for a
 /// process-local message type.
-std::vector<char> bytes_of(const caf::message& x) {
+std::vector<char> bytes_of(const caf::message& message) {
   std::vector<char> result;
   caf::binary_serializer sink{nullptr, result};
-  if (x.save(0, sink))
+  if (message.save(0, sink))
     result.clear();
   return result;
 }
 
 /// Counts the nodes in `some` (all nodes if empty) whose parameters are
 /// snapshotted.
-int64_t count_snapshot_nodes(const recording_metadata& facts,
+int64_t count_snapshot_nodes(const recording_metadata& metadata,
                              const std::vector<node_id>& some) {
-  return std::ranges::count_if(facts.nodes, [&](const node_row& x) {
+  return std::ranges::count_if(metadata.nodes, [&](const node_row& x) {
     return x.role != "worker"
            && (some.empty() || std::ranges::count(some, x.id) > 0);
   });
@@ -68,10 +68,11 @@ void require_free_bytes(const std::filesystem::path& file, size_t bytes) {
 }
 
 /// Replaces the snapshot file of a recording, which continues if that fails.
-void try_to_save(const std::filesystem::path& file, const run_snapshot& x) {
+void try_to_save(const std::filesystem::path& file,
+                 const run_snapshot& snapshot) {
   try {
-    require_free_bytes(file, x.size_bytes());
-    save_latest_snapshot(file, x);
+    require_free_bytes(file, snapshot.size_bytes());
+    save_latest_snapshot(file, snapshot);
   } catch (const error& e) {
     print_diagnostic("warning: skipped a run snapshot: {}\n", e.what());
   }
@@ -79,33 +80,33 @@ void try_to_save(const std::filesystem::path& file, const run_snapshot& x) {
 
 } // namespace
 
-recorder::recorder(recorder_options options, recording_metadata facts)
+recorder::recorder(recorder_options options, recording_metadata metadata)
   : options_(std::move(options)),
     budget_(static_cast<size_t>(options_.budget),
             options_.snapshots.per_epoch > 0 || options_.snapshots.is_required
               ? 0
               : options_.snapshot_steps),
-    cadence_(count_snapshot_nodes(facts, options_.nodes),
+    cadence_(count_snapshot_nodes(metadata, options_.nodes),
              options_.snapshots.is_required) {
-  facts.meta["level"] = to_text(options_.level);
+  metadata.meta["level"] = to_text(options_.level);
   if (!options_.part.empty()) {
-    facts.meta["part"] = options_.part;
-    facts.meta["created"] = std::to_string(
+    metadata.meta["part"] = options_.part;
+    metadata.meta["created"] = std::to_string(
       std::chrono::nanoseconds{created_.time_since_epoch()}.count());
     if (options_.original != nullptr || options_.start_time)
-      facts.meta["resumed"] = "1";
+      metadata.meta["resumed"] = "1";
   }
   last_time_ = options_.start_time.value_or(0);
   needs_time_rebase_ = options_.start_time.has_value();
-  auto on_real_clock = facts.meta["clock"] == "real";
+  auto on_real_clock = metadata.meta["clock"] == "real";
   try {
     if (options_.resumes && shard_exists(options_.file)) {
       reopen_shard();
     } else {
       if (options_.resumes)
-        facts.meta["late"] = "1";
-      writer_
-        = std::make_unique<recording_writer>(options_.file, std::move(facts));
+        metadata.meta["late"] = "1";
+      writer_ = std::make_unique<recording_writer>(options_.file,
+                                                   std::move(metadata));
     }
     if (options_.original != nullptr)
       copy_prefix(on_real_clock);
@@ -189,53 +190,63 @@ int64_t recorder::written() const {
 
 // -- node events --------------------------------------------------------------
 
-event_ticket recorder::begin(const event_begin& x) {
+event_ticket recorder::begin(const event_begin& event) {
   std::lock_guard lock{mutex_};
   if ((begun_ == 0 && options_.part.empty())
       || std::exchange(needs_time_rebase_, false))
-    first_time_ = x.time - last_time_;
+    first_time_ = event.time - last_time_;
   // Threads may arrive in a different order than they read the clock. Preserve
   // each node's timestamp, because its behavior may depend on it.
-  auto time = std::max<int64_t>(0, x.time - first_time_);
+  auto time = std::max<int64_t>(0, event.time - first_time_);
   last_time_ = std::max(last_time_, time);
   event_ticket result{++begun_, time};
   if (wal_)
-    log_event_begin(x, result);
+    log_event_begin(event, result);
   return result;
 }
 
-void recorder::log_event_begin(const event_begin& x,
+void recorder::log_event_begin(const event_begin& event,
                                const event_ticket& ticket) {
-  wal_->add(row_of(
-    {ticket, x.node, x.origin, x.content, x.node_step, {}, {}, {}, {}, {}, {}},
-    0));
-  if (!event_kind::is_membership_event(x.origin.kind))
+  wal_->add(row_of({ticket,
+                    event.node,
+                    event.origin,
+                    event.content,
+                    event.node_step,
+                    {},
+                    {},
+                    {},
+                    {},
+                    {},
+                    {}},
+                   0));
+  if (!event_kind::is_membership_event(event.origin.kind))
     return;
-  auto bytes = bytes_of(x.content);
-  wal_->add_payload(ticket.sequence, x.node, bytes);
+  auto bytes = bytes_of(event.content);
+  wal_->add_payload(ticket.sequence, event.node, bytes);
 }
 
-void recorder::end(const event_end& x) {
+void recorder::end(const event_end& event) {
   auto wall = std::chrono::nanoseconds{clock::now() - created_}.count();
-  full_event result{row_of(x, wall), {}, {}};
+  full_event result{row_of(event, wall), {}, {}};
   if (wal_)
     wal_->add(result.row);
   size_t bytes = sizeof(full_event);
-  if (x.snapshot) {
-    bytes += size_of(*x.snapshot);
-    result.snapshot = std::make_unique<model_snapshot>(*x.snapshot);
+  if (event.snapshot) {
+    bytes += size_of(*event.snapshot);
+    result.snapshot = std::make_unique<model_snapshot>(*event.snapshot);
   }
   // Always store membership messages; a replay cannot regenerate them.
   auto is_kept = options_.level == recording_level::payloads
-                 || event_kind::is_membership_event(x.origin.kind);
-  if (is_kept && x.content.size() > 0) {
-    bytes += x.origin.bytes;
-    result.content = x.content;
+                 || event_kind::is_membership_event(event.origin.kind);
+  if (is_kept && event.content.size() > 0) {
+    bytes += event.origin.bytes;
+    result.content = event.content;
   }
   std::unique_lock lock{mutex_};
-  if (x.snapshot)
-    cadence_.count_node_snapshot(x.snapshot->reason, size_of(*x.snapshot));
-  cadence_.count_message(x.origin.bytes);
+  if (event.snapshot)
+    cadence_.count_node_snapshot(event.snapshot->reason,
+                                 size_of(*event.snapshot));
+  cadence_.count_message(event.origin.bytes);
   if (reserve_queue_space(lock, bytes))
     queue_.emplace_back(std::in_place_type<full_event>, std::move(result));
 }
@@ -259,15 +270,15 @@ bool recorder::wants_run_snapshot() const {
          && options_.snapshots.every > 0 && cadence_.is_due();
 }
 
-void recorder::keep(run_snapshot x) {
-  auto bytes = x.size_bytes();
+void recorder::add_run_snapshot(run_snapshot snapshot) {
+  auto bytes = snapshot.size_bytes();
   {
     std::lock_guard lock{mutex_};
     cadence_.count_run_snapshot(bytes);
-    if (x.position == 0)
-      x.position = begun_;
+    if (snapshot.position == 0)
+      snapshot.position = begun_;
   }
-  push(std::move(x), bytes);
+  push(std::move(snapshot), bytes);
 }
 
 void recorder::count_run_snapshot(size_t bytes) {
@@ -335,7 +346,7 @@ void recorder::finish(const run_end& outcome) {
       end.text = *replacement;
     std::ranges::fill(end.warnings, *replacement);
   }
-  std::map<std::string, std::string> facts{
+  std::map<std::string, std::string> metadata{
     {"ended",
      nlohmann::json{{"code", static_cast<int>(end.code)},
                     {"text", end.text},
@@ -346,8 +357,9 @@ void recorder::finish(const run_end& outcome) {
     {"events", std::to_string(writer_->events())},
     {"chain", std::to_string(signed_bits(writer_->last_chain()))}};
   if (!options_.part.empty())
-    facts["snapshots_left_out"] = std::to_string(budget_.skipped_snapshots());
-  writer_->finish(facts);
+    metadata["snapshots_left_out"]
+      = std::to_string(budget_.skipped_snapshots());
+  writer_->finish(metadata);
 }
 
 void recorder::require_space(size_t bytes) const {
@@ -400,34 +412,34 @@ void recorder::write(const run_snapshot& x) {
     add_snapshot_reference(*writer_, x, budget_.skipped_snapshots());
 }
 
-void recorder::write_in_order(full_event& x) {
-  if (x.row.sequence != writer_->events() + 1) {
-    reorder_buffer_.emplace(x.row.sequence, std::move(x));
+void recorder::write_in_order(full_event& event) {
+  if (event.row.sequence != writer_->events() + 1) {
+    reorder_buffer_.emplace(event.row.sequence, std::move(event));
     return;
   }
-  write(x);
+  write(event);
   for (auto i = reorder_buffer_.begin();
        i != reorder_buffer_.end() && i->first == writer_->events() + 1;
        i = reorder_buffer_.erase(i))
     write(i->second);
 }
 
-void recorder::write(const full_event& x) {
-  const auto& row = x.row;
+void recorder::write(const full_event& event) {
+  const auto& row = event.row;
   writer_->add(row);
-  if (x.snapshot)
-    write(row, *x.snapshot);
-  if (x.content.size() > 0) {
-    auto bytes = bytes_of(x.content);
+  if (event.snapshot)
+    write(row, *event.snapshot);
+  if (event.content.size() > 0) {
+    auto bytes = bytes_of(event.content);
     writer_->add_payload(row.sequence, row.destination,
                          std::as_bytes(std::span{bytes}));
   }
 }
 
-void recorder::write(const event_row& row, const model_snapshot& x) {
+void recorder::write(const event_row& row, const model_snapshot& snapshot) {
   budget_.use(writer_->bytes());
-  if (!budget_.admit_snapshot(row.destination, row.node_step, x.round, x.reason,
-                              size_of(x)))
+  if (!budget_.admit_snapshot(row.destination, row.node_step, snapshot.round,
+                              snapshot.reason, size_of(snapshot)))
     return;
   auto add = [&](const char* kind, const tensor_payload& content) {
     if (content.empty() || content.numel() == 0)
@@ -436,23 +448,23 @@ void recorder::write(const event_row& row, const model_snapshot& x) {
     std::span bytes{static_cast<const std::byte*>(host.data_ptr()),
                     host.nbytes()};
     writer_->add(recording_writer::snapshot_row{
-      row.sequence, row.destination, row.node_step, x.position, kind,
+      row.sequence, row.destination, row.node_step, snapshot.position, kind,
       std::string{to_string(content.type())}, bytes});
   };
-  add("parameters", x.weights);
-  add("buffers", x.buffers);
+  add("parameters", snapshot.weights);
+  add("buffers", snapshot.buffers);
 }
 
-void recorder::give_up(const std::string& why) {
+void recorder::give_up(const std::string& reason) {
   {
     std::lock_guard lock{mutex_};
     stopped_ = true;
-    failure_ = why;
+    failure_ = reason;
     queue_.clear();
   }
   emptied_.notify_all();
   if (options_.on_failure)
-    options_.on_failure(why);
+    options_.on_failure(reason);
 }
 
 void recorder::close(const run_end* end) {
@@ -569,25 +581,25 @@ void recorder::record_view(const view_row& x) {
   push(std::move(view_note), bytes);
 }
 
-void recorder::record_note(const node_event& x, bool failure) {
+void recorder::record_note(const node_event& event, bool failure) {
   // If events are recorded, the node has already attached the note to its
   // event.
   if (!wants_events())
-    push(note_row{0, x.time, x.stamp.source, failure, x.text},
-         sizeof(note_row) + x.text.size());
+    push(note_row{0, event.time, event.stamp.source, failure, event.text},
+         sizeof(note_row) + event.text.size());
 }
 
 void recorder::record_metrics(const node_metrics& x) {
   for (const auto& y : x.values) {
     auto name = y.name;
-    if (!y.of.empty())
-      name += "." + y.of;
+    if (!y.subject.empty())
+      name += "." + y.subject;
     auto in_histogram
       = std::ranges::any_of(x.values, [&](const metric_value& z) {
-          return z.name == y.name && z.at != 0;
+          return z.name == y.name && z.bin != 0;
         });
     if (in_histogram)
-      name += fmt::format(".{}", y.at);
+      name += fmt::format(".{}", y.bin);
     put_metric(
       {0, x.time, x.stamp.source, x.position, x.stamp.step, name, y.value});
   }

@@ -96,7 +96,7 @@ public:
   static constexpr size_t disk_reserve_bytes = size_t{4} << 20;
 
   /// Creates the file. If that fails, the recorder starts in the stopped state.
-  recorder(recorder_options options, recording_metadata facts);
+  recorder(recorder_options options, recording_metadata metadata);
 
   ~recorder() override;
 
@@ -114,13 +114,13 @@ public:
 
   // -- implementation of event_sink -------------------------------------------
 
-  event_ticket begin(const event_begin& x) override;
-  void end(const event_end& x) override;
+  event_ticket begin(const event_begin& event) override;
+  void end(const event_end& event) override;
   void note(node_id node, const event_ticket& event, bool failure,
             const std::string& text) override;
   std::optional<snapshot_frequency> snapshots() const override;
   bool wants_run_snapshot() const override;
-  void keep(run_snapshot x) override;
+  void add_run_snapshot(run_snapshot snapshot) override;
   void count_run_snapshot(size_t bytes) override;
 
   // -- implementation of run_observer -----------------------------------------
@@ -147,7 +147,7 @@ private:
   void copy_prefix(bool on_real_clock);
   void reopen_shard();
   bool is_copied(const metric_row& x) const;
-  void log_event_begin(const event_begin& x, const event_ticket& ticket);
+  void log_event_begin(const event_begin& event, const event_ticket& ticket);
   /// Blocks until the queue has space for `bytes`, then reserves it. Returns
   /// false if recording has stopped.
   bool reserve_queue_space(std::unique_lock<std::mutex>& lock, size_t bytes);
@@ -158,7 +158,7 @@ private:
   void record_round(const round_row& x);
   void record_view(const view_row& x);
   void record_metrics(const node_metrics& x);
-  void record_note(const node_event& x, bool failure);
+  void record_note(const node_event& event, bool failure);
   void put(const std::string& name, std::optional<double> value, node_id node,
            double seconds, std::optional<int64_t> position,
            std::optional<int64_t> step);
@@ -168,11 +168,11 @@ private:
   void require_space(size_t bytes) const;
   void write(row_list<item> batch);
   void write(item& x);
-  void write_in_order(full_event& x);
-  void write(const full_event& x);
+  void write_in_order(full_event& event);
+  void write(const full_event& event);
   void write(const run_snapshot& x);
-  void write(const event_row& row, const model_snapshot& x);
-  void give_up(const std::string& why);
+  void write(const event_row& row, const model_snapshot& snapshot);
+  void give_up(const std::string& reason);
   void close(const run_end* end);
 
   recorder_options options_;

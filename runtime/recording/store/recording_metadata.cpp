@@ -20,17 +20,17 @@ namespace {
 
 std::string layout_text(const parameter_layout& layout) {
   auto result = nlohmann::ordered_json::array();
-  for (const auto& x : layout.entries())
-    result.push_back({{"name", x.name},
-                      {"shape", x.shape},
-                      {"offset", x.offset},
-                      {"numel", x.numel},
-                      {"kind", to_text(x.role)}});
-  for (const auto& x : layout.buffers())
-    result.push_back({{"name", x.name},
-                      {"shape", x.shape},
-                      {"offset", x.offset},
-                      {"numel", x.numel},
+  for (const auto& entry : layout.entries())
+    result.push_back({{"name", entry.name},
+                      {"shape", entry.shape},
+                      {"offset", entry.offset},
+                      {"numel", entry.numel},
+                      {"kind", to_text(entry.role)}});
+  for (const auto& buffer : layout.buffers())
+    result.push_back({{"name", buffer.name},
+                      {"shape", buffer.shape},
+                      {"offset", buffer.offset},
+                      {"numel", buffer.numel},
                       {"kind", "buffer"}});
   return result.dump();
 }

@@ -88,18 +88,18 @@ open_shards(const std::vector<std::filesystem::path>& files,
             std::vector<std::string>& remarks) {
   if (files.empty())
     throw input_error("no shards to merge");
-  for (const auto& x : files) {
+  for (const auto& file : files) {
     try {
-      recover_recording(x);
+      recover_recording(file);
     } catch (const data_error&) {
       // Opening the shard reports the error.
     }
   }
   // Open the shards in parallel; verification dominates the cost.
   std::vector<std::future<std::unique_ptr<recording_shard>>> opened;
-  for (const auto& x : files)
-    opened.push_back(std::async(std::launch::async, [&x] {
-      return std::make_unique<recording_shard>(x);
+  for (const auto& file : files)
+    opened.push_back(std::async(std::launch::async, [&file] {
+      return std::make_unique<recording_shard>(file);
     }));
   std::vector<std::unique_ptr<recording_shard>> result;
   for (size_t i = 0; i < files.size(); ++i) {

@@ -60,9 +60,9 @@ void recording_writer::guarded(F f) {
 }
 
 recording_writer::recording_writer(std::filesystem::path file,
-                                   recording_metadata facts,
+                                   recording_metadata metadata,
                                    recording_durability unfinished)
-  : file_(std::move(file)), facts_(std::move(facts)),
+  : file_(std::move(file)), metadata_(std::move(metadata)),
     uses_wal_(unfinished == recording_durability::readable) {
   remove_existing_database(file_);
   guarded([&] {
@@ -116,14 +116,14 @@ void recording_writer::read_metadata() {
       .put();
   SQLite::Statement meta{*database_, "SELECT key, value FROM meta"};
   while (meta.executeStep())
-    facts_.meta[meta.getColumn(0)] = meta.getColumn(1).getString();
+    metadata_.meta[meta.getColumn(0)] = meta.getColumn(1).getString();
   SQLite::Statement nodes{*database_, "SELECT id, role, name, neighbours FROM "
                                       "node ORDER BY id"};
   while (nodes.executeStep())
-    facts_.nodes.push_back({static_cast<node_id>(nodes.getColumn(0).getInt64()),
-                            nodes.getColumn(1).getString(),
-                            nodes.getColumn(2).getString(),
-                            nodes.getColumn(3).getString()});
+    metadata_.nodes.push_back(
+      {static_cast<node_id>(nodes.getColumn(0).getInt64()),
+       nodes.getColumn(1).getString(), nodes.getColumn(2).getString(),
+       nodes.getColumn(3).getString()});
 }
 
 void recording_writer::read_last_seal() {
@@ -155,7 +155,7 @@ void recording_writer::create_tables() {
   open_transaction();
   for (const auto& table : recording_tables())
     database_->exec(std::string{table.definition});
-  put_metadata(facts_.meta);
+  put_metadata(metadata_.meta);
   put_nodes();
   prepare();
   seal();
@@ -182,7 +182,7 @@ void recording_writer::put_metadata(
 
 void recording_writer::put_nodes() {
   insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
-  for (const auto& x : facts_.nodes)
+  for (const auto& x : metadata_.nodes)
     (put << int64_t{x.id} << x.role << x.name << x.neighbors).put();
 }
 
@@ -193,15 +193,15 @@ void recording_writer::open_transaction() {
   in_transaction_ = true;
 }
 
-void recording_writer::add(const event_row& x) {
+void recording_writer::add(const event_row& event) {
   guarded([&] {
     open_transaction();
-    event_chain_ = chain(x, event_chain_);
+    event_chain_ = chain(event, event_chain_);
     with_columns(
-      x, [&](const auto&... column) { (*put_event_ << ... << column); });
+      event, [&](const auto&... column) { (*put_event_ << ... << column); });
     (*put_event_ << signed_bits(event_chain_)).put();
   });
-  walls_ = row_digest{walls_}.add(x.wall).result();
+  walls_ = row_digest{walls_}.add(event.wall).result();
   bytes_ += event_bytes;
   ++events_;
 }
@@ -269,7 +269,7 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
 }
 
 void recording_writer::seal() {
-  auto facts = caps::metadata_digest(facts_.meta, facts_.nodes);
+  auto metadata = caps::metadata_digest(metadata_.meta, metadata_.nodes);
   row_digest digest{seal_chain_};
   auto number = [&](auto x) {
     auto value = static_cast<int64_t>(x);
@@ -281,7 +281,7 @@ void recording_writer::seal() {
   put << number(events_) << number(event_chain_) << number(metric_chain_)
       << number(note_chain_) << number(snapshot_chain_)
       << number(payload_chain_) << number(rows_) << number(walls_)
-      << number(facts);
+      << number(metadata);
   seal_chain_ = digest.result();
   (put << signed_bits(seal_chain_)).put();
   walls_ = 0;
@@ -303,7 +303,7 @@ void recording_writer::finish(const std::map<std::string, std::string>& meta) {
     }
     open_transaction();
     put_metadata(meta);
-    facts_.meta.insert(meta.begin(), meta.end());
+    metadata_.meta.insert(meta.begin(), meta.end());
     seal();
     for (auto statement :
          {&put_event_, &put_metric_, &put_note_, &put_snapshot_, &put_payload_})

@@ -50,7 +50,7 @@ enum class recording_durability : uint8_t {
 class recording_writer {
 public:
   /// Creates the file, replacing any existing one, and commits the metadata.
-  recording_writer(std::filesystem::path file, recording_metadata facts,
+  recording_writer(std::filesystem::path file, recording_metadata metadata,
                    recording_durability unfinished
                    = recording_durability::readable);
 
@@ -59,7 +59,7 @@ public:
   explicit recording_writer(std::filesystem::path file);
 
   /// Appends an event. Events must be added in sequence order.
-  void add(const event_row& x);
+  void add(const event_row& event);
 
   void add(const metric_row& x);
 
@@ -114,7 +114,7 @@ private:
   void leave_wal_mode();
 
   std::filesystem::path file_;
-  recording_metadata facts_;
+  recording_metadata metadata_;
   bool uses_wal_;
   std::optional<SQLite::Database> database_;
   std::optional<insert_statement> put_event_;

@@ -16,12 +16,13 @@ std::optional<double> unless_nan(const std::optional<double>& x) {
 
 } // namespace
 
-uint64_t chain(const event_row& x, uint64_t before) {
+uint64_t chain(const event_row& event, uint64_t before) {
   row_digest digest{before};
-  digest.add(x.sequence, x.time, x.kind, int64_t{x.source},
-             int64_t{x.destination}, x.message, x.step, x.version, x.staleness,
-             x.bytes, x.digest, x.state, x.node_step, x.loss, x.norm, x.cause,
-             x.sent);
+  digest.add(event.sequence, event.time, event.kind, int64_t{event.source},
+             int64_t{event.destination}, event.message, event.step,
+             event.version, event.staleness, event.bytes, event.digest,
+             event.state, event.node_step, event.loss, event.norm, event.cause,
+             event.sent);
   return digest.result();
 }
 
@@ -40,29 +41,29 @@ uint64_t chain(const note_row& x, uint64_t before) {
   return digest.result();
 }
 
-event_row row_of(const event_end& x, int64_t wall) {
-  const auto& origin = x.origin;
+event_row row_of(const event_end& event, int64_t wall) {
+  const auto& origin = event.origin;
   const auto& stamp = origin.stamp;
   auto if_caused = [&](int64_t value) {
     return origin.cause != 0 ? std::optional{value} : std::nullopt;
   };
-  return {.sequence = x.ticket.sequence,
-          .time = x.ticket.time,
+  return {.sequence = event.ticket.sequence,
+          .time = event.ticket.time,
           .wall = wall,
           .kind = std::string{origin.kind},
           .source = stamp.source,
-          .destination = x.node,
+          .destination = event.node,
           .message = signed_bits(stamp.sequence),
           .step = stamp.step,
           .version = signed_bits(stamp.version),
-          .staleness = x.staleness,
+          .staleness = event.staleness,
           .bytes = signed_bits(origin.bytes),
-          .digest = signed_bits(x.digest.value_or(origin.digest)),
-          .state
-          = x.state ? std::optional{signed_bits(*x.state)} : std::nullopt,
-          .node_step = x.node_step,
-          .loss = unless_nan(x.loss),
-          .norm = unless_nan(x.norm),
+          .digest = signed_bits(event.digest.value_or(origin.digest)),
+          .state = event.state ? std::optional{signed_bits(*event.state)}
+                               : std::nullopt,
+          .node_step = event.node_step,
+          .loss = unless_nan(event.loss),
+          .norm = unless_nan(event.norm),
           .cause = if_caused(origin.cause),
           .sent = if_caused(origin.sent)};
 }

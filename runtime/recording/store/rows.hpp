@@ -82,12 +82,12 @@ struct note_row {
 
 /// Returns the chained checksum of a row, computed from its columns and the
 /// previous row's checksum `before`.
-uint64_t chain(const event_row& x, uint64_t before);
+uint64_t chain(const event_row& event, uint64_t before);
 uint64_t chain(const metric_row& x, uint64_t before);
 uint64_t chain(const note_row& x, uint64_t before);
 
 /// Converts a completed event to a row of the `event` table.
 /// @param wall wall-clock nanoseconds since the recording began
-event_row row_of(const event_end& x, int64_t wall);
+event_row row_of(const event_end& event, int64_t wall);
 
 } // namespace caps

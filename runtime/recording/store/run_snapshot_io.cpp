@@ -34,23 +34,24 @@ run_snapshot read_stored_states(recording_file& file, int64_t position) {
 
 } // namespace
 
-void write_run_snapshot(recording_writer& to, const run_snapshot& x,
+void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
                         int64_t left_out) {
   auto add = [&](int64_t position, size_t node, int64_t step, const char* kind,
                  const std::string& bytes) {
     to.add(recording_writer::snapshot_row{
-      position, static_cast<node_id>(node), step, x.number, kind,
+      position, static_cast<node_id>(node), step, snapshot.number, kind,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   };
   constexpr auto none = static_cast<size_t>(no_node);
-  add(x.position, none, x.number > 0 ? x.elapsed : left_out,
-      run_state_kind::run, x.run);
-  for (const auto& y : x.processes)
+  add(snapshot.position, none,
+      snapshot.number > 0 ? snapshot.elapsed : left_out, run_state_kind::run,
+      snapshot.run);
+  for (const auto& y : snapshot.processes)
     add(y.position, y.process, y.time, run_state_kind::process, y.run);
-  for (const auto& bytes : x.observed)
-    add(x.position, none, 0, run_state_kind::observed, bytes);
-  for (size_t i = 0; i < x.nodes.size(); ++i)
-    add(x.position, i, 0, run_state_kind::node, x.nodes[i]);
+  for (const auto& bytes : snapshot.observed)
+    add(snapshot.position, none, 0, run_state_kind::observed, bytes);
+  for (size_t i = 0; i < snapshot.nodes.size(); ++i)
+    add(snapshot.position, i, 0, run_state_kind::node, snapshot.nodes[i]);
 }
 
 void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {

@@ -35,7 +35,7 @@ inline constexpr std::string_view run_state_encoding = "safetensors";
 
 /// Writes a run snapshot to a recording.
 /// @param left_out number of node snapshots skipped so far
-void write_run_snapshot(recording_writer& to, const run_snapshot& x,
+void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
                         int64_t left_out);
 
 /// Adds rows that `write_run_snapshot` has written to a snapshot.

@@ -46,7 +46,7 @@ private:
 
   using base_ptr = std::shared_ptr<const base>;
 
-  void keep(base_ptr& place, const base_ptr& added);
+  void retain_base(base_ptr& place, const base_ptr& added);
 
   std::map<std::pair<std::string, node_id>, base_ptr> own_;
   /// The base shared by all nodes, keyed by snapshot kind.

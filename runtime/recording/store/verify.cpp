@@ -183,10 +183,10 @@ private:
   }
 
   template <class... Args>
-  [[noreturn]] void fail(fmt::format_string<Args...> what, Args&&... args) {
+  [[noreturn]] void fail(fmt::format_string<Args...> format, Args&&... args) {
     throw data_error(
       fmt::format("{}: corrupt: {}", path_,
-                  fmt::format(what, std::forward<Args>(args)...)));
+                  fmt::format(format, std::forward<Args>(args)...)));
   }
 
   void check_header() {
@@ -284,17 +284,17 @@ private:
       }
     };
     close();
-    event_row x;
-    while (rows.next(x)) {
+    event_row event;
+    while (rows.next(event)) {
       auto expected = result_.events + 1;
-      if (x.sequence != expected)
+      if (event.sequence != expected)
         fail("event {}: row is missing", expected);
-      chain_before = chain(x, chain_before);
+      chain_before = chain(event, chain_before);
       if (rows.chain() != signed_bits(chain_before))
         fail("event {}: checksum mismatch", expected);
       if (seal == seals_.end())
         fail("event {}: not part of a sealed transaction", expected);
-      walls = row_digest{walls}.add(x.wall).result();
+      walls = row_digest{walls}.add(event.wall).result();
       result_.events = expected;
       close();
     }
@@ -417,28 +417,28 @@ event_reader::event_reader(recording_file& file, int64_t first)
   rows_.bind(first);
 }
 
-bool event_reader::next(event_row& x) {
+bool event_reader::next(event_row& event) {
   if (!rows_.next())
     return false;
   typed_columns row{rows_, path_, "event"};
-  x.sequence = row.integer();
-  x.time = row.integer();
-  x.wall = row.integer();
-  x.kind = row.text();
-  x.source = row.node();
-  x.destination = row.node();
-  x.message = row.integer();
-  x.step = row.integer();
-  x.version = row.integer();
-  x.staleness = row.integer_or_null();
-  x.bytes = row.integer();
-  x.digest = row.integer();
-  x.state = row.integer_or_null();
-  x.node_step = row.integer();
-  x.loss = row.real_or_null();
-  x.norm = row.real_or_null();
-  x.cause = row.integer_or_null();
-  x.sent = row.integer_or_null();
+  event.sequence = row.integer();
+  event.time = row.integer();
+  event.wall = row.integer();
+  event.kind = row.text();
+  event.source = row.node();
+  event.destination = row.node();
+  event.message = row.integer();
+  event.step = row.integer();
+  event.version = row.integer();
+  event.staleness = row.integer_or_null();
+  event.bytes = row.integer();
+  event.digest = row.integer();
+  event.state = row.integer_or_null();
+  event.node_step = row.integer();
+  event.loss = row.real_or_null();
+  event.norm = row.real_or_null();
+  event.cause = row.integer_or_null();
+  event.sent = row.integer_or_null();
   chain_ = row.integer();
   return true;
 }

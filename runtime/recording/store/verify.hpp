@@ -51,7 +51,7 @@ public:
 
   /// Reads the next event. Returns false at the end.
   /// @throws data_error if a column has the wrong type
-  bool next(event_row& x);
+  bool next(event_row& event);
 
   /// Returns the stored chained checksum of the last event read.
   int64_t chain() const noexcept { return chain_; }

@@ -140,12 +140,12 @@ struct recovered_rows {
 
   void read(record_kind kind, record_reader in) {
     if (kind == record_kind::event) {
-      event_row x;
-      with_columns(x, [&](auto&... column) { (in >> ... >> column); });
+      event_row event;
+      with_columns(event, [&](auto&... column) { (in >> ... >> column); });
       // An event's end record supersedes its begin record.
-      auto& known = events[x.sequence];
-      if (!is_incomplete(x) || known.sequence == 0)
-        known = std::move(x);
+      auto& entry = events[event.sequence];
+      if (!is_incomplete(event) || entry.sequence == 0)
+        entry = std::move(event);
     } else if (kind == record_kind::payload) {
       int64_t sequence = 0;
       payload x;
@@ -258,11 +258,11 @@ void write_ahead_log::forget(int64_t sequence) {
 }
 
 void write_ahead_log::give_up() {
-  for (auto& x : segments_) {
-    if (x.file >= 0)
-      ::close(std::exchange(x.file, -1));
+  for (auto& segment : segments_) {
+    if (segment.file >= 0)
+      ::close(std::exchange(segment.file, -1));
     std::error_code gone;
-    fs::remove(x.path, gone);
+    fs::remove(segment.path, gone);
   }
 }
 

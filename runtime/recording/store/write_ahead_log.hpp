@@ -35,7 +35,7 @@ public:
 
   /// Logs an event, once when it begins (see `is_incomplete`) and again when it
   /// ends. Beginnings must be logged in sequence order.
-  void add(const event_row& x);
+  void add(const event_row& event);
 
   /// Logs the serialized message of an event, for the `payload` table.
   void add_payload(int64_t sequence, node_id node, std::span<const char> bytes);

@@ -169,63 +169,65 @@ struct landscape_summary {
 std::pair<double, double> extremes_of(const loss_grid& grid) {
   std::pair result{std::numeric_limits<double>::infinity(),
                    -std::numeric_limits<double>::infinity()};
-  for (const auto& x : grid.values)
-    if (std::isfinite(x.loss))
-      result
-        = {std::min(result.first, x.loss), std::max(result.second, x.loss)};
+  for (const auto& value : grid.values)
+    if (std::isfinite(value.loss))
+      result = {std::min(result.first, value.loss),
+                std::max(result.second, value.loss)};
   return result;
 }
 
 void print_landscape_json(const landscape_options& options,
-                          const landscape_summary& x, const fs::path& folder,
+                          const landscape_summary& summary,
+                          const fs::path& folder,
                           const std::vector<std::string>& files) {
-  auto [lowest, highest] = extremes_of(*x.outcome.grid);
+  auto [lowest, highest] = extremes_of(*summary.outcome.grid);
   auto finite = [](double y) {
     return std::isfinite(y) ? json_object(y) : json_object(nullptr);
   };
   auto tracks = json_object::array();
-  for (const auto& track : x.plan.trajectories)
+  for (const auto& track : summary.plan.trajectories)
     tracks.push_back({{"name", track.name}, {"points", track.points.size()}});
   json_object result{
     {"landscape", folder.string()},
     {"directions", options.directions},
-    {"explained",
-     x.plan.explained ? json_object(*x.plan.explained) : json_object(nullptr)},
+    {"explained", summary.plan.explained ? json_object(*summary.plan.explained)
+                                         : json_object(nullptr)},
     {"samples_of", options.split},
-    {"samples", x.plan.indices.size()},
-    {"grid", x.plan.settings.grid},
-    {"alpha", {x.plan.alpha.min, x.plan.alpha.max}},
-    {"beta", {x.plan.beta.min, x.plan.beta.max}},
-    {"loss_at_centre", finite(x.outcome.center.loss)},
-    {"accuracy_at_centre", json_number(x.outcome.center.accuracy)},
+    {"samples", summary.plan.indices.size()},
+    {"grid", summary.plan.settings.grid},
+    {"alpha", {summary.plan.alpha.min, summary.plan.alpha.max}},
+    {"beta", {summary.plan.beta.min, summary.plan.beta.max}},
+    {"loss_at_centre", finite(summary.outcome.center.loss)},
+    {"accuracy_at_centre", json_number(summary.outcome.center.accuracy)},
     {"loss_min", finite(lowest)},
     {"loss_max", finite(highest)},
-    {"rows_before", x.outcome.rows_before},
-    {"rows_computed", x.outcome.rows_computed},
-    {"wall_seconds", x.seconds},
+    {"rows_before", summary.outcome.rows_before},
+    {"rows_computed", summary.outcome.rows_computed},
+    {"wall_seconds", summary.seconds},
     {"trajectories", tracks},
     {"files", files}};
   print_json(result);
 }
 
 void print_landscape_summary(const landscape_options& options,
-                             const landscape_summary& x, const fs::path& folder,
+                             const landscape_summary& summary,
+                             const fs::path& folder,
                              const std::vector<std::string>& files) {
   if (options.json) {
-    print_landscape_json(options, x, folder, files);
+    print_landscape_json(options, summary, folder, files);
     return;
   }
-  const auto& plan = x.plan;
-  auto [lowest, highest] = extremes_of(*x.outcome.grid);
+  const auto& plan = summary.plan;
+  auto [lowest, highest] = extremes_of(*summary.outcome.grid);
   print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the center, "
         "{:.4g} to {:.4g}\n",
         folder.string(), plan.settings.grid, plan.settings.grid,
         plan.indices.size(), options.split,
-        x.outcome.rows_before > 0
-          ? fmt::format("{} of {} rows in {}", x.outcome.rows_computed,
-                        plan.beta.points, human_seconds(x.seconds))
-          : human_seconds(x.seconds),
-        x.outcome.center.loss, lowest, highest);
+        summary.outcome.rows_before > 0
+          ? fmt::format("{} of {} rows in {}", summary.outcome.rows_computed,
+                        plan.beta.points, human_seconds(summary.seconds))
+          : human_seconds(summary.seconds),
+        summary.outcome.center.loss, lowest, highest);
   for (size_t i : {0u, 1u})
     print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
           i == 0 ? plan.alpha.min : plan.beta.min,
@@ -240,7 +242,7 @@ void print_landscape_summary(const landscape_options& options,
 } // namespace
 
 exit_code export_landscape(const landscape_options& options,
-                           const components& known) {
+                           const components& registry) {
   auto folder = landscape_folder(options);
   landscape_settings settings;
   settings.directions = options.directions == "random"
@@ -251,15 +253,16 @@ exit_code export_landscape(const landscape_options& options,
   settings.seed = static_cast<uint64_t>(options.seed);
   settings.range = range_of(options.range);
   settings.threads = options.thread_count();
-  landscape_input_settings what;
-  what.whose = parse_trajectory_choice(options.trajectory);
-  what.samples = options.split == "test" ? landscape_samples::test
-                                         : landscape_samples::train;
+  landscape_input_settings input_settings;
+  input_settings.whose = parse_trajectory_choice(options.trajectory);
+  input_settings.samples = options.split == "test" ? landscape_samples::test
+                                                   : landscape_samples::train;
   select_kernels_for_run(options.input_runs.front());
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};
-  what.setup = &setup;
-  auto subject = read_landscape_inputs(options.input_runs, known, what);
+  input_settings.setup = &setup;
+  auto subject
+    = read_landscape_inputs(options.input_runs, registry, input_settings);
   setup.begin("finding the directions");
   auto plan = plan_landscape(subject, settings);
   setup.end();

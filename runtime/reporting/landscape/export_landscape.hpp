@@ -42,6 +42,6 @@ struct landscape_options : common_options {
 /// @throws error with `exit_code::interrupted` on interrupt; completed rows are
 ///   kept
 exit_code export_landscape(const landscape_options& options,
-                           const components& known);
+                           const components& registry);
 
 } // namespace caps

@@ -101,9 +101,9 @@ void choose_range(landscape_plan& plan) {
   auto choose = [&](double plane_point::* which) {
     double low = 0, high = 0;
     for (const auto& track : plan.trajectories)
-      for (const auto& x : track.points) {
-        low = std::min(low, x.*which);
-        high = std::max(high, x.*which);
+      for (const auto& point : track.points) {
+        low = std::min(low, point.*which);
+        high = std::max(high, point.*which);
       }
     if ((is_random && low > -1 && high < 1) || !(high - low > 0))
       return grid_axis{-1, 1, points};
@@ -115,13 +115,14 @@ void choose_range(landscape_plan& plan) {
 
 std::string describe(const landscape_inputs& subject,
                      const landscape_plan& plan) {
-  const auto& how = plan.settings;
+  const auto& options = plan.settings;
   nlohmann::ordered_json x{
     {"about", subject.title},
-    {"directions",
-     how.directions == landscape_directions::random ? "random" : "principal"},
-    {"seed", how.seed},
-    {"grid", how.grid},
+    {"directions", options.directions == landscape_directions::random
+                     ? "random"
+                     : "principal"},
+    {"seed", options.seed},
+    {"grid", options.grid},
     {"alpha", {plan.alpha.min, plan.alpha.max}},
     {"beta", {plan.beta.min, plan.beta.max}},
     {"samples", plan.indices.size()},
@@ -144,8 +145,9 @@ std::string describe(const landscape_inputs& subject,
 class row_computer {
 public:
   row_computer(const plane_losses& losses, const landscape_plan& plan,
-               const data_shape& shape, grid_file& to, const landscape_run& how)
-    : losses_(losses), plan_(plan), shape_(shape), to_(to), how_(how) {
+               const data_shape& shape, grid_file& to,
+               const landscape_run& options)
+    : losses_(losses), plan_(plan), shape_(shape), to_(to), how_(options) {
     for (int64_t row = 0; row < plan.beta.points; ++row)
       if (!to.has(row))
         rows_.push_back({row, plan.alpha.points, {}});
@@ -205,13 +207,13 @@ landscape_plan plan_landscape(const landscape_inputs& subject,
 
 landscape_outcome compute_landscape(const landscape_inputs& subject,
                                     const landscape_plan& plan,
-                                    const landscape_run& how) {
-  grid_file file{how.folder, plan.description, plan.alpha, plan.beta,
-                 how.force};
+                                    const landscape_run& options) {
+  grid_file file{options.folder, plan.description, plan.alpha, plan.beta,
+                 options.force};
   // Register the files, so that they are replaced together with the enclosing
   // run's results.
-  write_results_manifest(how.folder, landscape_file_names());
-  auto plain = (how.folder / "").parent_path();
+  write_results_manifest(options.folder, landscape_file_names());
+  auto plain = (options.folder / "").parent_path();
   add_to_manifest(plain.parent_path(), plain.filename());
   plane_losses losses{subject.model, plan.plane,   subject.buffers,
                       subject.data,  plan.indices, subject.batch_size};
@@ -219,7 +221,7 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
   result.rows_before = file.rows();
   auto shape = subject.data->shape();
   result.center = to_evaluation(losses.at(0, 0), shape);
-  row_computer{losses, plan, shape, file, how}.compute();
+  row_computer{losses, plan, shape, file, options}.compute();
   result.rows_computed = file.rows() - result.rows_before;
   if (file.rows() == plan.beta.points)
     result.grid = file.finish();

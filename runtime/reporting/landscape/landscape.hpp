@@ -99,7 +99,7 @@ struct landscape_run {
 /// `grid_file`).
 landscape_outcome compute_landscape(const landscape_inputs& subject,
                                     const landscape_plan& plan,
-                                    const landscape_run& how);
+                                    const landscape_run& options);
 
 /// Returns trajectory.csv, with one row per point of every trajectory.
 /// @pre there is a trajectory

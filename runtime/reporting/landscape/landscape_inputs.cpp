@@ -34,9 +34,9 @@ std::vector<int64_t> training_samples(const run_plan& plan) {
 
 class landscape_input_reader {
 public:
-  landscape_input_reader(const components& known,
-                         const landscape_input_settings& how)
-    : known_(known), how_(how) {}
+  landscape_input_reader(const components& registry,
+                         const landscape_input_settings& options)
+    : registry_(registry), how_(options) {}
 
   landscape_inputs read(std::span<const fs::path> paths) {
     begin("reading the runs");
@@ -47,7 +47,7 @@ public:
     auto names = names_of(runs);
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& x = sources[i];
-      auto plan = x.rebuild_plan(known_, how_.setup);
+      auto plan = x.rebuild_plan(registry_, how_.setup);
       begin("reading the parameters");
       add(x, names[i], sources.size(), plan);
     }
@@ -55,9 +55,9 @@ public:
   }
 
 private:
-  void begin(std::string_view what) const {
+  void begin(std::string_view description) const {
     if (how_.setup != nullptr)
-      how_.setup->begin(what);
+      how_.setup->begin(description);
   }
 
   void add(const run_reader& x, const std::string& name, size_t runs,
@@ -151,7 +151,7 @@ private:
     return mean_model(plan, x.run(), models).value_or(models.front());
   }
 
-  const components& known_;
+  const components& registry_;
   landscape_input_settings how_;
   fs::path first_;
   landscape_inputs result_;
@@ -159,10 +159,11 @@ private:
 
 } // namespace
 
-landscape_inputs read_landscape_inputs(std::span<const fs::path> sources,
-                                       const components& known,
-                                       const landscape_input_settings& how) {
-  return landscape_input_reader{known, how}.read(sources);
+landscape_inputs
+read_landscape_inputs(std::span<const fs::path> sources,
+                      const components& registry,
+                      const landscape_input_settings& options) {
+  return landscape_input_reader{registry, options}.read(sources);
 }
 
 } // namespace caps

@@ -52,7 +52,7 @@ struct landscape_inputs {
 /// @throws input_error if the runs use different models or saved no parameters
 landscape_inputs
 read_landscape_inputs(std::span<const std::filesystem::path> sources,
-                      const components& known,
-                      const landscape_input_settings& how);
+                      const components& registry,
+                      const landscape_input_settings& options);
 
 } // namespace caps

@@ -73,7 +73,7 @@ private:
 };
 
 /// For `caps_runtime status --json`.
-nlohmann::json to_json(const live_status& x);
+nlohmann::json to_json(const live_status& status);
 
 /// Formats the output of `caps_runtime status`.
 /// @throws nlohmann::json::exception if `status` is malformed

@@ -48,99 +48,101 @@ void add_metric(metric_families& out, const char* name, MetricType type,
 
 /// Appends a per-node metric, omitting nodes without a value.
 template <class Getter>
-void add_metric(metric_families& out, const live_status& x, const char* name,
-                MetricType type, const char* help, Getter field) {
+void add_metric(metric_families& out, const live_status& status,
+                const char* name, MetricType type, const char* help,
+                Getter field) {
   out.push_back({name, help, type, {}});
-  for (size_t i = 0; i < x.nodes.size(); ++i)
-    if (auto value = number_of(std::invoke(field, x.nodes[i])))
+  for (size_t i = 0; i < status.nodes.size(); ++i)
+    if (auto value = number_of(std::invoke(field, status.nodes[i])))
       add_series(out.back(), *value, {{"node", std::to_string(i)}});
 }
 
 /// Appends a gauge with one series per node and metric name.
-void add_named_metrics(metric_families& out, const live_status& x,
+void add_named_metrics(metric_families& out, const live_status& status,
                        const char* name, const char* help,
                        metric_set node_status::* split) {
   out.push_back({name, help, MetricType::Gauge, {}});
-  for (size_t i = 0; i < x.nodes.size(); ++i)
-    for (const auto& [metric, value] : x.nodes[i].*split)
+  for (size_t i = 0; i < status.nodes.size(); ++i)
+    for (const auto& [metric, value] : status.nodes[i].*split)
       add_series(out.back(), value,
                  {{"node", std::to_string(i)}, {"metric", metric}});
 }
 
 /// Appends a metric for each inter-process edge whose `end` has reported.
 template <class End, class T>
-void add_metric(metric_families& out, const link_table& x, const char* name,
+void add_metric(metric_families& out, const link_table& table, const char* name,
                 MetricType type, const char* help,
                 std::optional<End> edge_traffic::* end, T End::* field) {
-  if (x.all().empty())
+  if (table.all().empty())
     return;
   out.push_back({name, help, type, {}});
-  for (const auto& [edge, traffic] : x.all())
+  for (const auto& [edge, traffic] : table.all())
     if (const auto& report = traffic.*end)
       add_series(out.back(), static_cast<double>((*report).*field),
                  {{"from", std::to_string(edge.first)},
                   {"to", std::to_string(edge.second)}});
 }
 
-void add_links(metric_families& out, const link_table& x) {
+void add_links(metric_families& out, const link_table& table) {
   using traffic = edge_traffic;
-  add_metric(out, x, "caps_link_bytes_total", MetricType::Counter,
+  add_metric(out, table, "caps_link_bytes_total", MetricType::Counter,
              "Bytes sent on an edge between two processes.", &traffic::sent,
              &sent_on_edge::bytes);
-  add_metric(out, x, "caps_link_messages_total", MetricType::Counter,
+  add_metric(out, table, "caps_link_messages_total", MetricType::Counter,
              "Messages sent on an edge between two processes.", &traffic::sent,
              &sent_on_edge::messages);
-  add_metric(out, x, "caps_link_waiting", MetricType::Gauge,
+  add_metric(out, table, "caps_link_waiting", MetricType::Gauge,
              "Messages in the send queue.", &traffic::sent,
              &sent_on_edge::waiting);
-  add_metric(out, x, "caps_link_replaced_total", MetricType::Counter,
+  add_metric(out, table, "caps_link_replaced_total", MetricType::Counter,
              "Queued messages that were superseded by newer ones.",
              &traffic::sent, &sent_on_edge::replaced);
-  add_metric(out, x, "caps_link_retransmissions_total", MetricType::Counter,
+  add_metric(out, table, "caps_link_retransmissions_total", MetricType::Counter,
              "TCP retransmissions between the two processes.", &traffic::sent,
              &sent_on_edge::retransmissions);
-  add_metric(out, x, "caps_link_latency_median_seconds", MetricType::Gauge,
+  add_metric(out, table, "caps_link_latency_median_seconds", MetricType::Gauge,
              "Median time from sending a message to receiving it completely.",
              &traffic::received, &received_on_edge::latency_median);
-  add_metric(out, x, "caps_link_latency_p99_seconds", MetricType::Gauge,
+  add_metric(out, table, "caps_link_latency_p99_seconds", MetricType::Gauge,
              "99th percentile of the message latency.", &traffic::received,
              &received_on_edge::latency_p99);
 }
 
-metric_families collect_metrics(const live_status& x) {
+metric_families collect_metrics(const live_status& status) {
   metric_families result;
   add_metric(result, "caps_running", MetricType::Gauge,
-             "Whether training is in progress.", x.phase == "running" ? 1 : 0);
+             "Whether training is in progress.",
+             status.phase == "running" ? 1 : 0);
   add_metric(result, "caps_run_seconds", MetricType::Gauge,
-             "Elapsed time since training started.", x.seconds);
-  add_metric(result, x, "caps_steps_total", MetricType::Counter,
+             "Elapsed time since training started.", status.seconds);
+  add_metric(result, status, "caps_steps_total", MetricType::Counter,
              "Training steps completed by the node.", &node_status::step);
-  if (x.unit == progress_unit::epoch)
-    add_metric(result, x, "caps_epoch", MetricType::Gauge,
+  if (status.unit == progress_unit::epoch)
+    add_metric(result, status, "caps_epoch", MetricType::Gauge,
                "Latest evaluated epoch of the node.", &node_status::position);
-  add_metric(result, x, "caps_finished", MetricType::Gauge,
+  add_metric(result, status, "caps_finished", MetricType::Gauge,
              "Whether the node has finished training.", &node_status::finished);
   add_metric(
-    result, x, "caps_train_loss", MetricType::Gauge,
+    result, status, "caps_train_loss", MetricType::Gauge,
     "Mean training loss at the latest evaluation.",
     [](const node_status& node) { return node.train.get(loss_metric); });
   add_metric(
-    result, x, "caps_test_accuracy_ratio", MetricType::Gauge,
+    result, status, "caps_test_accuracy_ratio", MetricType::Gauge,
     "Test accuracy at the latest evaluation.",
     [](const node_status& node) { return node.test.get(accuracy_metric); });
-  add_named_metrics(result, x, "caps_train_metric",
+  add_named_metrics(result, status, "caps_train_metric",
                     "Training metrics at the latest evaluation.",
                     &node_status::train);
-  add_named_metrics(result, x, "caps_test_metric",
+  add_named_metrics(result, status, "caps_test_metric",
                     "Test metrics at the latest evaluation.",
                     &node_status::test);
-  add_metric(result, x, "caps_sent_bytes_total", MetricType::Counter,
+  add_metric(result, status, "caps_sent_bytes_total", MetricType::Counter,
              "Bytes sent by the node up to the latest evaluation.",
              &node_status::bytes_sent);
-  add_metric(result, x, "caps_sent_messages_total", MetricType::Counter,
+  add_metric(result, status, "caps_sent_messages_total", MetricType::Counter,
              "Messages sent by the node up to the latest evaluation.",
              &node_status::messages_sent);
-  add_links(result, x.links);
+  add_links(result, status.links);
   return result;
 }
 

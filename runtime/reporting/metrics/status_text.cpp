@@ -16,9 +16,9 @@ nlohmann::json json_of(const std::optional<double>& x) {
   return x && std::isfinite(*x) ? nlohmann::json(*x) : nlohmann::json(nullptr);
 }
 
-nlohmann::json links_of(const link_table& x) {
+nlohmann::json links_of(const link_table& table) {
   auto result = nlohmann::json::array();
-  for (const auto& [edge, traffic] : x.all()) {
+  for (const auto& [edge, traffic] : table.all()) {
     nlohmann::json link{{"from", edge.first}, {"to", edge.second}};
     if (const auto& sent = traffic.sent) {
       link["bytes"] = sent->bytes;
@@ -48,13 +48,13 @@ std::string links_text(const nlohmann::json& links) {
   auto result
     = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>10}{:>12}{:>12}\n", "from", "to",
                   "MB sent", "waiting", "replaced", "median ms", "p99 ms");
-  for (const auto& x : links)
+  for (const auto& link : links)
     result += fmt::format(
       "{:>8}{:>8}{:>12.1f}{:>10}{:>10}{:>12}{:>12}\n",
-      x.at("from").get<node_id>(), x.at("to").get<node_id>(),
-      1e-6 * x.value("bytes", 0.0), x.value("waiting", uint64_t{0}),
-      x.value("replaced", uint64_t{0}), time(x, "latency_median"),
-      time(x, "latency_p99"));
+      link.at("from").get<node_id>(), link.at("to").get<node_id>(),
+      1e-6 * link.value("bytes", 0.0), link.value("waiting", uint64_t{0}),
+      link.value("replaced", uint64_t{0}), time(link, "latency_median"),
+      time(link, "latency_p99"));
   return result;
 }
 
@@ -69,28 +69,28 @@ metrics_row parse_status_metrics(const nlohmann::json& node) {
 
 } // namespace
 
-nlohmann::json to_json(const live_status& x) {
+nlohmann::json to_json(const live_status& status) {
   nlohmann::json result;
-  result["scenario"] = x.name;
-  result["phase"] = x.phase;
-  result["seconds"] = x.seconds;
-  result["steps_per_second"] = x.steps_per_second;
-  result["behind"] = x.behind;
+  result["scenario"] = status.name;
+  result["phase"] = status.phase;
+  result["seconds"] = status.seconds;
+  result["steps_per_second"] = status.steps_per_second;
+  result["behind"] = status.behind;
   auto& nodes = result["nodes"] = nlohmann::json::array();
-  for (size_t i = 0; i < x.nodes.size(); ++i) {
-    const auto& node = x.nodes[i];
+  for (size_t i = 0; i < status.nodes.size(); ++i) {
+    const auto& node = status.nodes[i];
     nodes.push_back({{"node", i},
                      {"step", node.step},
                      {"finished", node.finished},
                      {"offline", node.offline},
-                     {position_key(x.unit), node.position},
+                     {position_key(status.unit), node.position},
                      {"train_loss", json_of(node.train.get(loss_metric))},
                      {"bytes_sent", node.bytes_sent},
                      {"messages_sent", node.messages_sent}});
     for (const auto& [name, value] : node.test)
       nodes.back()["test_" + name] = json_of(value);
   }
-  result["links"] = links_of(x.links);
+  result["links"] = links_of(status.links);
   return result;
 }
 
@@ -101,11 +101,11 @@ std::string status_text(const nlohmann::json& status) {
                             status.at("seconds").get<double>(),
                             status.at("steps_per_second").get<double>());
   if (auto hosts = status.find("hosts"); hosts != status.end())
-    for (const auto& x : *hosts)
-      result += fmt::format("{:>8}  {:<13}  nodes {}\n",
-                            x.at("name").get<std::string>(),
-                            x.at("state").get<std::string>(),
-                            x.value("nodes", nlohmann::json::array()).dump());
+    for (const auto& host : *hosts)
+      result += fmt::format(
+        "{:>8}  {:<13}  nodes {}\n", host.at("name").get<std::string>(),
+        host.at("state").get<std::string>(),
+        host.value("nodes", nlohmann::json::array()).dump());
   const auto& behind = status.at("behind");
   const auto& nodes = status.at("nodes");
   auto online = std::ranges::count_if(

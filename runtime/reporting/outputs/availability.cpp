@@ -27,11 +27,11 @@ void availability::add_row(const metrics_row& x) {
   last = {x.time, x.step};
 }
 
-void availability::add_metrics(const node_metrics& x) {
-  for (const auto& y : x.values) {
+void availability::add_metrics(const node_metrics& metrics) {
+  for (const auto& y : metrics.values) {
     if (y.name == "skipped_steps")
-      skipped_by_workers_[std::atoi(y.of.c_str())] = y.value;
-    if (x.stamp.source >= nodes_)
+      skipped_by_workers_[std::atoi(y.subject.c_str())] = y.value;
+    if (metrics.stamp.source >= nodes_)
       continue;
     if (y.name == "stall_seconds")
       longest_stall_ = std::max(longest_stall_, y.value);
@@ -42,12 +42,13 @@ void availability::add_metrics(const node_metrics& x) {
 
 std::optional<double> availability::median_step_time() const {
   std::vector<double> paces;
-  for (const auto& x : intervals_) {
+  for (const auto& interval : intervals_) {
     auto disturbed = std::ranges::any_of(views_, [&](const view_row& y) {
-      return to_seconds(y.time) >= x.begin && to_seconds(y.happened) <= x.end;
+      return to_seconds(y.time) >= interval.begin
+             && to_seconds(y.happened) <= interval.end;
     });
     if (!disturbed)
-      paces.push_back((x.end - x.begin) / x.updates);
+      paces.push_back((interval.end - interval.begin) / interval.updates);
   }
   if (paces.empty())
     return std::nullopt;

@@ -53,7 +53,7 @@ private:
   };
 
   void add_row(const metrics_row& x);
-  void add_metrics(const node_metrics& x);
+  void add_metrics(const node_metrics& metrics);
 
   /// Median seconds per update over intervals without a view change, if any.
   std::optional<double> median_step_time() const;

@@ -56,15 +56,17 @@ int64_t number_in(const std::map<std::string, std::string>& x,
 } // namespace
 
 void write_weights(const std::filesystem::path& folder, const task& model,
-                   const node_snapshot& x,
-                   std::map<std::string, std::string> more, fsync_mode when) {
-  auto contents
-    = model.state_dict(to_tensor(x.weights).cpu(), to_tensor(x.buffers).cpu());
+                   const node_snapshot& snapshot,
+                   std::map<std::string, std::string> more,
+                   fsync_mode sync_mode) {
+  auto contents = model.state_dict(to_tensor(snapshot.weights).cpu(),
+                                   to_tensor(snapshot.buffers).cpu());
   contents.metadata.merge(std::move(more));
-  contents.metadata["node"] = std::to_string(x.stamp.source);
-  contents.metadata["step"] = std::to_string(x.stamp.step);
-  write_safetensors(folder / fmt::format("{}.safetensors", x.stamp.source),
-                    contents, when);
+  contents.metadata["node"] = std::to_string(snapshot.stamp.source);
+  contents.metadata["step"] = std::to_string(snapshot.stamp.step);
+  write_safetensors(folder
+                      / fmt::format("{}.safetensors", snapshot.stamp.source),
+                    contents, sync_mode);
 }
 
 void add_weights_files(observers& all, const std::filesystem::path& folder,
@@ -120,8 +122,8 @@ void checkpoint_files::copy_earlier() {
 
 bool checkpoint_files::precedes_resume(const metadata& x) const {
   auto node = static_cast<node_id>(number_in(x, "node"));
-  auto known = steps_.find(node);
-  return known != steps_.end() && number_in(x, "step") <= known->second
+  auto found = steps_.find(node);
+  return found != steps_.end() && number_in(x, "step") <= found->second
          && (!x.contains(last_key) || ended_.contains(node));
 }
 
@@ -157,13 +159,14 @@ bool checkpoint_files::is_due(int64_t position) const {
          && position / options_.every > before / options_.every;
 }
 
-void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
+void checkpoint_files::save(const node_snapshot& snapshot,
+                            const metrics_row& row) {
   // Workers keep no parameters of their own.
-  if (x.weights.empty())
+  if (snapshot.weights.empty())
     return;
-  if (is_due(x.position)) {
-    saved_positions_.insert(x.position);
-    write(folder_ / name_of(x.position), x, {});
+  if (is_due(snapshot.position)) {
+    saved_positions_.insert(snapshot.position);
+    write(folder_ / name_of(snapshot.position), snapshot, {});
     drop_old();
   }
   const auto& held_out = row.validation.empty() ? row.test : row.validation;
@@ -172,10 +175,10 @@ void checkpoint_files::save(const node_snapshot& x, const metrics_row& row) {
   if (!options_.best || !value)
     return;
   auto score = objective.score(*value);
-  auto [best, first] = best_.try_emplace(x.stamp.source, score);
+  auto [best, first] = best_.try_emplace(snapshot.stamp.source, score);
   if (first || score > best->second) {
     best->second = score;
-    write(folder_ / best_name, x,
+    write(folder_ / best_name, snapshot,
           {{"metric", objective.name}, {score_key, to_text(score)}});
   }
 }
@@ -199,15 +202,16 @@ void checkpoint_files::make(const fs::path& folder) const {
   write_results_manifest(folder, weight_file_names(options_.nodes));
 }
 
-void checkpoint_files::write(const fs::path& folder, const node_snapshot& x,
+void checkpoint_files::write(const fs::path& folder,
+                             const node_snapshot& snapshot,
                              metadata more) const {
   make(folder);
-  if (x.final)
+  if (snapshot.final)
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
   if (options_.unit == progress_unit::epoch)
-    more["epoch"] = std::to_string(x.position);
-  write_weights(folder, *model_, x, std::move(more));
+    more["epoch"] = std::to_string(snapshot.position);
+  write_weights(folder, *model_, snapshot, std::move(more));
 }
 
 void checkpoint_files::drop_old() {

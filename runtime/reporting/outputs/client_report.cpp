@@ -38,9 +38,9 @@ public:
   client_distribution(std::span<const metric_set> clients,
                       const metric_objective& objective)
     : objective_(objective) {
-    for (const auto& x : clients)
-      if (auto value = x.get(objective.name)) {
-        totals_.add(x);
+    for (const auto& client : clients)
+      if (auto value = client.get(objective.name)) {
+        totals_.add(client);
         values_.push_back(*value);
       }
     if (std::ranges::any_of(values_, [](double x) { return std::isnan(x); }))

@@ -108,7 +108,7 @@ void console::notify(const run_event& event) {
   match(
     event,
     [&](const run_started&) {
-      watch_ = {};
+      stopwatch_ = {};
       draw_bar();
     },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
@@ -179,7 +179,7 @@ void console::print_status(const run_end& end) {
 }
 
 void console::draw_bar() {
-  auto now = watch_.seconds();
+  auto now = stopwatch_.seconds();
   if (!terminal_ || now - bar_drawn_at_ < bar_interval_seconds)
     return;
   bar_drawn_at_ = now;
@@ -215,7 +215,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
   auto text = fmt::format("{} {}/{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, run_.length,
-                          watch_.seconds(), clock, first.time);
+                          stopwatch_.seconds(), clock, first.time);
   if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
   text += progress_metrics(metrics);

@@ -59,7 +59,7 @@ private:
   run_description run_;
   bool terminal_;
   bool bar_shown_ = false;
-  stopwatch watch_;
+  stopwatch stopwatch_;
   double bar_drawn_at_ = -1;
   std::map<node_id, int64_t> steps_;
   int64_t steps_done_ = 0;

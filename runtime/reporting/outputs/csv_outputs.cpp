@@ -67,17 +67,17 @@ void add_views_csv(observers& all, const std::filesystem::path& file) {
 void add_protocol_csv(observers& all, const std::filesystem::path& file,
                       progress_unit unit) {
   std::shared_ptr<csv_file> out;
-  all.subscribe([file, unit, out](const node_metrics& x) mutable {
+  all.subscribe([file, unit, out](const node_metrics& metrics) mutable {
     if (!out)
       out = std::make_shared<csv_file>(
         file, fmt::format("node,{},step,virtual_time,name,of,at,value",
                           position_key(unit)));
-    auto time = static_cast<double>(x.time) / 1e9;
+    auto time = static_cast<double>(metrics.time) / 1e9;
     std::string lines;
-    for (const auto& y : x.values)
-      lines += fmt::format("{},{},{},{},{},{},{},{}\n", x.stamp.source,
-                           x.position, x.stamp.step, to_text(time), y.name,
-                           y.of, y.at, to_text(y.value));
+    for (const auto& y : metrics.values)
+      lines += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
+                           metrics.position, metrics.stamp.step, to_text(time),
+                           y.name, y.subject, y.bin, to_text(y.value));
     out->append(lines);
   });
 }

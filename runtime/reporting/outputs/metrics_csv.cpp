@@ -48,7 +48,7 @@ metrics_csv::metrics_csv(const std::filesystem::path& file,
 
 void metrics_csv::notify(const run_event& event) {
   match(
-    event, [&](const run_started&) { watch_ = {}; },
+    event, [&](const run_started&) { stopwatch_ = {}; },
     [&](const metrics_row& row) {
       add_missing_columns(row);
       append(row);
@@ -72,7 +72,7 @@ void metrics_csv::append(const metrics_row& row) {
     {position_key(unit_), std::to_string(row.position)},
     {"step", std::to_string(row.step)},
     {"virtual_time", to_text(row.time)},
-    {"wall_time", fmt::format("{:.3f}", watch_.seconds())},
+    {"wall_time", fmt::format("{:.3f}", stopwatch_.seconds())},
     {"consensus_distance", csv_field(row.consensus_distance)},
     {"bytes_sent", std::to_string(row.bytes_sent)},
     {"lr", csv_field(row.learning_rate)},

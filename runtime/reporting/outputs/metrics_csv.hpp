@@ -29,7 +29,7 @@ private:
   progress_unit unit_;
   std::vector<std::string> columns_;
   csv_file out_;
-  stopwatch watch_;
+  stopwatch stopwatch_;
 };
 
 } // namespace caps

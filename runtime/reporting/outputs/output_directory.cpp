@@ -97,9 +97,9 @@ void move_file(const fs::path& from, const fs::path& to, const fs::path& x) {
 void move_results(const fs::path& from, const fs::path& to) {
   std::vector<fs::path> moved;
   try {
-    for (const auto& x : results_in(from)) {
-      move_file(from, to, x);
-      moved.push_back(x);
+    for (const auto& result : results_in(from)) {
+      move_file(from, to, result);
+      moved.push_back(result);
     }
   } catch (const std::exception&) {
     for (const auto& x : moved)
@@ -109,9 +109,9 @@ void move_results(const fs::path& from, const fs::path& to) {
 }
 
 void remove_results(const fs::path& folder) {
-  for (const auto& x : results_in(folder)) {
-    fs::remove(folder / x);
-    prune(folder, x);
+  for (const auto& result : results_in(folder)) {
+    fs::remove(folder / result);
+    prune(folder, result);
   }
 }
 
@@ -176,22 +176,22 @@ output_directory::~output_directory() {
 
 void output_directory::claim(const std::vector<std::string>& names) {
   std::vector<std::string> fresh;
-  for (const auto& x : names) {
-    if (claimed_.contains(x))
+  for (const auto& name : names) {
+    if (claimed_.contains(name))
       continue;
-    if (fs::exists(fs::symlink_status(checked_subdirectory(folder_, x))))
+    if (fs::exists(fs::symlink_status(checked_subdirectory(folder_, name))))
       throw input_error(
         fmt::format("{} {}: {} already exists and is not a result of an "
                     "earlier run; choose another directory",
-                    option_, folder_.string(), x));
-    fresh.push_back(x);
+                    option_, folder_.string(), name));
+    fresh.push_back(name);
   }
   claimed_.insert(fresh.begin(), fresh.end());
   if (!fresh.empty())
     write_manifest();
 }
 
-void output_directory::keep() noexcept {
+void output_directory::commit() noexcept {
   if (!std::exchange(has_backup_, false))
     return;
   try {
@@ -211,10 +211,10 @@ bool output_directory::commit_carrying(
     return true;
   try {
     auto backup = folder_ / backup_name;
-    for (const auto& x : names)
-      if (fs::exists(backup / x) && !fs::exists(folder_ / x)) {
-        link_file(backup / x, folder_ / x);
-        carried_.emplace(x, fs::last_write_time(folder_ / x));
+    for (const auto& name : names)
+      if (fs::exists(backup / name) && !fs::exists(folder_ / name)) {
+        link_file(backup / name, folder_ / name);
+        carried_.emplace(name, fs::last_write_time(folder_ / name));
       }
     sync_file_system(folder_);
   } catch (const std::exception& e) {
@@ -223,7 +223,7 @@ bool output_directory::commit_carrying(
                      (folder_ / backup_name).string(), e.what());
     return false;
   }
-  keep();
+  commit();
   return true;
 }
 

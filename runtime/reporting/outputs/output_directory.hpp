@@ -17,7 +17,7 @@ namespace caps {
 /// directories, so unrelated files are never touched.
 ///
 /// Earlier results are moved to `earlier_results` before anything is written,
-/// and deleted by `keep`. Without that call, the destructor removes the new
+/// and deleted by `commit`. Without that call, the destructor removes the new
 /// results and restores the earlier ones. If the process is killed, the next
 /// command does so.
 class output_directory {
@@ -43,9 +43,9 @@ public:
   void claim(const std::vector<std::string>& names);
 
   /// Commits the new results and deletes the earlier ones.
-  void keep() noexcept;
+  void commit() noexcept;
 
-  /// Like `keep`, for incomplete new results. Earlier files in `names` that
+  /// Like `commit`, for incomplete new results. Earlier files in `names` that
   /// have no replacement yet remain until `drop_carried`. Syncs to disk first.
   /// On failure, prints an error, keeps the backup and returns false.
   bool commit_carrying(const std::vector<std::string>& names) noexcept;

@@ -20,12 +20,12 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
     result->set_level(spdlog::level::from_str(level));
     result->flush_on(spdlog::level::info);
     // Report only the first failure; spdlog would repeat it every second.
-    result->set_error_handler(
-      [warned = std::make_shared<std::once_flag>()](const std::string& what) {
-        std::call_once(*warned, [&] {
-          print_diagnostic("error: {}; the run continues\n", what);
-        });
+    result->set_error_handler([warned = std::make_shared<std::once_flag>()](
+                                const std::string& description) {
+      std::call_once(*warned, [&] {
+        print_diagnostic("error: {}; the run continues\n", description);
       });
+    });
     return result;
   } catch (const spdlog::spdlog_ex& e) {
     throw error(e.what());

@@ -72,22 +72,22 @@ json_object to_json(const availability::costs& x) {
           {"longest_state_transfer_seconds", to_json(x.longest_transfer)}};
 }
 
-json_object to_json(const recording_outcome& x) {
-  auto problem
-    = x.failure.empty() ? json_object(nullptr) : json_object(x.failure);
-  return {{"file", x.file},
-          {"level", to_text(x.level)},
-          {"events", x.events},
-          {"bytes", x.bytes},
-          {"snapshots_left_out", x.snapshots_left_out},
+json_object to_json(const recording_outcome& outcome) {
+  auto problem = outcome.failure.empty() ? json_object(nullptr)
+                                         : json_object(outcome.failure);
+  return {{"file", outcome.file},
+          {"level", to_text(outcome.level)},
+          {"events", outcome.events},
+          {"bytes", outcome.bytes},
+          {"snapshots_left_out", outcome.snapshots_left_out},
           {"error", problem}};
 }
 
-void add_recording(json_object& out, const recording_outcome& x) {
-  out["recording"] = to_json(x);
-  if (!x.failure.empty())
-    out["warnings"].push_back("the recording failed: " + x.failure);
-  for (const auto& text : x.warnings)
+void add_recording(json_object& out, const recording_outcome& outcome) {
+  out["recording"] = to_json(outcome);
+  if (!outcome.failure.empty())
+    out["warnings"].push_back("the recording failed: " + outcome.failure);
+  for (const auto& text : outcome.warnings)
     out["warnings"].push_back("the recording: " + text);
 }
 
@@ -100,10 +100,10 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
     for (const auto& y : x.values) {
       auto in_histogram
         = std::ranges::any_of(x.values, [&](const metric_value& z) {
-            return z.name == y.name && z.at != 0;
+            return z.name == y.name && z.bin != 0;
           });
-      auto& place = y.of.empty() ? own[y.name] : own[y.name][y.of];
-      (in_histogram ? place[std::to_string(y.at)] : place) = y.value;
+      auto& place = y.subject.empty() ? own[y.name] : own[y.name][y.subject];
+      (in_histogram ? place[std::to_string(y.bin)] : place) = y.value;
     }
   }
   return result;

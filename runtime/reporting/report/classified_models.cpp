@@ -14,7 +14,7 @@ namespace caps {
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
-                                       const classification_settings& how) {
+                                       const classification_settings& options) {
   auto samples = test_samples(plan);
   if (samples.data == nullptr || samples.indices.empty()
       || samples.data->shape().classes == 0)
@@ -26,10 +26,10 @@ std::vector<classified_model> classify(const run_plan& plan,
     all.push_back(std::move(*mean));
     result.push_back({std::nullopt, "mean of all parameters", none});
   }
-  if (how.nodes || all.empty())
-    for (const auto& x : models) {
-      all.push_back(x);
-      result.push_back({x.node, name_of(run, x.node), none});
+  if (options.nodes || all.empty())
+    for (const auto& model : models) {
+      all.push_back(model);
+      result.push_back({model.node, name_of(run, model.node), none});
     }
   if (plan.data.transform != nullptr)
     for (auto& x : result)
@@ -37,7 +37,7 @@ std::vector<classified_model> classify(const run_plan& plan,
   auto chunks
     = evaluation_chunks(samples.indices, plan.scenario.evaluation_batch_size);
   std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);
-  run_jobs(parts.size(), how.threads, nullptr, [&](size_t i) {
+  run_jobs(parts.size(), options.threads, nullptr, [&](size_t i) {
     const auto& model = all[i / chunks.size()];
     auto chunk = samples.data->gather(chunks[i % chunks.size()],
                                       model.weights.scalar_type());

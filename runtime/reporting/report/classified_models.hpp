@@ -37,6 +37,6 @@ struct classification_settings {
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
-                                       const classification_settings& how);
+                                       const classification_settings& options);
 
 } // namespace caps

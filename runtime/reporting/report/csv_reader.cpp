@@ -76,9 +76,9 @@ int64_t csv_reader::integer(std::string_view column) const {
   return result;
 }
 
-void csv_reader::fail(const std::string& what) const {
+void csv_reader::fail(const std::string& description) const {
   throw data_error(fmt::format("{}:{}: malformed CSV: {}", file_.string(),
-                               records_.line(), what));
+                               records_.line(), description));
 }
 
 } // namespace caps

@@ -39,7 +39,7 @@ public:
   int64_t integer(std::string_view column) const;
 
 private:
-  [[noreturn]] void fail(const std::string& what) const;
+  [[noreturn]] void fail(const std::string& description) const;
 
   std::filesystem::path file_;
   std::string text_;

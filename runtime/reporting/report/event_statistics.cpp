@@ -34,11 +34,12 @@ std::map<int64_t, int64_t> staleness_of_metrics(const finished_run& run) {
   std::map<std::pair<node_id, std::string>, int64_t> last;
   for (const auto& x : run.numbers)
     if (x.name == "staleness")
-      last[{x.node, x.of}] = std::max(last[{x.node, x.of}], x.position);
+      last[{x.node, x.subject}]
+        = std::max(last[{x.node, x.subject}], x.position);
   std::map<int64_t, int64_t> result;
   for (const auto& x : run.numbers)
-    if (x.name == "staleness" && x.position == last[{x.node, x.of}])
-      result[x.at] += static_cast<int64_t>(x.value);
+    if (x.name == "staleness" && x.position == last[{x.node, x.subject}])
+      result[x.bin] += static_cast<int64_t>(x.value);
   return result;
 }
 
@@ -109,10 +110,10 @@ std::vector<idle_time> idle_times(recording_file& file,
     return result;
   for (const auto& [node, intervals] : ends) {
     int64_t sum = 0;
-    for (const auto& x : intervals) {
-      sum += x.computed;
-      result.push_back(
-        {node, x.position, in_seconds(std::max<int64_t>(0, x.time - sum))});
+    for (const auto& interval : intervals) {
+      sum += interval.computed;
+      result.push_back({node, interval.position,
+                        in_seconds(std::max<int64_t>(0, interval.time - sum))});
     }
   }
   return result;

@@ -113,10 +113,10 @@ std::optional<final_model> mean_model(const run_plan& plan,
                                       const finished_run& run,
                                       const std::vector<final_model>& models) {
   std::vector<at::Tensor> weights, buffers;
-  for (const auto& x : models)
-    if (!std::ranges::binary_search(run.excluded_nodes, x.node)) {
-      weights.push_back(x.weights);
-      buffers.push_back(x.buffers);
+  for (const auto& model : models)
+    if (!std::ranges::binary_search(run.excluded_nodes, model.node)) {
+      weights.push_back(model.weights);
+      buffers.push_back(model.buffers);
     }
   if (weights.size() < 2)
     return std::nullopt;

@@ -128,13 +128,14 @@ json_object rounds_json(const finished_run& run) {
 
 json_object protocol_metrics_json(const finished_run& run) {
   auto result = json_object::array();
-  for (const auto& x : run.numbers)
-    if (x.name != "staleness" && x.name != "steps_ahead") // histograms
-      result.push_back({{"node", x.node},
-                        {"position", x.position},
-                        {"name", x.name},
-                        {"subject", x.of},
-                        {"value", json_real(x.value)}});
+  for (const auto& number : run.numbers)
+    if (number.name != "staleness"
+        && number.name != "steps_ahead") // histograms
+      result.push_back({{"node", number.node},
+                        {"position", number.position},
+                        {"name", number.name},
+                        {"subject", number.subject},
+                        {"value", json_real(number.value)}});
   return result;
 }
 
@@ -159,8 +160,10 @@ std::string availability_text(const finished_run& run) {
   for (const auto& x : run.rows)
     all.notify(x);
   for (const auto& x : run.numbers)
-    all.notify(node_metrics{
-      {x.node, x.step, 0, 0}, x.position, 0, {{x.name, x.of, x.at, x.value}}});
+    all.notify(node_metrics{{x.node, x.step, 0, 0},
+                            x.position,
+                            0,
+                            {{x.name, x.subject, x.bin, x.value}}});
   return to_text(all.conclude());
 }
 

@@ -121,9 +121,9 @@ public:
 
   /// Fails on this machine if the dataset is missing or a plugin is not
   /// trusted.
-  std::optional<run_plan> rebuild_plan(const components& known) {
+  std::optional<run_plan> rebuild_plan(const components& registry) {
     try {
-      return reader_->rebuild_plan(known, &progress_);
+      return reader_->rebuild_plan(registry, &progress_);
     } catch (const error& e) {
       remark("Mixing weights and classification metrics", e);
       return std::nullopt;
@@ -193,12 +193,12 @@ finished_run read_metrics(const std::filesystem::path& source) {
 }
 
 json_object analyze_run(const report_data_options& options,
-                        const components& known) {
+                        const components& registry) {
   // The CPU kernels affect the predicted class of borderline samples.
   select_kernels_for_run(options.run);
   setup_phase progress{{&watch_interrupts(), !options.quiet}};
   run_analyzer analyzer{options, progress};
-  auto plan = analyzer.rebuild_plan(known);
+  auto plan = analyzer.rebuild_plan(registry);
   auto result = analyzer.finish(plan ? &*plan : nullptr);
   progress.end();
   return result;
@@ -207,9 +207,9 @@ json_object analyze_run(const report_data_options& options,
 } // namespace
 
 exit_code print_report_data(const report_data_options& options,
-                            const components& known) {
+                            const components& registry) {
   auto data = options.metrics_only ? metrics_json(read_metrics(options.run))
-                                   : analyze_run(options, known);
+                                   : analyze_run(options, registry);
   print_text(json_line(data) + "\n");
   flush_standard_output();
   return exit_code::success;

@@ -30,7 +30,7 @@ struct report_data_options : common_options {
 /// Prints the contents of a run's report as JSON.
 /// @throws data_error if the path is not a run or the run is corrupt
 exit_code print_report_data(const report_data_options& options,
-                            const components& known);
+                            const components& registry);
 
 /// Returns the contents of the report on a run whose plan is already loaded.
 /// Throws like `print_report_data`.

@@ -16,14 +16,15 @@ std::vector<std::string> mixing_properties(const run_plan& plan) {
   std::vector<std::string> result{fmt::format(
     "{} {}, degree {} to {}", plan.topology.edges(),
     plan.topology.directed ? "directed edges" : "edges", low, high)};
-  const auto& facts = plan.mixing_properties;
+  const auto& properties = plan.mixing_properties;
   result.push_back(fmt::format(
     "{}{} weights, {}", plan.scenario.lazy ? "lazy " : "", plan.scenario.mixing,
-    facts.not_doubly_stochastic.empty()
+    properties.not_doubly_stochastic.empty()
       ? "doubly stochastic"
-      : "not doubly stochastic: " + facts.not_doubly_stochastic));
-  if (facts.spectral_gap)
-    result.push_back(fmt::format("spectral gap {:.4g}", *facts.spectral_gap));
+      : "not doubly stochastic: " + properties.not_doubly_stochastic));
+  if (properties.spectral_gap)
+    result.push_back(
+      fmt::format("spectral gap {:.4g}", *properties.spectral_gap));
   return result;
 }
 

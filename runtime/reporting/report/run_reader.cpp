@@ -292,10 +292,10 @@ private:
   /// Stores a column of metrics.csv; returns false for other metrics.
   bool take_row(const recorded_metric& x) {
     auto column = parse_metric_column(x.name);
-    auto known = column || x.name == "lr" || x.name == "consensus_distance"
-                 || x.name == "bytes_sent" || x.name == "messages_sent"
-                 || x.name == "train_samples";
-    if (!known)
+    auto is_known = column || x.name == "lr" || x.name == "consensus_distance"
+                    || x.name == "bytes_sent" || x.name == "messages_sent"
+                    || x.name == "train_samples";
+    if (!is_known)
       return false;
     auto [place, is_new] = rows_.try_emplace(
       {node_of(x), x.position.value_or(0)}, to_.rows.size());
@@ -336,14 +336,15 @@ private:
                                x.value.value_or(0)};
     if (auto end = x.name.find('.'); end != std::string::npos) {
       result.name = x.name.substr(0, end);
-      result.of = x.name.substr(end + 1);
+      result.subject = x.name.substr(end + 1);
     }
     if (result.name == "staleness" || result.name == "steps_ahead") {
-      auto end = result.of.rfind('.');
+      auto end = result.subject.rfind('.');
       if (end != std::string::npos) {
-        std::from_chars(result.of.data() + end + 1,
-                        result.of.data() + result.of.size(), result.at);
-        result.of.resize(end);
+        std::from_chars(result.subject.data() + end + 1,
+                        result.subject.data() + result.subject.size(),
+                        result.bin);
+        result.subject.resize(end);
       }
     }
     to_.numbers.push_back(std::move(result));
@@ -385,8 +386,8 @@ void read_recorded_metadata(recording_file& file, finished_run& to) {
 }
 
 /// Guards against building a plan for nodes that the recording does not have.
-void check_nodes(const scenario& x, const recording_file& recording) {
-  auto nodes = x.nodes + x.protocol.factory()->servers().servers;
+void check_nodes(const scenario& scenario, const recording_file& recording) {
+  auto nodes = scenario.nodes + scenario.protocol.factory()->servers().servers;
   if (std::ssize(recording.nodes()) != nodes)
     throw input_error(
       fmt::format("{}: the recording has {} nodes, but its scenario defines {}",
@@ -414,11 +415,11 @@ run_reader run_reader::without_recording(const fs::path& folder) {
   return result;
 }
 
-run_plan run_reader::rebuild_plan(const components& known,
+run_plan run_reader::rebuild_plan(const components& registry,
                                   setup_phase* setup) const {
   if (setup != nullptr)
     setup->begin(""); // loading plugins may prompt the user
-  auto loaded = load_recorded(run_.scenario, run_.source.string(), known);
+  auto loaded = load_recorded(run_.scenario, run_.source.string(), registry);
   if (recording_ != nullptr)
     check_nodes(loaded.scenario, *recording_);
   loaded.scenario.compute_on_cpu();

@@ -33,7 +33,7 @@ public:
   /// @param setup receives progress; may be null
   /// @throws error if the dataset is missing, a plugin is not trusted, or the
   ///   node count or the data differ from the recording
-  run_plan rebuild_plan(const components& known, setup_phase* setup) const;
+  run_plan rebuild_plan(const components& registry, setup_phase* setup) const;
 
 private:
   run_reader() = default;

@@ -86,22 +86,23 @@ tensorboard_run_info event_run_of(const finished_run& run) {
 std::vector<protocol_metrics_row> numbers_of(const finished_run& run) {
   std::vector<protocol_metrics_row> result;
   std::map<std::pair<node_id, int64_t>, size_t> places;
-  for (const auto& x : run.numbers) {
+  for (const auto& number : run.numbers) {
     auto [place, is_new]
-      = places.try_emplace({x.node, x.position}, result.size());
+      = places.try_emplace({number.node, number.position}, result.size());
     if (is_new)
-      result.push_back({x.node, x.step, x.time, {}});
-    result[place->second].values.push_back({x.name, x.of, x.at, x.value});
+      result.push_back({number.node, number.step, number.time, {}});
+    result[place->second].values.push_back(
+      {number.name, number.subject, number.bin, number.value});
   }
   return result;
 }
 
-void export_run(const exported_run& exported, tensorboard_run_info about,
+void export_run(const exported_run& exported, tensorboard_run_info run_info,
                 const fs::path& folder) {
   const auto& run = exported.run;
-  auto last = about.started + final_metrics_of(run).seconds;
-  auto ended = run.wall_seconds ? about.started + *run.wall_seconds : last;
-  tensorboard_session to{folder, std::move(about)};
+  auto last = run_info.started + final_metrics_of(run).seconds;
+  auto ended = run.wall_seconds ? run_info.started + *run.wall_seconds : last;
+  tensorboard_session to{folder, std::move(run_info)};
   for (const auto& x : run.rows)
     to.add(x);
   for (const auto& x : run.rounds)
@@ -143,7 +144,7 @@ exit_code export_tensorboard(const tensorboard_export_options& options) {
     to.claim({name});
     export_run(all[i], std::move(runs[i]), to.path() / name);
   }
-  to.keep();
+  to.commit();
   return exit_code::success;
 }
 

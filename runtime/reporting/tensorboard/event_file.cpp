@@ -27,10 +27,10 @@ std::string little_endian_bytes(Integer x) {
 /// DT_FLOAT. Plugin summaries require a tensor, so they get an empty one.
 constexpr int32_t float_type = 1;
 
-tensorboard::Event event_at(const event_time& when) {
+tensorboard::Event event_at(const event_time& time) {
   tensorboard::Event result;
-  result.set_wall_time(when.seconds);
-  result.set_step(when.step);
+  result.set_wall_time(time.seconds);
+  result.set_step(time.step);
   return result;
 }
 
@@ -83,15 +83,15 @@ event_file::event_file(std::filesystem::path file, double seconds)
   out_.append(first.SerializeAsString());
 }
 
-void event_file::append(const event_time& when,
+void event_file::append(const event_time& time,
                         const std::vector<tagged_scalar>& scalars,
                         const std::vector<tagged_counts>& histograms) {
-  auto event = event_at(when);
+  auto event = event_at(time);
   auto& summary = *event.mutable_summary();
-  for (const auto& x : scalars) {
+  for (const auto& scalar : scalars) {
     auto& value = *summary.add_values();
-    value.set_tag(x.tag);
-    value.set_scalar(static_cast<float>(x.value));
+    value.set_tag(scalar.tag);
+    value.set_scalar(static_cast<float>(scalar.value));
   }
   for (const auto& x : histograms) {
     auto& value = *summary.add_values();
@@ -102,8 +102,8 @@ void event_file::append(const event_time& when,
     out_.append(event.SerializeAsString());
 }
 
-void event_file::append_plugin(const event_time& when, const plugin_value& x) {
-  auto event = event_at(when);
+void event_file::append_plugin(const event_time& time, const plugin_value& x) {
+  auto event = event_at(time);
   auto& value = *event.mutable_summary()->add_values();
   value.set_tag(x.tag);
   auto& data = *value.mutable_metadata()->mutable_plugin_data();

@@ -69,10 +69,10 @@ public:
 
   /// Appends scalars and histograms as one event. Scalars are stored as
   /// float32.
-  void append(const event_time& when, const std::vector<tagged_scalar>& scalars,
+  void append(const event_time& time, const std::vector<tagged_scalar>& scalars,
               const std::vector<tagged_counts>& histograms = {});
 
-  void append_plugin(const event_time& when, const plugin_value& x);
+  void append_plugin(const event_time& time, const plugin_value& x);
 
 private:
   record_file out_;

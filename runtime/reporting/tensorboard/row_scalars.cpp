@@ -44,11 +44,11 @@ std::vector<tagged_scalar> scalars_of(const metrics_row& x,
 }
 
 void row_mean::add(const metrics_row& x, double seconds, bool trains) {
-  when_.seconds = std::max(when_.seconds, seconds);
+  time_.seconds = std::max(time_.seconds, seconds);
   if (trains == trains_)
-    when_.step = std::max(when_.step, x.step);
+    time_.step = std::max(time_.step, x.step);
   else if (trains)
-    when_.step = x.step;
+    time_.step = x.step;
   trains_ = trains_ || trains;
   position_ = x.position;
   progress_.add(progress_values(x));

@@ -34,14 +34,14 @@ public:
   void add(const metrics_row& x, double seconds, bool trains);
 
   /// The latest time and the largest step.
-  const event_time& when() const noexcept { return when_; }
+  const event_time& when() const noexcept { return time_; }
 
   /// Returns each per-node metric averaged over the nodes that report it, and
   /// the global metrics.
   std::vector<tagged_scalar> scalars(progress_unit unit) const;
 
 private:
-  event_time when_;
+  event_time time_;
   bool trains_ = false;
   metric_aggregate metrics_;
   int64_t position_ = 0;

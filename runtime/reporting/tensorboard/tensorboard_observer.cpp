@@ -16,13 +16,13 @@ double unix_time_seconds() {
 } // namespace
 
 tensorboard_observer::tensorboard_observer(std::filesystem::path folder,
-                                           tensorboard_run_info about)
-  : folder_(std::move(folder)), about_(std::move(about)) {}
+                                           tensorboard_run_info run_info)
+  : folder_(std::move(folder)), run_info_(std::move(run_info)) {}
 
 tensorboard_session& tensorboard_observer::events() {
   if (!events_) {
-    about_.started = unix_time_seconds();
-    events_.emplace(folder_, about_);
+    run_info_.started = unix_time_seconds();
+    events_.emplace(folder_, run_info_);
     events_->write_means_when_complete();
   }
   return *events_;
@@ -44,12 +44,12 @@ void tensorboard_observer::notify(const run_event& event) {
     },
     [&](const view_row& x) { events().wait_for(x.live_nodes); },
     [&](const node_loss& x) { events().lose(x.report.stamp.source); },
-    [&](const run_end& x) {
+    [&](const run_end& end) {
       if (!events_)
         return;
       events_->describe_columns({});
       events_->write_means();
-      events_->end(x.code == exit_code::success, unix_time_seconds());
+      events_->end(end.code == exit_code::success, unix_time_seconds());
     });
 }
 

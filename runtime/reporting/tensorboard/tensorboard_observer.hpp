@@ -11,9 +11,9 @@ namespace caps {
 /// Writes TensorBoard event files during a run.
 class tensorboard_observer final : public run_observer {
 public:
-  /// @param about run description; its start time is set automatically
+  /// @param run_info run description; its start time is set automatically
   tensorboard_observer(std::filesystem::path folder,
-                       tensorboard_run_info about);
+                       tensorboard_run_info run_info);
 
   void notify(const run_event& event) override;
 
@@ -27,7 +27,7 @@ private:
   tensorboard_session& events();
 
   std::filesystem::path folder_;
-  tensorboard_run_info about_;
+  tensorboard_run_info run_info_;
   std::optional<tensorboard_session> events_;
 };
 

@@ -14,11 +14,11 @@ namespace fs = std::filesystem;
 
 /// Sanitizes a metric name, which may come from a plugin. TensorBoard requires
 /// UTF-8.
-std::string tag_of(const metric_value& x) {
-  auto counts = x.name == "staleness" || x.name == "steps_ahead";
-  auto result = counts ? x.name : "protocol/" + x.name;
-  if (!x.of.empty())
-    result += "/" + x.of;
+std::string tag_of(const metric_value& metric) {
+  auto counts = metric.name == "staleness" || metric.name == "steps_ahead";
+  auto result = counts ? metric.name : "protocol/" + metric.name;
+  if (!metric.subject.empty())
+    result += "/" + metric.subject;
   std::ranges::replace_if(
     result, [](unsigned char c) { return c <= ' ' || c > '~'; }, '_');
   return result;
@@ -37,16 +37,16 @@ tensorboard_session::place::place(fs::path path, double started)
   : folder(std::move(path), true), file(new_file(folder, started), started) {}
 
 tensorboard_session::tensorboard_session(fs::path folder,
-                                         tensorboard_run_info about)
-  : about_(std::move(about)), session_(std::move(folder), about_.started),
-    last_(when(0, 0)) {
+                                         tensorboard_run_info run_info)
+  : run_info_(std::move(run_info)),
+    session_(std::move(folder), run_info_.started), last_(when(0, 0)) {
   session_.file.append_plugin(
-    when(0, 0), session_start_value(about_.settings, about_.started));
+    when(0, 0), session_start_value(run_info_.settings, run_info_.started));
 }
 
 void tensorboard_session::write_means_when_complete() {
   waits_ = true;
-  for (node_id i = 0; i < about_.nodes + about_.servers; ++i)
+  for (node_id i = 0; i < run_info_.nodes + run_info_.servers; ++i)
     expect_node(i);
 }
 
@@ -54,34 +54,35 @@ void tensorboard_session::describe_columns(const metric_names& test_metrics) {
   if (std::exchange(columns_described_, true))
     return;
   session_.file.append_plugin(
-    when(0, 0),
-    experiment_value({&about_.settings, 1}, test_metrics, about_.started));
+    when(0, 0), experiment_value({&run_info_.settings, 1}, test_metrics,
+                                 run_info_.started));
 }
 
 tensorboard_session::place& tensorboard_session::part(const std::string& name) {
   auto& result = parts_[name];
   if (!result) {
     session_.folder.claim({name});
-    result
-      = std::make_unique<place>(session_.folder.path() / name, about_.started);
+    result = std::make_unique<place>(session_.folder.path() / name,
+                                     run_info_.started);
   }
   return *result;
 }
 
 tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
-  if (about_.nodes + about_.servers > tensorboard_nodes_max)
+  if (run_info_.nodes + run_info_.servers > tensorboard_nodes_max)
     return nullptr;
-  auto kind = about_.servers == 0   ? "node"
-              : node < about_.nodes ? "worker"
-                                    : "server";
+  auto kind = run_info_.servers == 0   ? "node"
+              : node < run_info_.nodes ? "worker"
+                                       : "server";
   return &part(fmt::format("{}-{}", kind, node));
 }
 
 void tensorboard_session::add(const metrics_row& x) {
   if (auto own = node_directory(x.node))
-    own->file.append(when(x.time, x.step), scalars_of(x, about_.unit));
+    own->file.append(when(x.time, x.step), scalars_of(x, run_info_.unit));
   if (x.position > closed_)
-    open_[x.position].add(x, about_.started + x.time, x.node < about_.nodes);
+    open_[x.position].add(x, run_info_.started + x.time,
+                          x.node < run_info_.nodes);
   lose(x.node);
   auto& last = ended_[x.node];
   last = std::max(last, x.position);
@@ -105,12 +106,12 @@ void tensorboard_session::add(const protocol_metrics_row& x) {
   auto is_counted = [&](const metric_value& y) {
     return y.name == "staleness" || y.name == "steps_ahead"
            || std::ranges::any_of(x.values, [&](const metric_value& z) {
-                return z.name == y.name && z.at != 0;
+                return z.name == y.name && z.bin != 0;
               });
   };
   for (const auto& y : x.values)
     if (is_counted(y))
-      counts[tag_of(y)][y.at] += y.value;
+      counts[tag_of(y)][y.bin] += y.value;
     else
       scalars.push_back({tag_of(y), y.value});
   std::vector<tagged_counts> histograms;
@@ -146,14 +147,14 @@ void tensorboard_session::lose(node_id node) {
 }
 
 void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
-  for (node_id i = 0; i < about_.nodes; ++i)
+  for (node_id i = 0; i < run_info_.nodes; ++i)
     lose(i);
   for (auto node : live_nodes)
     expect_node(node);
 }
 
 void tensorboard_session::write_complete_means() {
-  auto all = std::ssize(expected_nodes_) == about_.nodes + about_.servers;
+  auto all = std::ssize(expected_nodes_) == run_info_.nodes + run_info_.servers;
   while (!open_.empty() && !expected_by_position_.empty()
          && open_.begin()->first <= expected_by_position_.begin()->first
          && (all || open_.size() > 1)) {
@@ -164,7 +165,7 @@ void tensorboard_session::write_complete_means() {
 }
 
 void tensorboard_session::write_mean(const row_mean& x) {
-  part(mean_folder).file.append(x.when(), x.scalars(about_.unit));
+  part(mean_folder).file.append(x.when(), x.scalars(run_info_.unit));
   last_ = x.when();
 }
 

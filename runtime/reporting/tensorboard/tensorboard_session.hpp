@@ -53,7 +53,8 @@ struct protocol_metrics_row {
 class tensorboard_session {
 public:
   /// Creates the directory if necessary and starts the session.
-  tensorboard_session(std::filesystem::path folder, tensorboard_run_info about);
+  tensorboard_session(std::filesystem::path folder,
+                      tensorboard_run_info run_info);
 
   /// Writes the column definitions of the HParams table. Only the first call
   /// has an effect.
@@ -110,10 +111,10 @@ private:
   void write_mean(const row_mean& x);
 
   event_time when(double time, int64_t step) const {
-    return {about_.started + time, step};
+    return {run_info_.started + time, step};
   }
 
-  tensorboard_run_info about_;
+  tensorboard_run_info run_info_;
   place session_;
   bool columns_described_ = false;
   std::map<std::string, std::unique_ptr<place>> parts_;

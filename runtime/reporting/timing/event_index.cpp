@@ -39,7 +39,7 @@ float float_or_nan(std::optional<double> x) {
 event_index::event_index(recording_file& file) : first_(file.first()) {
   by_node_.resize(file.nodes().size());
   for (size_t i = 0; i < file.nodes().size(); ++i)
-    places_[file.nodes()[i].id] = static_cast<int32_t>(i);
+    positions_[file.nodes()[i].id] = static_cast<int32_t>(i);
 }
 
 bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
@@ -61,8 +61,8 @@ bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
 bool event_index::read_until(recording_file& file,
                              std::chrono::steady_clock::time_point end) {
   auto place = [&](std::optional<int64_t> id) {
-    auto i = places_.find(id.value_or(-1));
-    return i == places_.end() ? -1 : i->second;
+    auto i = positions_.find(id.value_or(-1));
+    return i == positions_.end() ? -1 : i->second;
   };
   auto latest = this->end();
   query q{file, index_columns};
@@ -78,38 +78,39 @@ bool event_index::read_until(recording_file& file,
     if (static_cast<int64_t>(events_.size()) == indexed_max)
       throw data_error(fmt::format("only the first {} of {} events are loaded",
                                    indexed_max, file.events()));
-    indexed_event x;
+    indexed_event event;
     latest = std::max(latest, q.integer(1).value_or(0));
-    x.time = latest;
+    event.time = latest;
     if (auto cause = q.integer(2); cause && *cause >= first_) {
       if (*cause >= expected)
         throw data_error(fmt::format(
           "event {} has a cause that does not precede it", expected));
-      x.cause = static_cast<uint32_t>(*cause - first_);
+      event.cause = static_cast<uint32_t>(*cause - first_);
     }
-    x.source = place(q.integer(3));
-    x.node = place(q.integer(4));
-    x.step = narrowed<int32_t>(q.integer(5).value_or(0));
+    event.source = place(q.integer(3));
+    event.node = place(q.integer(4));
+    event.step = narrowed<int32_t>(q.integer(5).value_or(0));
     if (auto staleness = q.integer(6))
-      x.staleness = narrowed<int32_t>(*staleness);
-    x.bytes = narrowed<uint32_t>(q.integer(7).value_or(0));
-    x.loss = float_or_nan(q.real(8));
-    x.norm = float_or_nan(q.real(9));
-    x.kind = kind_of(q.text(10));
-    x.digest = static_cast<uint32_t>(q.integer(11).value_or(0));
-    add(x);
+      event.staleness = narrowed<int32_t>(*staleness);
+    event.bytes = narrowed<uint32_t>(q.integer(7).value_or(0));
+    event.loss = float_or_nan(q.real(8));
+    event.norm = float_or_nan(q.real(9));
+    event.kind = kind_of(q.text(10));
+    event.digest = static_cast<uint32_t>(q.integer(11).value_or(0));
+    add(event);
   }
   return false;
 }
 
-void event_index::add(const indexed_event& x) {
+void event_index::add(const indexed_event& event) {
   auto i = events_.size();
-  events_.push_back(x);
-  if (x.node >= 0)
-    by_node_[static_cast<size_t>(x.node)].push_back(static_cast<uint32_t>(i));
-  if (x.travels() && x.cause != indexed_event::no_event) {
-    max_latency_ = std::max(max_latency_, x.time - begin_of(x));
-    max_event_gap_ = std::max(max_event_gap_, i - x.cause);
+  events_.push_back(event);
+  if (event.node >= 0)
+    by_node_[static_cast<size_t>(event.node)].push_back(
+      static_cast<uint32_t>(i));
+  if (event.travels() && event.cause != indexed_event::no_event) {
+    max_latency_ = std::max(max_latency_, event.time - begin_of(event));
+    max_event_gap_ = std::max(max_event_gap_, i - event.cause);
   }
 }
 
@@ -132,12 +133,13 @@ uint32_t event_index::place_of(int64_t number) const {
 
 size_t event_index::common_prefix_length(const event_index& other) const {
   auto bits = [](float x) { return std::bit_cast<uint32_t>(x); };
-  auto same = [&](const indexed_event& x, const indexed_event& y) {
-    return x.time == y.time && x.cause == y.cause && x.source == y.source
-           && x.node == y.node && x.step == y.step && x.staleness == y.staleness
-           && x.bytes == y.bytes && bits(x.loss) == bits(y.loss)
-           && bits(x.norm) == bits(y.norm)
-           && kinds_[x.kind] == other.kinds_[y.kind];
+  auto same = [&](const indexed_event& event, const indexed_event& y) {
+    return event.time == y.time && event.cause == y.cause
+           && event.source == y.source && event.node == y.node
+           && event.step == y.step && event.staleness == y.staleness
+           && event.bytes == y.bytes && bits(event.loss) == bits(y.loss)
+           && bits(event.norm) == bits(y.norm)
+           && kinds_[event.kind] == other.kinds_[y.kind];
   };
   auto first_difference = std::ranges::mismatch(events_, other.events_, same);
   return static_cast<size_t>(first_difference.in1 - events_.begin());

@@ -110,12 +110,12 @@ public:
 private:
   bool read_until(recording_file& file,
                   std::chrono::steady_clock::time_point end);
-  void add(const indexed_event& x);
+  void add(const indexed_event& event);
   uint8_t kind_of(std::string_view name);
 
   int64_t first_ = 0;
   /// Node index by ID.
-  std::unordered_map<int64_t, int32_t> places_;
+  std::unordered_map<int64_t, int32_t> positions_;
   std::vector<indexed_event> events_;
   std::vector<std::string> kinds_;
   std::vector<std::vector<uint32_t>> by_node_;

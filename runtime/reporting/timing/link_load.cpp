@@ -21,14 +21,14 @@ public:
       start_(events.time_of_number(network.after())) {}
 
   /// @pre messages are added in the order of their causes
-  void add(const indexed_event& x) {
-    const auto& route = network_.route(x.source, x.node);
-    auto sent = events_.begin_of(x);
+  void add(const indexed_event& event) {
+    const auto& route = network_.route(event.source, event.node);
+    auto sent = events_.begin_of(event);
     auto begin = std::max(sent, start_);
-    auto end = std::max(sent, x.time - route.latency);
+    auto end = std::max(sent, event.time - route.latency);
     if (end < begin)
       return;
-    auto bytes = wire_bytes(x, route);
+    auto bytes = wire_bytes(event, route);
     if (sent < begin) // partly transferred before the network changed
       bytes
         *= static_cast<double>(end - begin) / static_cast<double>(end - sent);
@@ -68,18 +68,19 @@ private:
     int64_t active_until = 0;
   };
 
-  double wire_bytes(const indexed_event& x, const edge_route& route) {
-    if (std::exchange(cause_, x.cause) != x.cause)
+  double wire_bytes(const indexed_event& event, const edge_route& route) {
+    if (std::exchange(cause_, event.cause) != event.cause)
       delivered_.clear();
     // `link.duplicate` copies a message after its transfer.
-    if (route.duplicates && !delivered_.emplace(-1, x.node, x.digest).second)
+    if (route.duplicates
+        && !delivered_.emplace(-1, event.node, event.digest).second)
       return 0;
     if (!route.uses_network)
-      return x.bytes;
+      return event.bytes;
     auto is_repeated
       = route.shared_host >= 0
-        && !delivered_.emplace(route.shared_host, -1, x.digest).second;
-    return packetize(is_repeated ? 0 : x.bytes).wire_bytes
+        && !delivered_.emplace(route.shared_host, -1, event.digest).second;
+    return packetize(is_repeated ? 0 : event.bytes).wire_bytes
            / (1 - route.packet_loss);
   }
 

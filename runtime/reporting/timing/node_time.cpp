@@ -75,19 +75,19 @@ private:
   }
 
   /// Adds a message's time after `begin`. Its latency follows its transfer.
-  void add_message(const indexed_event& x, int64_t begin,
+  void add_message(const indexed_event& event, int64_t begin,
                    node_time& result) const {
     if (networks_.empty()) {
-      result.transfer += seconds_between(begin, x.time);
+      result.transfer += seconds_between(begin, event.time);
       return;
     }
     auto network = networks_.rbegin();
     while (network + 1 != networks_.rend()
-           && network->after() >= events_.number_of(x.cause))
+           && network->after() >= events_.number_of(event.cause))
       ++network;
-    const auto& route = network->route(x.source, x.node);
-    auto transferred = std::max(begin, x.time - route.latency);
-    result.latency += seconds_between(transferred, x.time);
+    const auto& route = network->route(event.source, event.node);
+    auto transferred = std::max(begin, event.time - route.latency);
+    result.latency += seconds_between(transferred, event.time);
     rest_of_delay(route, result) += seconds_between(begin, transferred);
   }
 
@@ -140,12 +140,12 @@ public:
   }
 
 private:
-  void add_computation(const indexed_event& x) {
-    if (x.cause == no_event || x.cause < last_crash_) // abandoned
+  void add_computation(const indexed_event& event) {
+    if (event.cause == no_event || event.cause < last_crash_) // abandoned
       return;
     is_offline_ = false;
-    idle_until(x.cause);
-    cover(x.time, result_.compute);
+    idle_until(event.cause);
+    cover(event.time, result_.compute);
   }
 
   void idle_until(uint32_t event) {

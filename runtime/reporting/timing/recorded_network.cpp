@@ -43,12 +43,12 @@ bool has_undirected_graph(const recording_file& file) {
 }
 
 /// Sets the latency of an edge with a trace to the trace's mean.
-link_model with_mean_latency(link_model x) {
-  x.check();
-  x.read_trace();
-  if (const auto& all = x.trace_latencies)
-    x.latency = std::reduce(all->begin(), all->end()) / std::ssize(*all);
-  return x;
+link_model with_mean_latency(link_model link) {
+  link.check();
+  link.read_trace();
+  if (const auto& all = link.trace_latencies)
+    link.latency = std::reduce(all->begin(), all->end()) / std::ssize(*all);
+  return link;
 }
 
 } // namespace
@@ -57,7 +57,7 @@ recorded_network::recorded_network(const loaded_scenario& settings,
                                    const recording_file& file, int64_t after)
   : after_(after),
     topology_(plan_network(settings.scenario.network, std::ssize(file.nodes()),
-                           settings.places)),
+                           settings.locations)),
     default_model_(with_mean_latency(settings.scenario.link)) {
   const auto& overrides = settings.scenario.link_overrides;
   auto is_undirected = !overrides.empty() && has_undirected_graph(file);
@@ -121,12 +121,13 @@ edge_route recorded_network::make_route(const edge& x) {
 
 std::vector<recorded_network> read_networks(recording_file& file) {
   auto text = network_scenario(file);
-  auto known = built_in_components();
+  auto registry = built_in_components();
   std::vector<std::string> settings;
   std::vector<recorded_network> result;
   auto add = [&](int64_t after) {
     result.emplace_back(
-      parse_recorded_scenario(text, "scenario", settings, known), file, after);
+      parse_recorded_scenario(text, "scenario", settings, registry), file,
+      after);
   };
   add(0);
   for (const auto& change : changes_of(file)) {

@@ -51,18 +51,19 @@ bool is_latency_bound(const time_breakdown& x) {
 }
 
 /// Returns null if there is none.
-const link_load* find_bottleneck(const time_breakdown& x) {
+const link_load* find_bottleneck(const time_breakdown& breakdown) {
   double transfer = 0;
-  for (const auto& node : x.nodes)
+  for (const auto& node : breakdown.nodes)
     if (!node.is_server)
       transfer = std::max(transfer, fraction_of(node, &node_time::transfer));
-  auto is_link_bound = !is_latency_bound(x);
-  auto result = std::ranges::find_if(x.links, [&](const link_load& link) {
+  auto is_link_bound = !is_latency_bound(breakdown);
+  auto result = std::ranges::find_if(breakdown.links, [&](
+                                                        const link_load& link) {
     return link.utilization >= saturated_utilization
            || (is_link_bound && link.active_utilization >= limiting_utilization
                && std::min(link.utilization, transfer) >= significant_fraction);
   });
-  return result != x.links.end() ? &*result : nullptr;
+  return result != breakdown.links.end() ? &*result : nullptr;
 }
 
 std::string link_text(const link_load& x) {
@@ -140,16 +141,16 @@ time_breakdown read_time_breakdown(recording_file& file) {
   return time_breakdown_of(file, events);
 }
 
-std::vector<node_time> overview_of(const time_breakdown& x) {
-  if (x.nodes.empty())
+std::vector<node_time> overview_of(const time_breakdown& breakdown) {
+  if (breakdown.nodes.empty())
     return {};
-  std::vector<node_time> result{mean_time(x.nodes)};
-  if (x.nodes.size() <= 3 * overview_group_max) {
-    result.insert(result.end(), x.nodes.begin(), x.nodes.end());
+  std::vector<node_time> result{mean_time(breakdown.nodes)};
+  if (breakdown.nodes.size() <= 3 * overview_group_max) {
+    result.insert(result.end(), breakdown.nodes.begin(), breakdown.nodes.end());
     return result;
   }
   std::vector<node_time> others;
-  for (const auto& node : x.nodes)
+  for (const auto& node : breakdown.nodes)
     if (!node.is_server)
       others.push_back(node);
     else if (result.size() <= overview_group_max)
@@ -164,16 +165,17 @@ std::vector<node_time> overview_of(const time_breakdown& x) {
   return result;
 }
 
-std::string bottleneck_text(const time_breakdown& x) {
-  auto bottleneck = find_bottleneck(x);
+std::string bottleneck_text(const time_breakdown& breakdown) {
+  auto bottleneck = find_bottleneck(breakdown);
   if (bottleneck == nullptr)
     return fmt::format("No link is a bottleneck{}. The busiest is {}.",
-                       is_latency_bound(x) ? ", but latency is" : "",
-                       link_text(x.links.front()));
-  auto similar = std::ranges::count_if(x.links, [&](const link_load& link) {
-    return &link != bottleneck
-           && link.utilization >= similar_ratio * bottleneck->utilization;
-  });
+                       is_latency_bound(breakdown) ? ", but latency is" : "",
+                       link_text(breakdown.links.front()));
+  auto similar
+    = std::ranges::count_if(breakdown.links, [&](const link_load& link) {
+        return &link != bottleneck
+               && link.utilization >= similar_ratio * bottleneck->utilization;
+      });
   auto result = fmt::format("The bottleneck is {}.", link_text(*bottleneck));
   if (similar > 0)
     result += fmt::format(" {} other {} about as busy.", similar,
@@ -181,31 +183,31 @@ std::string bottleneck_text(const time_breakdown& x) {
   return result;
 }
 
-std::vector<std::string> findings_of(const time_breakdown& x) {
+std::vector<std::string> findings_of(const time_breakdown& breakdown) {
   std::vector<std::string> result;
-  if (!x.nodes.empty())
-    result.push_back(mean_time_text(mean_time(x.nodes)));
-  if (!x.links.empty())
-    result.push_back(bottleneck_text(x));
+  if (!breakdown.nodes.empty())
+    result.push_back(mean_time_text(mean_time(breakdown.nodes)));
+  if (!breakdown.links.empty())
+    result.push_back(bottleneck_text(breakdown));
   return result;
 }
 
-nlohmann::ordered_json breakdown_json(const time_breakdown& x) {
+nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown) {
   using json = nlohmann::ordered_json;
   auto links = json::array();
-  for (const auto& link : x.links)
+  for (const auto& link : breakdown.links)
     links.push_back({{"name", link.name},
                      {"capacity", link.capacity},
                      {"bytes", link.bytes},
                      {"utilization", link.utilization},
                      {"active_utilization", link.active_utilization}});
-  auto bottleneck = find_bottleneck(x);
+  auto bottleneck = find_bottleneck(breakdown);
   return {
-    {"findings", findings_of(x)},
-    {"notes", x.notes},
+    {"findings", findings_of(breakdown)},
+    {"notes", breakdown.notes},
     {"bottleneck", bottleneck != nullptr ? json(bottleneck->name) : json()},
-    {"overview", times_json(overview_of(x))},
-    {"nodes", times_json(x.nodes)},
+    {"overview", times_json(overview_of(breakdown))},
+    {"nodes", times_json(breakdown.nodes)},
     {"links", std::move(links)}};
 }
 

@@ -31,17 +31,17 @@ time_breakdown read_time_breakdown(recording_file& file);
 
 /// Returns the rows of a chart: the mean without parameter servers, then all
 /// nodes, or for a large run the servers and the busiest and most idle nodes.
-std::vector<node_time> overview_of(const time_breakdown& x);
+std::vector<node_time> overview_of(const time_breakdown& breakdown);
 
 /// Returns a sentence that names the bottleneck link, or says that there is
 /// none.
-/// @pre `x.links` is not empty
-std::string bottleneck_text(const time_breakdown& x);
+/// @pre `breakdown.links` is not empty
+std::string bottleneck_text(const time_breakdown& breakdown);
 
 /// Returns the findings as sentences, without the notes.
-std::vector<std::string> findings_of(const time_breakdown& x);
+std::vector<std::string> findings_of(const time_breakdown& breakdown);
 
 /// See runtime/reporting/report/README.md for the fields.
-nlohmann::ordered_json breakdown_json(const time_breakdown& x);
+nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown);
 
 } // namespace caps

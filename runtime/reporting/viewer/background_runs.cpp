@@ -67,7 +67,7 @@ void background_runs::begin(std::vector<std::string> arguments,
                                  failure_detector{heartbeat::limit}, output);
   ::close(output);
   while (whole || !is_readable(recording)) {
-    if (auto how = run.ended()) {
+    if (auto exit_status = run.ended()) {
       if (is_readable(recording))
         return;
       throw input_error(last_error_in(log));

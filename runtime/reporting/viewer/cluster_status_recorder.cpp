@@ -65,7 +65,7 @@ cluster_status_recorder::~cluster_status_recorder() {
 }
 
 void cluster_status_recorder::work() {
-  std::string how = "the run has ended";
+  std::string ending = "the run has ended";
   auto code = exit_code::success;
   try {
     std::unique_lock lock{mutex_};
@@ -79,15 +79,15 @@ void cluster_status_recorder::work() {
                                [this] { return stopping_; });
     }
   } catch (const std::exception& e) {
-    how = fmt::format("lost contact with the head: {}", e.what());
+    ending = fmt::format("lost contact with the head: {}", e.what());
     code = exit_code::lost;
   }
   try {
-    writer_.finish(
-      {{"ended",
-        nlohmann::json{{"code", static_cast<int>(code)}, {"text", how}}.dump()},
-       {"events", "0"},
-       {"chain", "0"}});
+    writer_.finish({{"ended", nlohmann::json{{"code", static_cast<int>(code)},
+                                             {"text", ending}}
+                                .dump()},
+                    {"events", "0"},
+                    {"chain", "0"}});
   } catch (const error&) {
     // The disk is full; the viewer shows the data written so far.
   }

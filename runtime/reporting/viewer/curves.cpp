@@ -24,16 +24,16 @@ constexpr auto digits = "0123456789";
 constexpr auto waited = "waited";
 constexpr auto mean_distance = "mean_distance";
 
-float value_of(const indexed_event& x, const std::string& name) {
+float value_of(const indexed_event& event, const std::string& name) {
   if (name == "loss")
-    return x.loss;
+    return event.loss;
   if (name == "norm")
-    return x.norm;
+    return event.norm;
   if (name == "staleness")
-    return x.staleness == indexed_event::unknown
+    return event.staleness == indexed_event::unknown
              ? std::nanf("")
-             : static_cast<float>(x.staleness);
-  return x.travels() ? static_cast<float>(x.bytes) : std::nanf("");
+             : static_cast<float>(event.staleness);
+  return event.travels() ? static_cast<float>(event.bytes) : std::nanf("");
 }
 
 std::vector<metric_point> read_events(const event_index& events,
@@ -93,9 +93,9 @@ std::vector<std::string> curves::names() const {
 }
 
 const std::vector<metric_point>& curves::values_of(const std::string& name) {
-  auto known = kept_.find(name);
-  if (known != kept_.end())
-    return known->second;
+  auto found = kept_.find(name);
+  if (found != kept_.end())
+    return found->second;
   if (kept_.size() == cached_series_max)
     kept_.clear();
   const auto& metrics = file_.metrics();

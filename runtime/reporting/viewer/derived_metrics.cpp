@@ -26,11 +26,11 @@ std::vector<int64_t> last_events_by_position(recording_file& file) {
   return result;
 }
 
-double distance(const node_state& x, const node_state& y) {
+double distance(const node_state& state, const node_state& y) {
   double squares = 0;
-  for (size_t i = 0; i < x.parts.size(); ++i)
-    for (size_t k = 0; k < x.parts[i].values.size(); ++k) {
-      auto apart = x.parts[i].values[k] - y.parts[i].values[k];
+  for (size_t i = 0; i < state.parts.size(); ++i)
+    for (size_t k = 0; k < state.parts[i].values.size(); ++k) {
+      auto apart = state.parts[i].values[k] - y.parts[i].values[k];
       squares += apart * apart;
     }
   return std::sqrt(squares);
@@ -52,7 +52,7 @@ std::vector<metric_point> waiting_times(const event_index& events,
     node_spans own{i};
     own.follow(events);
     for (const auto& x : own.all())
-      if (x.what == node_activity::waiting)
+      if (x.activity == node_activity::waiting)
         result.push_back(
           {x.end, events.number_of(x.last), static_cast<uint32_t>(i),
            static_cast<float>(1e-9 * static_cast<double>(x.end - x.begin))});
@@ -64,11 +64,11 @@ std::vector<metric_point> waiting_times(const event_index& events,
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events) {
   std::vector<int64_t> peers;
-  std::vector<uint32_t> places;
+  std::vector<uint32_t> positions;
   for (size_t i = 0; i < file.nodes().size(); ++i)
     if (file.nodes()[i].role == "peer") {
       peers.push_back(file.nodes()[i].id);
-      places.push_back(static_cast<uint32_t>(i));
+      positions.push_back(static_cast<uint32_t>(i));
     }
   std::vector<metric_point> result;
   auto ends = last_events_by_position(file);
@@ -84,7 +84,7 @@ std::vector<metric_point> distances_to_mean(recording_file& file,
                                   / numbers_max);
       for (size_t k = 0; k < peers.size(); ++k)
         result.push_back(
-          {events[place].time, ends[i], places[k],
+          {events[place].time, ends[i], positions[k],
            static_cast<float>(distance(
              *states.find(state_kind::weights, peers[k], ends[i]), mean))});
     } catch (const input_error&) {

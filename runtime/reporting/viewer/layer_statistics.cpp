@@ -31,14 +31,15 @@ std::array<int64_t, bins> histogram_of(const std::vector<double>& values,
   return result;
 }
 
-double distance_of(const state_tensor& x, const state_tensor& y) {
-  if (x.name != y.name || x.values.size() != y.values.size())
+double distance_of(const state_tensor& tensor, const state_tensor& y) {
+  if (tensor.name != y.name || tensor.values.size() != y.values.size())
     throw input_error(fmt::format(
       "cannot compare layers '{}' and '{}': they belong to different models",
-      x.name, y.name));
+      tensor.name, y.name));
   double squares = 0;
-  for (size_t i = 0; i < x.values.size(); ++i)
-    squares += (x.values[i] - y.values[i]) * (x.values[i] - y.values[i]);
+  for (size_t i = 0; i < tensor.values.size(); ++i)
+    squares
+      += (tensor.values[i] - y.values[i]) * (tensor.values[i] - y.values[i]);
   return std::sqrt(squares);
 }
 
@@ -50,11 +51,11 @@ json number_of(double x) {
   return std::isfinite(x) ? json(x) : json(nullptr);
 }
 
-json layer_of(const state_tensor& x) {
+json layer_of(const state_tensor& tensor) {
   double squares = 0;
   auto low = std::numeric_limits<double>::infinity(), high = -low;
   int64_t non_finite_count = 0;
-  for (auto value : x.values) {
+  for (auto value : tensor.values) {
     squares += value * value;
     if (std::isfinite(value)) {
       low = std::min(low, value);
@@ -63,24 +64,24 @@ json layer_of(const state_tensor& x) {
       ++non_finite_count;
     }
   }
-  return {{"name", x.name},
-          {"shape", x.shape},
+  return {{"name", tensor.name},
+          {"shape", tensor.shape},
           {"norm", number_of(std::sqrt(squares))},
           {"min", number_of(low)},
           {"max", number_of(high)},
           {"no_numbers", non_finite_count},
-          {"histogram", histogram_of(x.values, low, high)}};
+          {"histogram", histogram_of(tensor.values, low, high)}};
 }
 
 } // namespace
 
-json layers_of(const node_state& x, const node_state* other,
+json layers_of(const node_state& state, const node_state* other,
                const std::string& chosen) {
-  if (other != nullptr && other->parts.size() != x.parts.size())
+  if (other != nullptr && other->parts.size() != state.parts.size())
     throw input_error("cannot compare the states of different models");
   auto layers = json::array();
-  for (size_t i = 0; i < x.parts.size(); ++i) {
-    const auto& part = x.parts[i];
+  for (size_t i = 0; i < state.parts.size(); ++i) {
+    const auto& part = state.parts[i];
     auto layer = layer_of(part);
     if (other != nullptr)
       layer["distance"] = number_of(distance_of(part, other->parts[i]));
@@ -91,9 +92,9 @@ json layers_of(const node_state& x, const node_state* other,
     }
     layers.push_back(std::move(layer));
   }
-  return {{"event", x.sequence},
-          {"step", x.step},
-          {"exact", x.exact && (other == nullptr || other->exact)},
+  return {{"event", state.sequence},
+          {"step", state.step},
+          {"exact", state.exact && (other == nullptr || other->exact)},
           {"layers", std::move(layers)}};
 }
 

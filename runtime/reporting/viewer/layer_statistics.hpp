@@ -16,7 +16,8 @@ namespace caps {
 /// @param chosen a layer whose values are included if it is small enough to
 ///   plot
 /// @throws input_error if the states belong to different models
-nlohmann::ordered_json layers_of(const node_state& x, const node_state* other,
+nlohmann::ordered_json layers_of(const node_state& state,
+                                 const node_state* other,
                                  const std::string& chosen);
 
 /// Averages the parameters of `nodes`, as known at `event`.

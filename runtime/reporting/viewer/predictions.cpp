@@ -32,11 +32,11 @@ constexpr int64_t maps_shown = 64;
 constexpr int64_t pixels_max = 3 * 128 * 128;
 
 /// Concatenates all tensors of a state into one of shape [numel].
-at::Tensor flat(const node_state& x, int64_t numel, at::ScalarType type) {
+at::Tensor flat(const node_state& state, int64_t numel, at::ScalarType type) {
   auto result = at::empty({numel}, at::kDouble);
   auto to = result.data_ptr<double>();
   int64_t count = 0;
-  for (const auto& part : x.parts) {
+  for (const auto& part : state.parts) {
     count += static_cast<int64_t>(part.values.size());
     if (count > numel)
       break;
@@ -44,7 +44,7 @@ at::Tensor flat(const node_state& x, int64_t numel, at::ScalarType type) {
   }
   if (count != numel)
     throw input_error(
-      fmt::format("node {} holds only a shard of the model", x.node));
+      fmt::format("node {} holds only a shard of the model", state.node));
   return result.to(type);
 }
 
@@ -156,10 +156,10 @@ json next_token_samples(const batch& samples, const at::Tensor& logits,
 } // namespace
 
 const predictions::subject& predictions::subject_of(recording_file& file) {
-  auto known = subjects_.find(file.path().string());
-  if (known != subjects_.end())
-    return known->second;
-  auto plan = plan_without_events_of(file, known_);
+  auto found = subjects_.find(file.path().string());
+  if (found != subjects_.end())
+    return found->second;
+  auto plan = plan_without_events_of(file, registry_);
   auto test = test_samples(plan);
   if (test.data == nullptr || test.indices.empty())
     throw input_error("this run has no test samples");

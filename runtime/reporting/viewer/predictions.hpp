@@ -20,7 +20,7 @@ namespace caps {
 /// probabilities and first-layer feature maps.
 class predictions {
 public:
-  explicit predictions(const components& known) : known_(known) {}
+  explicit predictions(const components& registry) : registry_(registry) {}
 
   /// Evaluates the first test samples of a recorded run. See
   /// runtime/reporting/viewer/README.md for the fields.
@@ -42,7 +42,7 @@ private:
 
   const subject& subject_of(recording_file& file);
 
-  const components& known_;
+  const components& registry_;
   /// Cache by recording path.
   std::map<std::string, subject> subjects_;
 };

@@ -65,7 +65,7 @@ int64_t run_views::pace() const {
   for (const auto& node : spans_)
     for (const auto& x : std::span{node.all()}.first(
            std::min(node.all().size(), sampled_spans_max)))
-      if (x.what == node_activity::computing && x.end > x.begin)
+      if (x.activity == node_activity::computing && x.end > x.begin)
         lengths.push_back(x.end - x.begin);
   if (lengths.empty())
     return std::max<int64_t>(1, events_.end() / 100);
@@ -92,7 +92,7 @@ json run_views::lanes(time_window window, size_t first, size_t count,
       for (; begin != end; ++begin)
         if (begin->end > begin->begin)
           list.push_back(
-            {begin->begin, begin->end, begin->what, begin->waited_for});
+            {begin->begin, begin->end, begin->activity, begin->waited_for});
       lane["spans"] = std::move(list);
     }
     all.push_back(std::move(lane));
@@ -150,9 +150,10 @@ json run_views::moment(uint32_t event, const std::string& metric) {
     const auto& all = spans_[i].all();
     auto now = std::ranges::partition_point(
       all, [&](const timeline_span& x) { return x.last < next; });
-    auto known = last != indexed_event::no_event && now != all.end();
+    auto is_known = last != indexed_event::no_event && now != all.end();
     nodes.push_back(
-      {known ? now->what : node_activity::idle, known ? now->waited_for : -1,
+      {is_known ? now->activity : node_activity::idle,
+       is_known ? now->waited_for : -1,
        last == indexed_event::no_event ? 0 : events_[last].step, inbox[i],
        last == indexed_event::no_event ? json(nullptr)
                                        : json(events_.number_of(last))});

@@ -6,11 +6,11 @@
 
 namespace caps {
 
-void node_spans::add(int64_t end, uint32_t last, node_activity what,
+void node_spans::add(int64_t end, uint32_t last, node_activity activity,
                      int32_t waited_for) {
   if (last <= last_ && end <= end_)
     return;
-  all_.push_back({end_, end, last, waited_for, what});
+  all_.push_back({end_, end, last, waited_for, activity});
   end_ = end;
   last_ = last;
 }
@@ -76,7 +76,7 @@ std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from,
     auto end = begin + width;
     std::array<double, 4> time{};
     for (; x != all.end() && static_cast<double>(x->begin) < end; ++x) {
-      time[static_cast<size_t>(x->what)]
+      time[static_cast<size_t>(x->activity)]
         += std::max(0.0, std::min(end, static_cast<double>(x->end))
                            - std::max(begin, static_cast<double>(x->begin)));
       if (static_cast<double>(x->end) > end)

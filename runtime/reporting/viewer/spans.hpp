@@ -32,7 +32,7 @@ struct timeline_span {
   /// Sender of the awaited message; -1 if there is none or it is the node
   /// itself.
   int32_t waited_for = -1;
-  node_activity what = node_activity::idle;
+  node_activity activity = node_activity::idle;
 };
 
 /// Builds a node's timeline: contiguous spans from its first event to the end
@@ -48,7 +48,7 @@ public:
 
 private:
   /// Appends a span that ends with event `last` at time `end`.
-  void add(int64_t end, uint32_t last, node_activity what,
+  void add(int64_t end, uint32_t last, node_activity activity,
            int32_t waited_for = -1);
 
   size_t node_;

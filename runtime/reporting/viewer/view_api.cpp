@@ -330,9 +330,9 @@ view_api::view_api(options x, const std::atomic<bool>& canceled)
 
 size_t view_api::add(const std::filesystem::path& recording) {
   std::lock_guard lock{mutex_};
-  auto known = std::ranges::find(runs_, recording, &viewed_run::path);
-  if (known != runs_.end())
-    return static_cast<size_t>(known - runs_.begin());
+  auto found = std::ranges::find(runs_, recording, &viewed_run::path);
+  if (found != runs_.end())
+    return static_cast<size_t>(found - runs_.begin());
   runs_.emplace_back(recording, options_.helpers, canceled_,
                      options_.time_limit,
                      options_.written_here.contains(recording));

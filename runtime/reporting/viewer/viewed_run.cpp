@@ -55,12 +55,12 @@ viewed_run::progress viewed_run::load_more() {
   using poll_result = live_recording::poll_result;
   if (views().read(reading_time))
     return state_ = progress::reading;
-  auto what = seen_.poll();
-  if (what == poll_result::replaced) {
+  auto polled = seen_.poll();
+  if (polled == poll_result::replaced) {
     views_.reset();
     ++generation_;
   }
-  if (what != poll_result::unchanged)
+  if (polled != poll_result::unchanged)
     return state_ = progress::reading;
   return state_ = seen_.is_live() ? progress::growing : progress::whole;
 }
@@ -76,11 +76,11 @@ void viewed_run::reset_debugger() {
 
 bool viewed_run::refresh_debugger() {
   auto marks = debugger_->commands.marks();
-  auto what = debugger_recording_.poll();
-  if (what != live_recording::poll_result::unchanged) {
+  auto polled = debugger_recording_.poll();
+  if (polled != live_recording::poll_result::unchanged) {
     // The debugger's caches refer to the old file contents.
     reset_debugger();
-    if (what == live_recording::poll_result::appended)
+    if (polled == live_recording::poll_result::appended)
       debugger_->commands.marks() = std::move(marks);
   }
   return debugger_recording_.is_live();

@@ -58,9 +58,9 @@ private:
 /// Returns the plugin options to forward to runs started from the viewer.
 std::vector<std::string> plugin_arguments(const viewer_options& options) {
   std::vector<std::string> result;
-  for (const auto& x : options.plugins) {
+  for (const auto& plugin : options.plugins) {
     result.emplace_back("--plugin");
-    result.push_back(x.string());
+    result.push_back(plugin.string());
   }
   if (options.trust)
     result.emplace_back("--trust");
@@ -130,7 +130,8 @@ volatile std::sig_atomic_t viewer_interrupted = 0;
 
 } // namespace
 
-exit_code serve_viewer(const viewer_options& options, const components& known) {
+exit_code serve_viewer(const viewer_options& options,
+                       const components& registry) {
   ignore_sigpipe();
   if (!options.input_runs.empty())
     select_kernels_for_run(options.input_runs.front());
@@ -144,9 +145,9 @@ exit_code serve_viewer(const viewer_options& options, const components& known) {
     x.recordings.push_back(record_tour(runs));
   if (!options.time_limit.empty())
     x.time_limit = parse_duration(options.time_limit);
-  predictions nets{known};
+  predictions nets{registry};
   x.helpers.exact_states = [&](recording_file& file) {
-    auto plan = plan_of(file, known);
+    auto plan = plan_of(file, registry);
     if (plan.scenario.intra_op_threads != intra_op_threads())
       throw input_error(fmt::format(
         "{}: has another intra_op_threads than the first run; to re-execute "

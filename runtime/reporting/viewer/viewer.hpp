@@ -28,7 +28,8 @@ struct viewer_options : common_options {
 };
 
 /// Prints the viewer's URL and serves it until Ctrl-C.
-exit_code serve_viewer(const viewer_options& options, const components& known);
+exit_code serve_viewer(const viewer_options& options,
+                       const components& registry);
 
 /// A child process that serves the viewer for this process's run (`--view`).
 class viewer_process {

@@ -33,8 +33,8 @@ http_response json_response(unsigned status, const nlohmann::ordered_json& x) {
     x.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
 }
 
-http_response api_error_response(unsigned status, const std::string& what) {
-  return json_response(status, {{"error", what}});
+http_response api_error_response(unsigned status, const std::string& callback) {
+  return json_response(status, {{"error", callback}});
 }
 
 http_response api_response(view_api& api, const std::string& view,
@@ -179,13 +179,13 @@ private:
     });
   }
 
-  void later(std::function<void()> what) {
-    asio::post(io_, [this, what = std::move(what)] {
+  void later(std::function<void()> callback) {
+    asio::post(io_, [this, callback = std::move(callback)] {
       auto timer
         = std::make_shared<asio::steady_timer>(io_, recording_poll_interval);
-      timer->async_wait([timer, what](boost::system::error_code stopped) {
+      timer->async_wait([timer, callback](boost::system::error_code stopped) {
         if (!stopped)
-          what();
+          callback();
       });
     });
   }

@@ -34,7 +34,7 @@ struct resource {
   std::string key;
   std::string name;
   /// The source location of the key.
-  std::string where;
+  std::string location;
 };
 
 /// Checks every path and all code named in a scenario while it is parsed,

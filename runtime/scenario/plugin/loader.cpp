@@ -171,16 +171,17 @@ components copy(const components& x) {
 
 } // namespace
 
-components with_plugin(const components& known,
+components with_plugin(const components& registry,
                        const std::filesystem::path& file) {
   try {
     auto library = read_library(file);
     check_elf_complete(library);
     auto path = std::filesystem::canonical(file);
-    if (std::ranges::find(known.plugins, path.string()) != known.plugins.end())
-      return known;
+    if (std::ranges::find(registry.plugins, path.string())
+        != registry.plugins.end())
+      return registry;
     check_abi(library);
-    auto result = copy(known);
+    auto result = copy(registry);
     add_components(load(path), result);
     result.plugins.push_back(path.string());
     return result;

@@ -6,12 +6,12 @@
 
 namespace caps {
 
-/// Loads a plugin and returns `known` extended with its components. The plugin
-/// is never unloaded. Loading it again has no effect.
+/// Loads a plugin and returns `registry` extended with its components. The
+/// plugin is never unloaded. Loading it again has no effect.
 /// @throws input_error if the file is unreadable, is not a plugin, has an
 ///   incompatible ABI or unresolved symbols, or fails to register its
 ///   components
-components with_plugin(const components& known,
+components with_plugin(const components& registry,
                        const std::filesystem::path& file);
 
 } // namespace caps

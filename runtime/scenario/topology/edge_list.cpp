@@ -34,9 +34,9 @@ struct listed_edge {
 graph graph_of_list(const std::vector<listed_edge>& edges, int64_t nodes,
                     bool directed, const std::string& file) {
   auto unit = file.empty() ? "number" : "line";
-  auto fail = [&](const listed_edge& x, std::string_view what) {
+  auto fail = [&](const listed_edge& x, std::string_view description) {
     auto place = file.empty() ? "" : fmt::format("{}:{}: ", file, x.position);
-    throw input_error(fmt::format("{}{}", place, what));
+    throw input_error(fmt::format("{}{}", place, description));
   };
   std::map<std::pair<int64_t, int64_t>, size_t> positions;
   auto given_twice = [&](const listed_edge& x, size_t earlier) {
@@ -151,9 +151,9 @@ public:
       "directed", directed_,
       "make edges directed, from the first endpoint to the second");
     if (file_.empty())
-      visitor.contradicts("ignore_attributes", "topology.file is not set");
+      visitor.mark_conflicting("ignore_attributes", "topology.file is not set");
     else
-      visitor.contradicts("edges", "it conflicts with topology.file");
+      visitor.mark_conflicting("edges", "it conflicts with topology.file");
   }
 
   graph make(int64_t nodes, random_stream&) const override {

@@ -86,10 +86,11 @@ TEST_CASE("a round exchanges at the configured positions",
   CHECK(partners(*x, chain, 1) == lists{{}, {}, {}});
   CHECK(partners(*x, chain, 3) == lists{{1}, {0}, {}});
   CHECK(partners(*x, chain, 7) == lists{{1}, {0}, {}});
-  auto refuse = [&](std::vector<int64_t> positions, const std::string& what) {
+  auto refuse = [&](std::vector<int64_t> positions,
+                    const std::string& description) {
     CHECK_THROWS_WITH(
       make("round", chain, {{"steps", int64_t{4}}, {"positions", positions}}),
-      contains(what));
+      contains(description));
   };
   refuse({0, 1}, "three");
   refuse({0, 2, 1}, "no edge");

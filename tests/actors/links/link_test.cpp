@@ -221,10 +221,11 @@ TEST_CASE("a latency trace repeats cyclically", "[link]") {
 }
 
 TEST_CASE("a bad trace names file and line", "[link]") {
-  auto refuse = [](const std::string& text, const std::string& what) {
+  auto refuse = [](const std::string& text, const std::string& description) {
     trace_file file{text};
     CHECK_THROWS_AS(caps::read_times(file.path), caps::input_error);
-    CHECK_THROWS_WITH(caps::read_times(file.path), contains(file.path + what));
+    CHECK_THROWS_WITH(caps::read_times(file.path),
+                      contains(file.path + description));
   };
   refuse("0.1\nfast\n", ":2: 'fast' is not a valid duration");
   refuse("0.1\n0.2,0.3\n", ":2: '0.2,0.3' is not a valid duration");

@@ -24,20 +24,21 @@ TEST_CASE("a link added at run time follows a change of the default model",
   auto& scheduler = *virtual_scheduler::of(system);
   auto start = scheduler.clock().now();
   std::map<node_id, std::chrono::nanoseconds> latency;
-  auto sender = system.spawn([&](
-                               caf::event_based_actor* self) -> caf::behavior {
-    auto handle = caf::actor_cast<caf::actor>(self);
-    auto links = std::make_shared<outbox>(*self, node_id{0}, uint64_t{1});
-    links->open({{1, handle}}, {});
-    links->extend({2, 3}, [&](node_id) { return handle; }, {}, {});
-    links->change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});
-    for (node_id to : {1, 2, 3})
-      links->deliver(*links->find(to), caf::make_message(to), 4);
-    // Keep the outbox alive: unreferenced injectors exit and stop their owner.
-    return {[&, links](node_id to) {
-      latency[to] = scheduler.clock().now() - start;
-    }};
-  });
+  auto sender
+    = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+        auto handle = caf::actor_cast<caf::actor>(self);
+        auto links = std::make_shared<outbox>(*self, node_id{0}, uint64_t{1});
+        links->open({{1, handle}}, {});
+        links->extend({2, 3}, [&](node_id) { return handle; }, {}, {});
+        links->change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});
+        for (node_id to : {1, 2, 3})
+          links->deliver(*links->find(to), caf::make_message(to), 4);
+        // Keep the outbox alive: unreferenced injectors exit and stop their
+        // owner.
+        return {[&, links](node_id to) {
+          latency[to] = scheduler.clock().now() - start;
+        }};
+      });
   do
     scheduler.run_ready();
   while (scheduler.clock().deliver_next());

@@ -46,8 +46,8 @@ bool network::allowed() {
   return ok;
 }
 
-std::string network::name(const std::string& what) const {
-  return "caps" + std::to_string(::getpid()) + what;
+std::string network::name(const std::string& description) const {
+  return "caps" + std::to_string(::getpid()) + description;
 }
 
 network::network(size_t hosts) : hosts_(hosts) {

@@ -43,7 +43,7 @@ public:
   size_t connections(size_t host, size_t peer) const;
 
 private:
-  std::string name(const std::string& what) const;
+  std::string name(const std::string& description) const;
 
   size_t hosts_;
 };

@@ -46,10 +46,10 @@ TEST_CASE("the threshold is adjusted every scheduling_freq steps",
 TEST_CASE("threshold options are checked", "[skip_threshold]") {
   CHECK_NOTHROW(caps::check(options));
   CHECK_NOTHROW(caps::check(caps::skip_threshold_options{}));
-  auto refuse = [](auto change, const char* why) {
+  auto refuse = [](auto change, const char* reason) {
     auto bad = options;
     change(bad);
-    CHECK_THROWS_WITH(caps::check(bad), contains(why));
+    CHECK_THROWS_WITH(caps::check(bad), contains(reason));
   };
   refuse([](auto& x) { x.unchange_rate = 101; }, "unchange_rate is 101");
   refuse([](auto& x) { x.adjust_rate = -1; }, "adjust_rate is -1");

@@ -116,8 +116,8 @@ TEST_CASE("setting a neighbor weight adjusts the self weight", "[mixing]") {
 }
 
 TEST_CASE("graphs are checked", "[mixing]") {
-  auto refuse = [](const caps::adjacency& graph, const char* why) {
-    CHECK_THROWS_WITH(caps::check_connected(graph), contains(why));
+  auto refuse = [](const caps::adjacency& graph, const char* reason) {
+    CHECK_THROWS_WITH(caps::check_connected(graph), contains(reason));
   };
   refuse({{1}, {0}, {3}, {2}}, "2 of 4 nodes");
   refuse({{1}, {}}, "node 1 is unreachable from");

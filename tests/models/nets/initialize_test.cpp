@@ -15,11 +15,11 @@ namespace {
 
 const data_shape mnist{{1, 28, 28}, 10};
 
-std::vector<at::Tensor> draw(const parameter_layout& layout, initialization how,
-                             at::Tensor& buffers) {
+std::vector<at::Tensor> draw(const parameter_layout& layout,
+                             initialization scheme, at::Tensor& buffers) {
   auto weights = at::empty({layout.numel()});
   buffers = at::empty({layout.buffer_numel()});
-  initialize(layout, how, generator(3), weights, buffers);
+  initialize(layout, scheme, generator(3), weights, buffers);
   return parameter_views(layout, weights);
 }
 

@@ -46,17 +46,19 @@ result apply(const at::Tensor& x, Pool pool) {
 }
 
 /// Checks outputs and gradients against LibTorch.
-void check_pool(const at::Tensor& x, const window& how) {
+void check_pool(const at::Tensor& x, const window& geometry) {
   INFO("image size " << x.size(2) << " x " << x.size(3));
-  auto ours = apply(x, [&](const at::Tensor& in) { return max_pool(in, how); });
+  auto ours
+    = apply(x, [&](const at::Tensor& in) { return max_pool(in, geometry); });
   auto theirs = apply(x, [&](const at::Tensor& in) {
-    return at::max_pool2d(in, {how.size, how.size}, {how.stride, how.stride},
-                          {how.padding, how.padding});
+    return at::max_pool2d(in, {geometry.size, geometry.size},
+                          {geometry.stride, geometry.stride},
+                          {geometry.padding, geometry.padding});
   });
   CHECK(same(ours.values, theirs.values));
   CHECK(same(ours.derivative, theirs.derivative));
   at::NoGradGuard no_grad;
-  CHECK(same(max_pool(x, how), theirs.values));
+  CHECK(same(max_pool(x, geometry), theirs.values));
 }
 
 at::Tensor normal(at::IntArrayRef shape, at::ScalarType type) {

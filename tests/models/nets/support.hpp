@@ -35,11 +35,12 @@ struct instance {
 
   explicit instance(std::shared_ptr<const net> x, uint64_t seed = 1,
                     at::ScalarType dtype = at::kFloat,
-                    initialization how = initialization::uniform_fan_in)
+                    initialization scheme = initialization::uniform_fan_in)
     : model(std::move(x)), weights(at::empty({model->layout().numel()}, dtype)),
       gradient(at::zeros({model->layout().numel()}, dtype)),
       buffers(at::empty({model->layout().buffer_numel()}, dtype)) {
-    initialize(model->layout(), how, test::generator(seed), weights, buffers);
+    initialize(model->layout(), scheme, test::generator(seed), weights,
+               buffers);
   }
 
   /// Returns the logits of `input`, without autograd.

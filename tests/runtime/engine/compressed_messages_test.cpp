@@ -68,7 +68,7 @@ public:
     std::map<std::string, double> result;
     for (const auto& x : metrics[node].values)
       if (x.name == name)
-        result[x.of] = x.value;
+        result[x.subject] = x.value;
     return result;
   }
 
@@ -82,11 +82,11 @@ public:
 recorder execute(const settings_list& settings) {
   auto plan = plan_of(settings);
   recorder result;
-  run_settings how;
-  how.threads = 2;
+  run_settings run_settings;
+  run_settings.threads = 2;
   result.end = plan.scenario.clock == "virtual"
-                 ? run_virtual(plan, how, {result})
-                 : run_real(plan, how, {result});
+                 ? run_virtual(plan, run_settings, {result})
+                 : run_real(plan, run_settings, {result});
   INFO(result.end.text);
   REQUIRE(result.end.code == exit_code::success);
   return result;
@@ -263,18 +263,18 @@ TEST_CASE("invalid compressor settings are rejected", "[compressed_messages]") {
 
 TEST_CASE("overriding the compressor drops the original's options",
           "[compressed_messages]") {
-  auto known = built_in_components();
+  auto registry = built_in_components();
   constexpr auto text
     = "[protocol]\ncompressor = \"caps\"\nround_factor = 3\nmix = \"fresh\"\n";
   auto parsed
-    = parse_scenario(text, "file", {"protocol.compressor=top_k"}, known)
+    = parse_scenario(text, "file", {"protocol.compressor=top_k"}, registry)
         .scenario;
   auto resolved = to_toml(parsed);
   CHECK_THAT(resolved, contains("compressor = \"top_k\""));
   CHECK_THAT(resolved, contains("mix = \"fresh\""));
   CHECK_THROWS_WITH(
     parse_scenario(text, "file",
-                   {"protocol.compressor=top_k", "protocol.block=3"}, known),
+                   {"protocol.compressor=top_k", "protocol.block=3"}, registry),
     contains("--set protocol.block=3"));
 }
 

@@ -194,8 +194,8 @@ public:
 private:
   void add(std::string_view name, words values) {
     auto key = prefix_ + std::string{name};
-    if (auto known = other_values.find(key); known != other_values.end())
-      values = known->second;
+    if (auto match = other_values.find(key); match != other_values.end())
+      values = match->second;
     found.emplace_back(key, std::move(values));
   }
 
@@ -319,12 +319,12 @@ words with_value(const key_context& context, words settings,
   auto entries = context.entries;
   auto name = key.substr(bracket + 4);
   auto& entry = entries.at(key.substr(0, bracket));
-  auto known = entry.find(name + " = ");
-  if (known == std::string::npos) {
+  auto found = entry.find(name + " = ");
+  if (found == std::string::npos) {
     entry += fmt::format(", {} = {}", name, value);
   } else {
-    auto end = std::min(entry.find(',', known), entry.size());
-    entry.replace(known, end - known, fmt::format("{} = {}", name, value));
+    auto end = std::min(entry.find(',', found), entry.size());
+    entry.replace(found, end - found, fmt::format("{} = {}", name, value));
   }
   return with_entries(std::move(settings), entries);
 }
@@ -476,21 +476,21 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
 }
 
 TEST_CASE("no component silently ignores a key", "[every_key][long]") {
-  auto known = built_in_components();
-  for (const auto& name : known.optimizers->names()) {
+  auto registry = built_in_components();
+  for (const auto& name : registry.optimizers->names()) {
     words more{"optimizer={name=\"" + name + "\"}"};
     if (name == "muon")
       more.insert(more.end(), {"model.name=mlp", "model.hidden=[5, 5]"});
     check_keys({more, {"optimizer"}});
   }
-  for (const auto& name : known.schedules->names()) {
+  for (const auto& name : registry.schedules->names()) {
     words more{"lr_schedule.kind=" + name};
     if (name == "step")
       more.insert(more.end(),
                   {"lr_schedule.unit=step", "lr_schedule.step_size=2"});
     check_keys({more, {"lr_schedule"}});
   }
-  for (const auto& name : known.exchange_schedules->names()) {
+  for (const auto& name : registry.exchange_schedules->names()) {
     words more{"communication.kind=" + name};
     if (name == "one_peer_exponential")
       more.push_back("topology.kind=exponential");
@@ -500,14 +500,14 @@ TEST_CASE("no component silently ignores a key", "[every_key][long]") {
       more.push_back("topology.kind=hamming");
     check_keys({more, {"communication"}});
   }
-  for (const auto& name : known.topologies->names()) {
+  for (const auto& name : registry.topologies->names()) {
     words more{"topology.kind=" + name, "nodes.count=6", "partition.kind=iid"};
     if (name == "edges")
       more.push_back("topology.edges=[0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 0]");
     // All mixing rules coincide on regular graphs.
     check_keys({more, {"topology"}, {}, {"topology.mixing"}});
   }
-  for (const auto& name : known.partitions->names())
+  for (const auto& name : registry.partitions->names())
     check_keys({{"partition.kind=" + name, "nodes.count=5", "data.train=400",
                  "training.batch_size=20", "training.epochs=1"},
                 {"partition"}});

@@ -70,13 +70,13 @@ public:
     });
   }
 
-  /// Returns the histogram of a metric with the label `of`.
+  /// Returns the histogram of a metric with the label `subject`.
   std::map<int64_t, double> histogram(node_id node, const std::string& name,
-                                      const std::string& of) {
+                                      const std::string& subject) {
     std::map<int64_t, double> result;
     for (const auto& x : metrics[node].values)
-      if (x.name == name && x.of == of)
-        result[x.at] = x.value;
+      if (x.name == name && x.subject == subject)
+        result[x.bin] = x.value;
     return result;
   }
 

@@ -52,12 +52,12 @@ run_history execute(list settings, const list& more = {}) {
   settings.insert(settings.end(), more.begin(), more.end());
   auto plan = small_plan(settings);
   run_history result;
-  run_settings how;
-  how.threads = 2;
+  run_settings run_settings;
+  run_settings.threads = 2;
   if (plan.scenario.clock == "virtual")
-    run_virtual(plan, how, {result});
+    run_virtual(plan, run_settings, {result});
   else
-    run_real(plan, how, {result});
+    run_real(plan, run_settings, {result});
   return result;
 }
 

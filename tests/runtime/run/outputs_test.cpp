@@ -342,7 +342,7 @@ TEST_CASE("check prints the cost of a scenario", "[outputs]") {
 
 TEST_CASE("list shows every component of a kind", "[outputs]") {
   cli_sandbox sandbox;
-  auto known = caps::built_in_components();
+  auto registry = caps::built_in_components();
   auto check = [&](const std::string& kind, const auto& components) {
     auto got = sandbox.caps({"list", kind});
     CHECK(got.code == 0);
@@ -350,10 +350,10 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
       CHECK_THAT("\n" + got.out,
                  contains("\n" + x.name + "\n    " + x.doc + "\n"));
   };
-  check("protocols", *known.protocols);
-  check("models", *known.models);
-  check("datasets", *known.datasets);
-  check("topologies", *known.topologies);
+  check("protocols", *registry.protocols);
+  check("models", *registry.models);
+  check("datasets", *registry.datasets);
+  check("topologies", *registry.topologies);
   auto models = sandbox.caps({"list", "models"}).out;
   for (auto part :
        {"    on 1x28x28: 61706 parameters, 0 buffers, 246824 bytes, ",

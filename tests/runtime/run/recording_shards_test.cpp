@@ -194,10 +194,10 @@ TEST_CASE("merge rejects invalid shards", "[recording_shards]") {
   cli_sandbox sandbox;
   auto parts = shards_of_killed_run(sandbox);
   auto refused = [&](const std::vector<std::string>& which, int code,
-                     const std::string& why) {
+                     const std::string& reason) {
     auto got = sandbox.caps(merge_arguments(which, "never.caps"));
     CHECK(got.code == code);
-    CHECK_THAT(got.err, contains(why));
+    CHECK_THAT(got.err, contains(reason));
     CHECK_FALSE(fs::exists(sandbox / "never.caps"));
   };
   write_text(sandbox / "text", "no recording");

@@ -75,16 +75,16 @@ void truncate_run(const fs::path& results, int64_t last) {
   fs::rename(file, whole);
   {
     recording_file original{whole};
-    recording_metadata facts;
+    recording_metadata metadata;
     query meta{original, "SELECT key, value FROM meta WHERE key NOT IN "
                          "('ended', 'events', 'chain')"};
     while (meta.next())
-      facts.meta[meta.text(0)] = meta.text(1);
+      metadata.meta[meta.text(0)] = meta.text(1);
     query nodes{original, "SELECT id, role, name, neighbours FROM node"};
     while (nodes.next())
-      facts.nodes.push_back({static_cast<node_id>(*nodes.integer(0)),
-                             nodes.text(1), nodes.text(2), nodes.text(3)});
-    recording_writer writer{file, facts};
+      metadata.nodes.push_back({static_cast<node_id>(*nodes.integer(0)),
+                                nodes.text(1), nodes.text(2), nodes.text(3)});
+    recording_writer writer{file, metadata};
     copy_recording_prefix(original, last, writer, [&] { writer.commit(); });
   }
   fs::remove(whole);

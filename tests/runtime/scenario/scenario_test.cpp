@@ -99,9 +99,9 @@ TEST_CASE("--set overrides the file, and the last override wins",
   auto x
     = scenario_of(text, {"optimizer.lr=0.25", "seed=9", "optimizer.lr=0.125"});
   CHECK(x.seed == 9);
-  CHECK(read(text, {"seed=3"}).places.where("seed") == "--set seed=3");
-  CHECK(read(text).places.where("seed") == "test.toml:1:8");
-  CHECK(read(text).places.where("optimizer.momentum") == "test.toml:2:1");
+  CHECK(read(text, {"seed=3"}).locations.location("seed") == "--set seed=3");
+  CHECK(read(text).locations.location("seed") == "test.toml:1:8");
+  CHECK(read(text).locations.location("optimizer.momentum") == "test.toml:2:1");
   CHECK(to_toml(x).find("lr = 0.125") != std::string::npos);
   // Bare words and arrays need no quotes.
   CHECK(scenario_of("", {"topology.kind=star"}).topology.name() == "star");
@@ -129,24 +129,25 @@ TEST_CASE("a scenario overrides the files that it includes", "[scenario]") {
   write("sub/middle.toml", "include = \"../base.toml\"\n[optimizer]\nlr = 2\n");
   write("sub/top.toml", "include = \"middle.toml\"\nname = \"top\"\n"
                         "[protocol]\nname = \"dsgd\"\n");
-  auto known = built_in_components();
-  auto x = load_scenario(folder / "sub/top.toml", {}, known);
+  auto registry = built_in_components();
+  auto x = load_scenario(folder / "sub/top.toml", {}, registry);
   CHECK(x.scenario.name == "top");
   CHECK(x.scenario.seed == 4);
   CHECK(x.scenario.protocol.name() == "dsgd");
   auto text = to_toml(x.scenario);
   CHECK_THAT(text, contains("lr = 2"));
   CHECK_THAT(text, contains("momentum = 0.5"));
-  CHECK_THAT(x.places.where("optimizer.momentum"), contains("base.toml:4:"));
+  CHECK_THAT(x.locations.location("optimizer.momentum"),
+             contains("base.toml:4:"));
   write("loop.toml", "include = \"loop.toml\"\n");
-  CHECK_THROWS_WITH(load_scenario(folder / "loop.toml", {}, known),
+  CHECK_THROWS_WITH(load_scenario(folder / "loop.toml", {}, registry),
                     contains("check for an include cycle"));
   write("lost.toml", "seed = 1\ninclude = \"none.toml\"\n");
-  CHECK_THROWS_WITH(load_scenario(folder / "lost.toml", {}, known),
+  CHECK_THROWS_WITH(load_scenario(folder / "lost.toml", {}, registry),
                     contains("lost.toml:2:11: include: ")
                       && contains("none.toml"));
   write("number.toml", "include = 5\n");
-  CHECK_THROWS_WITH(load_scenario(folder / "number.toml", {}, known),
+  CHECK_THROWS_WITH(load_scenario(folder / "number.toml", {}, registry),
                     contains("expected a string, found 5"));
 }
 
@@ -188,7 +189,7 @@ TEST_CASE("deeply nested keys are rejected", "[scenario]") {
 }
 
 TEST_CASE("every shipped scenario is valid", "[scenario]") {
-  auto known = built_in_components();
+  auto registry = built_in_components();
   int count = 0;
   for (const auto& file :
        std::filesystem::recursive_directory_iterator{CAPS_SCENARIOS}) {
@@ -201,7 +202,7 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
     INFO(file.path().string());
     // The protocol must also use every key that is set.
     CHECK_NOTHROW([&] {
-      auto loaded = load_scenario(file.path(), {}, known);
+      auto loaded = load_scenario(file.path(), {}, registry);
       normalize_scenario(loaded);
     }());
     ++count;

@@ -76,15 +76,15 @@ recorded_run record_as(const std::filesystem::path& file, const run_plan& plan,
       file,
       level,
       intervals_of(plan).snapshots,
-      [&](const std::string& why) { result.failures.push_back(why); },
+      [&](const std::string& reason) { result.failures.push_back(reason); },
       after > 0 ? original : nullptr,
       after,
       plan.scenario.recording_steps,
       plan.scenario.recording_budget};
-    auto facts = recording_metadata_of(plan);
+    auto metadata = recording_metadata_of(plan);
     for (const auto& [key, value] : more)
-      facts.meta[key] = value;
-    recording = &all.add<recorder>(options, std::move(facts));
+      metadata.meta[key] = value;
+    recording = &all.add<recorder>(options, std::move(metadata));
     if (recording->wants_events())
       services.events = recording;
   }
@@ -108,10 +108,10 @@ recorded_run record_as(const std::filesystem::path& file, const run_plan& plan,
 
 recorded_run record(const std::filesystem::path& file, const run_plan& plan,
                     size_t threads,
-                    const std::map<std::string, std::string>& facts) {
+                    const std::map<std::string, std::string>& metadata) {
   run_settings settings;
   settings.threads = threads;
-  return record_as(file, plan, facts, nullptr, 0,
+  return record_as(file, plan, metadata, nullptr, 0,
                    [&](const run_services& services) {
                      return plan.scenario.clock == "virtual"
                               ? run_virtual(plan, settings, services)
@@ -122,13 +122,13 @@ recorded_run record(const std::filesystem::path& file, const run_plan& plan,
 recorded_run fork(const recorded_run& original,
                   const std::filesystem::path& file, int64_t after,
                   const std::vector<std::string>& settings, fork_start start) {
-  auto known = built_in_components();
+  auto registry = built_in_components();
   recording_file source{original.file};
-  auto plan = plan_of(source, known);
+  auto plan = plan_of(source, registry);
   check_fork(source, after);
   plan.scenario.clock = "virtual";
   auto changes = fork_changes(source, after, settings);
-  plan = with_changes(std::move(plan), changes, known);
+  plan = with_changes(std::move(plan), changes, registry);
   std::map<std::string, std::string> more;
   if (!changes.empty())
     more["changes"] = to_json(changes);
@@ -223,14 +223,14 @@ std::vector<event_row> events_of(const recorded_run& run) {
 
 void check_replays(const recorded_run& run) {
   recording_file file{run.file};
-  auto known = built_in_components();
-  auto plan = plan_of(file, known);
+  auto registry = built_in_components();
+  auto plan = plan_of(file, registry);
   auto report = check_replay(file, plan, {});
   INFO(report.text());
   CHECK_FALSE(report.first);
   CHECK(report.events == run.outcome.events);
   // Replay event by event.
-  auto other = plan_of(file, known);
+  auto other = plan_of(file, registry);
   rerun again{other, 1, load_rerun_inputs(file, other)};
   event_reader rows{file};
   for (event_row x; rows.next(x);) {

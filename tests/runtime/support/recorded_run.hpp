@@ -40,10 +40,10 @@ run_plan small_plan(const std::vector<std::string>& settings);
 recorded_run record(const std::filesystem::path& file,
                     const std::vector<std::string>& settings, size_t threads);
 
-/// Runs and records `plan`; `facts` override the recording's metadata.
+/// Runs and records `plan`; `metadata` override the recording's metadata.
 recorded_run record(const std::filesystem::path& file, const run_plan& plan,
                     size_t threads,
-                    const std::map<std::string, std::string>& facts = {});
+                    const std::map<std::string, std::string>& metadata = {});
 
 /// Forks a recorded run after an event. Propagates errors from `with_changes`.
 recorded_run fork(const recorded_run& original,

@@ -278,10 +278,12 @@ answer help_command(session& s, words& in) {
     for (const auto& x : commands)
       width = std::max(width, x.name.size());
     auto json = nlohmann::ordered_json::array();
-    for (const auto& x : commands) {
-      result.text += fmt::format("{:<{}}  {}\n", x.name, width, x.summary);
-      json.push_back(
-        {{"name", x.name}, {"usage", x.usage}, {"summary", x.summary}});
+    for (const auto& command : commands) {
+      result.text
+        += fmt::format("{:<{}}  {}\n", command.name, width, command.summary);
+      json.push_back({{"name", command.name},
+                      {"usage", command.usage},
+                      {"summary", command.summary}});
     }
     result.text += "\n"
                    "Use 'help <command>' for details and 'help conditions' for "
@@ -302,10 +304,10 @@ answer help_command(session& s, words& in) {
     return result;
   }
   std::vector<std::string> names;
-  for (const auto& x : commands) {
-    if (x.name == topic)
-      return explain(x);
-    names.emplace_back(x.name);
+  for (const auto& command : commands) {
+    if (command.name == topic)
+      return explain(command);
+    names.emplace_back(command.name);
   }
   auto close = nearest(topic, names);
   throw input_error(fmt::format(

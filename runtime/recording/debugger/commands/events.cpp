@@ -76,12 +76,12 @@ std::string why_empty(int64_t events) {
 
 /// Returns the note that explains the view of a membership event; empty for
 /// other events.
-std::string cause_of_view(recording_file& file, const event_row& x) {
-  if (x.kind != "view" && x.kind != "proposal")
+std::string cause_of_view(recording_file& file, const event_row& event) {
+  if (event.kind != "view" && event.kind != "proposal")
     return {};
   query q{file,
           "SELECT text FROM note WHERE node = -1 AND text LIKE ? LIMIT 1"};
-  q.bind(fmt::format("view {} %", x.message));
+  q.bind(fmt::format("view {} %", event.message));
   return q.next() ? q.text(0) : std::string{};
 }
 
@@ -96,10 +96,10 @@ answer messages_command(session& s, words& in) {
   } else if (in.accept("last")) {
     count = in.accept_number().value_or(count);
   }
-  event_query what{s.file(), {in.rest(), {}, {}}};
-  auto q = what.ask(event_columns,
-                    back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
-                         : "AND sequence > ? ORDER BY sequence LIMIT ?");
+  event_query filter{s.file(), {in.rest(), {}, {}}};
+  auto q = filter.ask(event_columns,
+                      back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
+                           : "AND sequence > ? ORDER BY sequence LIMIT ?");
   q.bind(s.place().position()).bind(count);
   std::vector<event_row> found;
   while (q.next())
@@ -175,19 +175,19 @@ answer why_command(session& s, words& in) {
 answer print_command(session& s, words& in) {
   if (in.done())
     throw input_error("expected an expression, such as avg(staleness)");
-  event_query what{s.file(), parse_print_clauses(in.rest())};
-  const auto& clauses = what.clauses();
+  event_query filter{s.file(), parse_print_clauses(in.rest())};
+  const auto& clauses = filter.clauses();
   std::string columns, tail;
   if (!clauses.groups.empty()) {
     columns = fmt::format("{}, {}", clauses.groups, clauses.expressions);
     tail = fmt::format("GROUP BY {0} ORDER BY {0}", clauses.groups);
-  } else if (what.is_aggregate()) {
+  } else if (filter.is_aggregate()) {
     columns = clauses.expressions;
   } else {
     columns = "sequence AS event, seconds, node, " + clauses.expressions;
     tail = "ORDER BY sequence";
   }
-  auto q = what.ask(columns, tail);
+  auto q = filter.ask(columns, tail);
   std::vector<std::string> names;
   for (int i = 0; i < q.columns(); ++i)
     names.push_back(q.name(i));
@@ -215,14 +215,14 @@ answer print_command(session& s, words& in) {
   result.json["count"] = count;
   auto empty = std::ranges::find(has_value, false);
   if (count > 0 && empty != has_value.end()) {
-    auto events = what.ask("count(*)", "");
+    auto events = filter.ask("count(*)", "");
     events.next();
-    auto why = why_empty(events.integer(0).value_or(0));
+    auto reason = why_empty(events.integer(0).value_or(0));
     for (; empty != has_value.end();
          empty = std::find(empty + 1, has_value.end(), false)) {
       const auto& name = names[static_cast<size_t>(empty - has_value.begin())];
-      result.text += fmt::format("{}: {}\n", name, why);
-      result.json["empty"][name] = why;
+      result.text += fmt::format("{}: {}\n", name, reason);
+      result.json["empty"][name] = reason;
     }
   }
   return result;

@@ -81,29 +81,30 @@ answer plot_command(session& s, words& in) {
 }
 
 answer export_command(session& s, words& in) {
-  auto what = in.word("export type");
-  if (what != "metrics" && what != "events" && what != "trace")
+  auto export_type = in.word("export type");
+  if (export_type != "metrics" && export_type != "events"
+      && export_type != "trace")
     throw input_error(fmt::format("'{}' cannot be exported: expected metrics, "
                                   "events or trace",
-                                  what));
+                                  export_type));
   auto force = in.accept("--force");
   std::filesystem::path file{in.word("file")};
   if (!force && std::filesystem::exists(std::filesystem::symlink_status(file)))
     throw input_error(fmt::format(
       "{}: file already exists; use 'export {} --force FILE' to overwrite it",
-      file.string(), what));
+      file.string(), export_type));
   int64_t count = 0;
-  if (what == "events")
+  if (export_type == "events")
     count = export_events(s.file(), in.rest(), file);
   in.finish();
-  if (what == "metrics")
+  if (export_type == "metrics")
     count = export_metrics(s.file(), file);
-  else if (what == "trace")
+  else if (export_type == "trace")
     count = export_trace(s.file(), file);
   answer result;
-  result.text
-    = fmt::format("wrote {} {} to {}\n", count,
-                  what == "metrics" ? "values" : "events", file.string());
+  result.text = fmt::format("wrote {} {} to {}\n", count,
+                            export_type == "metrics" ? "values" : "events",
+                            file.string());
   result.json["file"] = file.string();
   result.json["count"] = count;
   return result;

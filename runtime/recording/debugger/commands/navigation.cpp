@@ -14,27 +14,27 @@ namespace caps {
 namespace {
 
 /// Formats the detail line of an event, e.g. "step 3, version 2, ...".
-std::string details(const event_row& x) {
+std::string details(const event_row& event) {
   std::string text;
   auto add = [&](const std::string& fact) {
     text += (text.empty() ? "  " : ", ") + fact;
   };
-  if (is_between_nodes(x)) {
-    add(fmt::format("sent at {}", time_text(x.sent.value_or(0))));
-    add(fmt::format("step {}", x.step));
-    add(fmt::format("version {}", x.version));
-    add(fmt::format("{} bytes", x.bytes));
+  if (is_between_nodes(event)) {
+    add(fmt::format("sent at {}", time_text(event.sent.value_or(0))));
+    add(fmt::format("step {}", event.step));
+    add(fmt::format("version {}", event.version));
+    add(fmt::format("{} bytes", event.bytes));
   }
-  if (x.staleness)
-    add(fmt::format("staleness {}", *x.staleness));
-  if (x.loss)
-    add(fmt::format("loss {:.6g}", *x.loss));
-  if (x.norm)
-    add(fmt::format("norm {:.6g}", *x.norm));
-  if (x.cause)
-    add(fmt::format("caused by #{}", *x.cause));
-  add(fmt::format("node {} is at step {}{}", x.destination, x.node_step,
-                  x.state ? " with new parameters" : ""));
+  if (event.staleness)
+    add(fmt::format("staleness {}", *event.staleness));
+  if (event.loss)
+    add(fmt::format("loss {:.6g}", *event.loss));
+  if (event.norm)
+    add(fmt::format("norm {:.6g}", *event.norm));
+  if (event.cause)
+    add(fmt::format("caused by #{}", *event.cause));
+  add(fmt::format("node {} is at step {}{}", event.destination, event.node_step,
+                  event.state ? " with new parameters" : ""));
   return text + "\n";
 }
 
@@ -63,18 +63,18 @@ distance read_distance(words& in) {
 }
 
 answer until(session& s, words& in, bool (cursor::*move)(const event_query&),
-             const char* where) {
+             const char* location) {
   expect_events(s);
   if (in.done())
     throw input_error(
       "expected a condition, such as kind = 'gradient' and staleness > 4");
-  event_query what{s.file(), {in.rest(), {}, {}}};
-  auto met = (s.place().*move)(what);
+  event_query filter{s.file(), {in.rest(), {}, {}}};
+  auto met = (s.place().*move)(filter);
   auto result
     = met ? describe_position(s)
           : describe_position(
               s, fmt::format("no event {} this position meets the condition",
-                             where));
+                             location));
   result.json["found"] = met;
   return result;
 }

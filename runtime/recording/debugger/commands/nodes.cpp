@@ -181,17 +181,17 @@ answer show_command(session& s, words& in) {
   const auto& node = read_node(s, in);
   if (in.done())
     return show_summary(s, node);
-  auto what = in.word("node property");
-  if (what == "inbox")
+  auto property = in.word("node property");
+  if (property == "inbox")
     return show_inbox(s, node.id);
-  if (what == "options")
+  if (property == "options")
     return show_options(s, node.id);
   for (auto kind : state_kinds)
-    if (what == to_text(kind))
+    if (property == to_text(kind))
       return show_state(s, kind, node.id, in);
   throw input_error(fmt::format("unknown node property '{}': expected weights, "
                                 "buffers, grad, optimizer, inbox or options",
-                                what));
+                                property));
 }
 
 answer exact_command(session& s, words& in) {

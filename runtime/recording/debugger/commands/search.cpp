@@ -55,8 +55,8 @@ std::string text_of(const json& values) {
 /// stays true.
 class state_search {
 public:
-  state_search(session& s, state_condition& what)
-    : file_(s.file()), states_(s.states()), what_(what) {}
+  state_search(session& s, state_condition& condition)
+    : file_(s.file()), states_(s.states()), condition_(condition) {}
 
   /// Returns the event, or `nullopt` if the condition is false at the end of
   /// the recording.
@@ -80,9 +80,9 @@ public:
 
 private:
   bool holds(int64_t event) {
-    what_.invalidate_all();
+    condition_.invalidate_all();
     ++evaluations_;
-    return what_.holds(states_, event);
+    return condition_.holds(states_, event);
   }
 
   /// Scans the events in (`after`, `until`]. The condition is false at `after`
@@ -91,8 +91,8 @@ private:
     if (after >= file_.first())
       holds(after);
     else
-      what_.invalidate_all();
-    before_ = after >= file_.first() ? values_of(what_) : json(nullptr);
+      condition_.invalidate_all();
+    before_ = after >= file_.first() ? values_of(condition_) : json(nullptr);
     query q{file_, "SELECT sequence, destination FROM event WHERE sequence > ? "
                    "AND sequence <= ? AND (state IS NOT NULL OR sequence = ?) "
                    "ORDER BY sequence"};
@@ -100,25 +100,25 @@ private:
     while (q.next()) {
       auto event = q.integer(0).value_or(0);
       auto node = q.integer(1).value_or(-1);
-      if (event != file_.first() && !what_.depends_on(node))
+      if (event != file_.first() && !condition_.depends_on(node))
         continue;
-      what_.invalidate(node);
+      condition_.invalidate(node);
       ++evaluations_;
-      auto held = what_.holds(states_, event);
-      after_ = values_of(what_);
+      auto held = condition_.holds(states_, event);
+      after_ = values_of(condition_);
       if (held)
         return event;
       before_ = after_;
     }
     // An unrecorded write followed the last recorded one.
     holds(until);
-    after_ = values_of(what_);
+    after_ = values_of(condition_);
     return until;
   }
 
   recording_file& file_;
   node_states& states_;
-  state_condition& what_;
+  state_condition& condition_;
   json before_;
   json after_;
   int64_t evaluations_ = 0;
@@ -172,9 +172,9 @@ answer bisect_command(session& s, words& in) {
   if (in.done())
     throw input_error(
       "expected a condition, such as distance(3) > 1 or nan(any.conv2.weight)");
-  state_condition what{s.file(), in.rest()};
+  state_condition condition{s.file(), in.rest()};
   s.exact(true);
-  state_search search{s, what};
+  state_search search{s, condition};
   auto found = search.find();
   answer result;
   if (found) {
@@ -189,11 +189,11 @@ answer bisect_command(session& s, words& in) {
       s,
       fmt::format("the condition is false after the last event #{} ({}); "
                   "bisect requires a condition that stays true once it is met",
-                  s.file().last(), text_of(values_of(what))));
+                  s.file().last(), text_of(values_of(condition))));
   }
   result.json["found"] = found.has_value();
   result.json["before"] = search.before();
-  result.json["after"] = found ? search.after() : values_of(what);
+  result.json["after"] = found ? search.after() : values_of(condition);
   result.json["states"] = search.evaluations();
   return result;
 }

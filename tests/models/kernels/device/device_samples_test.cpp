@@ -25,10 +25,10 @@ public:
     : image_dataset(images, measure(images)), decoded_(decoded) {}
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
-               const augmentation& change,
+               const augmentation& transform,
                random_stream* stream) const override {
     ++gathered;
-    return image_dataset::gather(indices, dtype, change, stream);
+    return image_dataset::gather(indices, dtype, transform, stream);
   }
 
   using dataset::gather;

@@ -14,8 +14,8 @@ TEST_CASE("a saved state survives a killed process", "[file_state_store]") {
   auto prefix = (folder / "state-").string();
   std::optional<file_state_store> first{prefix};
   CHECK(!first->find(3));
-  first->keep(3, "old");
-  first->keep(3, "new");
+  first->save(3, "old");
+  first->save(3, "new");
   // Emulate a kill: the destructor of `first` has not run.
   std::optional<file_state_store> second{prefix};
   CHECK(second->find(3) == "new");
@@ -31,7 +31,7 @@ TEST_CASE("only retained state survives a clean exit", "[file_state_store]") {
   auto prefix = (folder / "state-").string();
   {
     file_state_store first{prefix};
-    first.keep(3, "weights");
+    first.save(3, "weights");
     first.keep_retained(3, "mass");
   }
   file_state_store second{prefix};
@@ -43,7 +43,7 @@ TEST_CASE("only retained state survives a clean exit", "[file_state_store]") {
 TEST_CASE("a state that cannot be written is not found", "[file_state_store]") {
   caps::test::temporary_folder folder;
   file_state_store states{(folder / "missing" / "state-").string()};
-  states.keep(3, "new");
-  states.keep(3, "newer");
+  states.save(3, "new");
+  states.save(3, "newer");
   CHECK(!states.find(3));
 }

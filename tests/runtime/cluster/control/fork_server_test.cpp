@@ -20,13 +20,13 @@ namespace {
 /// Behaviors of the child, passed as its thread count.
 constexpr auto exits_immediately = 1, waits = 2, fails = 3;
 
-exit_code child_main(const launch_spec& order, size_t threads,
+exit_code child_main(const launch_spec& spec, size_t threads,
                      const std::filesystem::path& scenario_file) {
   heartbeat pulse{STDIN_FILENO};
   if (threads == fails)
     throw input_error("injected failure");
   auto text = scenario_file.string();
-  if (::write(order.sockets.at(1), text.data(), text.size()) < 0)
+  if (::write(spec.sockets.at(1), text.data(), text.size()) < 0)
     return exit_code::failure;
   if (threads == waits)
     std::this_thread::sleep_for(1min);
@@ -39,9 +39,9 @@ std::string start_and_read(fork_server& server, size_t threads,
   int ends[2];
   REQUIRE(::pipe(ends) == 0);
   unique_fd here{ends[0]}, there{ends[1]};
-  launch_spec order{0, placement::round_robin(1, 1), {-1, there.get()}};
+  launch_spec spec{0, placement::round_robin(1, 1), {-1, there.get()}};
   copy.emplace(
-    server.start("scenario.toml", threads, order, failure_detector{10s}));
+    server.start("scenario.toml", threads, spec, failure_detector{10s}));
   there = {};
   std::array<char, 64> text{};
   auto count = ::read(here.get(), text.data(), text.size());
@@ -86,9 +86,9 @@ TEST_CASE("starting a child fails if the fork server is dead",
   for (auto pid : caps::test::children_of(::getpid(), true))
     if (pid != copy->pid())
       REQUIRE(::kill(pid, SIGKILL) == 0);
-  launch_spec order{0, placement::round_robin(1, 1), {-1, -1}};
+  launch_spec spec{0, placement::round_robin(1, 1), {-1, -1}};
   CHECK_THROWS_AS(
-    server.start("", exits_immediately, order, failure_detector{10s}), error);
+    server.start("", exits_immediately, spec, failure_detector{10s}), error);
   CHECK(!copy->loss());
 }
 

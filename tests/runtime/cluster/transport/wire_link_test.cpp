@@ -226,51 +226,51 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
   auto bad = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
                       "payload", "nested", "type", "kept", "keep");
   std::string text;
-  std::string what = bad;
-  if (what == "memory") {
+  std::string description = bad;
+  if (description == "memory") {
     shape.count = 1;
     expected = "unsealed or has the wrong size";
   }
   link_end a{system, over(sockets[0]), {large * 4, shape, large}};
-  if (what == "magic") {
+  if (description == "magic") {
     head.magic = 1;
     expected = "invalid frame header";
-  } else if (what == "payloads") {
+  } else if (description == "payloads") {
     head.payloads = 65;
     expected = "invalid frame header";
-  } else if (what == "length") {
+  } else if (description == "length") {
     head.message_bytes = 1u << 30;
     expected = "invalid frame header";
-  } else if (what == "text") {
+  } else if (description == "text") {
     text = "x";
     expected = "malformed message";
-  } else if (what == "nested") {
+  } else if (description == "nested") {
     for (int i = 0; i < 1000; ++i)
       text += "@<>+@message";
     expected = "nested too deeply";
-  } else if (what == "type") {
+  } else if (description == "type") {
     // Each nesting level takes two bytes.
     text = std::string{"\0\0\x12@<>+@config_value", 21}
            + std::string(50'000, '\7');
     expected = "forbidden CAF type";
-  } else if (what == "slot") {
+  } else if (description == "slot") {
     head.payloads = 1;
     entry = {.bytes = 16, .slot = 2};
     expected = "slot 2";
-  } else if (what == "kept") {
+  } else if (description == "kept") {
     head.payloads = 1;
     entry.reuse = payload_reuse::kept;
     expected = "payload that is not cached";
-  } else if (what == "keep") { // not a valid node
+  } else if (description == "keep") { // not a valid node
     head.payloads = 1;
     entry.reuse = payload_reuse::keep;
     expected = "invalid cache mode";
-  } else if (what == "payload") {
+  } else if (description == "payload") {
     head.payloads = 1;
     entry.bytes = uint64_t{1} << 30;
     expected = "1073741824 bytes, but the limit is 400000";
   }
-  INFO(what);
+  INFO(description);
   if (!text.empty())
     head.message_bytes = static_cast<uint32_t>(text.size());
   std::string bytes(reinterpret_cast<const char*>(&head), sizeof head);

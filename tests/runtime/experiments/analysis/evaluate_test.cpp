@@ -103,11 +103,11 @@ TEST_CASE("evaluate rejects invalid input", "[evaluate]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
   auto refused = [&](std::vector<std::string> arguments, int code,
-                     const std::string& why) {
+                     const std::string& reason) {
     arguments.insert(arguments.begin(), "evaluate");
     auto got = sandbox.caps(arguments);
     CHECK(got.code == code);
-    CHECK_THAT(got.err, contains(why));
+    CHECK_THAT(got.err, contains(reason));
   };
   refused({"nowhere.safetensors"}, 3, "nowhere.safetensors");
   fs::create_directory(sandbox / "empty");

@@ -109,15 +109,16 @@ TEST_CASE("export overwrites a file only with --force", "[replay]") {
   auto run = [&](const std::string& command) {
     return sandbox.caps({"replay", "out/run.caps", "--command", command});
   };
-  for (std::string what : {"metrics", "events", "trace"}) {
-    auto file = what + ".out";
+  for (std::string description : {"metrics", "events", "trace"}) {
+    auto file = description + ".out";
     caps::test::write_text(sandbox / file, "precious");
-    auto got = run("export " + what + " " + file);
+    auto got = run("export " + description + " " + file);
     CHECK(got.code == 2);
-    CHECK_THAT(got.err, contains(file + ": file already exists; use 'export "
-                                 + what + " --force FILE' to overwrite it"));
+    CHECK_THAT(got.err,
+               contains(file + ": file already exists; use 'export "
+                        + description + " --force FILE' to overwrite it"));
     CHECK(caps::test::read_text(sandbox / file) == "precious");
-    CHECK(run("export " + what + " --force " + file).code == 0);
+    CHECK(run("export " + description + " --force " + file).code == 0);
     CHECK(caps::test::read_text(sandbox / file) != "precious");
   }
 }

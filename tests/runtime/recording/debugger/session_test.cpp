@@ -212,10 +212,10 @@ TEST_CASE_METHOD(fixture, "messages lists events around the cursor",
 
 TEST_CASE_METHOD(fixture, "why traces the causal chain to the start",
                  "[session]") {
-  auto why = ask("why 25");
-  CHECK(why["length"] == 5);
+  auto reason = ask("why 25");
+  CHECK(reason["length"] == 5);
   std::vector<int64_t> chain;
-  for (const auto& x : why["chain"])
+  for (const auto& x : reason["chain"])
     chain.push_back(x["sequence"]);
   CHECK(chain == std::vector<int64_t>{1, 4, 13, 22, 25});
   CHECK_THAT(refusal("why"), contains("no current event"));

@@ -29,7 +29,7 @@ double seconds(const std::function<void()>& f) {
 
 /// Runs a command from random positions. Prints the 95th percentile and maximum
 /// latency, and returns the former in seconds.
-double p95(session& walk, const std::string& what, int count,
+double p95(session& walk, const std::string& description, int count,
            const std::function<std::string()>& line) {
   std::mt19937_64 random{1};
   std::uniform_int_distribution<int64_t> places{1000, events};
@@ -41,8 +41,8 @@ double p95(session& walk, const std::string& what, int count,
   }
   std::ranges::sort(times);
   auto result = times[static_cast<size_t>(0.95 * count)];
-  fmt::print("{:<28} p95 {:8.2f} ms, longest {:8.2f} ms\n", what, 1e3 * result,
-             1e3 * times.back());
+  fmt::print("{:<28} p95 {:8.2f} ms, longest {:8.2f} ms\n", description,
+             1e3 * result, 1e3 * times.back());
   return result;
 }
 

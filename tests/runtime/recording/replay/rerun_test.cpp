@@ -181,11 +181,12 @@ TEST_CASE("replay reports the first divergent event and tensor", "[rerun]") {
   CHECK(report.first->recorded.sequence == report.events + 1);
   REQUIRE(report.first->differences.size() == 1);
   CHECK(report.first->differences.front().substr(0, 6) == "state:");
-  REQUIRE(report.where);
-  CHECK(report.where->tensor == plan.model->layout().entries().front().name);
-  CHECK(report.where->largest > 0);
-  CHECK(report.where->largest < 1e-3);
-  CHECK(report.where->sequence > report.first->recorded.sequence);
+  REQUIRE(report.differing_tensor);
+  CHECK(report.differing_tensor->tensor
+        == plan.model->layout().entries().front().name);
+  CHECK(report.differing_tensor->largest > 0);
+  CHECK(report.differing_tensor->largest < 1e-3);
+  CHECK(report.differing_tensor->sequence > report.first->recorded.sequence);
 }
 
 TEST_CASE("nodes can be inspected after every event", "[rerun]") {
@@ -327,7 +328,7 @@ TEST_CASE("a recording without events cannot be replayed", "[rerun]") {
 
 TEST_CASE("the scenario of a recording is not trusted", "[rerun]") {
   temporary_folder folder;
-  auto refused = [&](const std::string& scenario, const std::string& why) {
+  auto refused = [&](const std::string& scenario, const std::string& reason) {
     auto run = record(folder / "run.caps", {}, 1);
     {
       SQLite::Database file{run.file.string(), SQLite::OPEN_READWRITE};
@@ -337,7 +338,7 @@ TEST_CASE("the scenario of a recording is not trusted", "[rerun]") {
       put.exec();
     }
     recording_file file{run.file};
-    CHECK_THROWS_WITH(plan_of(file, built_in_components()), contains(why));
+    CHECK_THROWS_WITH(plan_of(file, built_in_components()), contains(reason));
   };
   refused("include = '/etc/passwd'\n", "must not include other files");
   refused("\"incl\\u0075de\" = '/etc/passwd'\n",

@@ -56,8 +56,8 @@ TEST_CASE("snapshots are thinned to stay within the budget",
 
 TEST_CASE("snapshots respect the minimum step interval", "[recording_budget]") {
   recording_budget budget{10'000, 10};
-  auto keeps = [&](node_id node, int64_t step, snapshot_reason why) {
-    return budget.admit_snapshot(node, step, step, why, 1);
+  auto keeps = [&](node_id node, int64_t step, snapshot_reason reason) {
+    return budget.admit_snapshot(node, step, step, reason, 1);
   };
   CHECK(keeps(0, 0, snapshot_reason::start));
   CHECK_FALSE(keeps(0, 9, snapshot_reason::epoch));

@@ -18,9 +18,9 @@ using namespace caps::test;
 
 namespace {
 
-int64_t count(const recorded_run& run, const std::string& what) {
+int64_t count(const recorded_run& run, const std::string& description) {
   SQLite::Database file{run.file.string()};
-  return file.execAndGet("SELECT count(*) FROM " + what).getInt64();
+  return file.execAndGet("SELECT count(*) FROM " + description).getInt64();
 }
 
 } // namespace

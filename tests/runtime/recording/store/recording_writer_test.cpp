@@ -36,12 +36,12 @@ TEST_CASE("a recording can be finalized while a reader has it open",
 TEST_CASE("resuming a real-clock run does not duplicate metrics",
           "[recording_writer]") {
   temporary_folder folder;
-  recording_metadata facts{
+  recording_metadata metadata{
     {{"schema", std::to_string(recording_version)}, {"clock", "real"}},
     {{0, "peer", "peer 0", "[]"}}};
   auto before = folder / "before.caps";
   {
-    recording_writer writer{before, facts};
+    recording_writer writer{before, metadata};
     event_row event;
     event.sequence = 1;
     event.kind = "start";
@@ -55,7 +55,7 @@ TEST_CASE("resuming a real-clock run does not duplicate metrics",
   options.file = folder / "run.caps";
   options.original = &original;
   options.after = 1;
-  recorder again{options, facts};
+  recorder again{options, metadata};
   // The snapshot predates the first evaluation, which is therefore repeated.
   again.notify(run_resumed{});
   metrics_row row;

@@ -39,8 +39,8 @@ std::string response_to(uint16_t port, const std::string& bytes) {
   return result;
 }
 
-std::string get(const std::string& what) {
-  return "GET " + what + " HTTP/1.1\r\nHost: here\r\n\r\n";
+std::string get(const std::string& description) {
+  return "GET " + description + " HTTP/1.1\r\nHost: here\r\n\r\n";
 }
 
 metrics_row row(node_id node, int64_t step) {
