@@ -23,9 +23,9 @@ struct protocol_metric_row {
   std::string name;
   /// The metric's subject, such as a worker or a layer; empty for the node
   /// itself.
-  std::string of;
+  std::string subject;
   /// Histogram bin; 0 for scalars.
-  int64_t at = 0;
+  int64_t bin = 0;
   double value = 0;
 };
 
