@@ -17,7 +17,7 @@ namespace {
 
 using caps::test::device_to_test;
 
-at::Tensor wave(int64_t n, at::ScalarType dtype) {
+at::Tensor sine_values(int64_t n, at::ScalarType dtype) {
   return at::arange(n, at::kDouble).mul(0.37).sin().to(dtype);
 }
 
@@ -59,7 +59,7 @@ TEST_CASE("device and CPU compression are bit-identical",
   auto dtype = GENERATE(at::kFloat, at::kDouble);
   for (int64_t n : {1, 99, 100, 5000}) {
     INFO(n);
-    auto x = wave(n, dtype);
+    auto x = sine_values(n, dtype);
     // Include ties, all-zero blocks and near-zero blocks.
     x.slice(0, 0, n, 7).fill_(0.5);
     if (n == 5000) {
@@ -75,7 +75,7 @@ TEST_CASE("device and CPU compression are bit-identical",
     check_same(on_device.indices, on_cpu.indices);
     check_same(on_device.scales, on_cpu.scales);
 
-    auto old = wave(n, dtype).add_(1);
+    auto old = sine_values(n, dtype).add_(1);
     for (auto weight : {-1., 0.3}) {
       auto a = old.clone(), b = old.to(device_to_test());
       caps::add_decompressed(on_cpu, weight, a);
@@ -94,7 +94,7 @@ TEST_CASE("device quantization of subnormals matches the CPU",
   auto method
     = caps::test::configured(caps::built_in_compressors(), "quantize8", {})
         ->make();
-  auto x = wave(600, at::kFloat);
+  auto x = sine_values(600, at::kFloat);
   x.narrow(0, 256, 256).mul_(1e-40);
   caps::random_stream stream{1};
   auto on_cpu = method->compress(x, stream);
@@ -106,7 +106,7 @@ TEST_CASE("device quantization of subnormals matches the CPU",
 }
 
 TEST_CASE("top-k on a device ranks NaN highest", "[device_compression]") {
-  auto x = wave(2000, at::kFloat);
+  auto x = sine_values(2000, at::kFloat);
   x[700] = std::numeric_limits<float>::quiet_NaN();
   x[20] = -std::numeric_limits<float>::infinity();
   for (int64_t count : {0, 1, 2, 50, 2000}) {
