@@ -29,9 +29,9 @@ struct subject {
   at::Tensor buffers;
   std::vector<int64_t> indices;
 
-  subject(const std::shared_ptr<const net>& x, dataset_pair samples,
+  subject(const std::shared_ptr<const net>& x, dataset_pair datasets,
           int64_t count, at::ScalarType type = at::kFloat)
-    : data(std::move(samples)), model(x), indices(static_cast<size_t>(count)) {
+    : data(std::move(datasets)), model(x), indices(static_cast<size_t>(count)) {
     instance fresh{x, 5, type};
     random_stream stream{3};
     const auto& layout = x->layout();
