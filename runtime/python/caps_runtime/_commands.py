@@ -19,7 +19,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ._errors import InputError, RunError
+from ._errors import InputError, RunError, printable
 
 #: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
 _COMMANDS = {
@@ -108,7 +108,7 @@ def _flush_standard_output() -> None:
 
 
 def _fail(message: str, exit_code: int = 1) -> int:
-    print(f"error: {message}", file=sys.stderr)
+    print(printable(f"error: {message}"), file=sys.stderr)
     return exit_code
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -34,3 +35,8 @@ class DataError(RunError):
 
     def __init__(self, message: str) -> None:
         super().__init__(message, exit_code=3)
+
+
+def printable(text: str) -> str:
+    """Replace the control characters with which untrusted text could control the terminal."""
+    return re.sub("[\x00-\x09\x0b-\x1f\x7f-\x9f\ud800-\udfff]", "?", text)

@@ -164,6 +164,17 @@ def test_completed_runs_are_reused_unless_corrupt_or_of_another_scenario(finishe
     assert "| small | 16.0 (10.5) * | - (NC) |\n| broken | - (NC) | - |" in results.markdown
 
 
+def test_untrusted_text_breaks_neither_the_terminal_nor_the_table(finished):
+    run = "small/1-epoch/seed-3"
+    hostile = summary(run) | {"warnings": ["\x1b]0;title\a"]}
+    (CELLS / run / "summary.json").write_text(json.dumps(hostile))
+    Path("steps.study.toml").write_text(STEPS.replace('"small"', '"small|"'))
+    output = finished.command(*COMMAND, "--seeds=1")
+    assert "small/1-epoch: ?]0;title?" in output and "| small\\| | 8.0" in output
+    Path("steps.study.toml").write_text('"\\u001b" = 1' + STEPS)
+    assert "unknown key '?'" in finished.command(*COMMAND, code=2)
+
+
 def test_a_study_fails_if_all_selected_runs_diverged(finished):
     with pytest.raises(caps.RunError, match="all runs diverged") as caught:
         caps.study("steps.study.toml", seeds=1, only="broken", quiet=True)

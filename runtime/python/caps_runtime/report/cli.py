@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import json
 import math
-import re
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from .. import _files, _program
 from .._commands import ArgumentParser
-from .._errors import InputError
+from .._errors import InputError, printable
 from .formats import size
 
 if TYPE_CHECKING:
@@ -198,7 +197,7 @@ def _print_summary(
 ) -> None:
     for run in runs:
         for warning in filter(None, [*run.analysis.remarks, run.problem]):
-            print(_printable(f"warning: {run.source}: {warning}"), file=sys.stderr)
+            print(printable(f"warning: {run.source}: {warning}"), file=sys.stderr)
     lines = [f"{page}: {len(runs)} run{'s' if len(runs) > 1 else ''}, {size(page_bytes)}"]
     for run in runs:
         if run.analysis.time_breakdown["links"]:  # then the last finding is on the bottleneck
@@ -209,9 +208,4 @@ def _print_summary(
         "event files": options.tensorboard,
     }
     lines += [f"{content} in {folder}" for content, folder in folders.items() if folder]
-    print(*map(_printable, lines), sep="\n")
-
-
-def _printable(text: str) -> str:
-    """Replace the control characters with which a run's text could control the terminal."""
-    return re.sub("[\x00-\x09\x0b-\x1f\x7f-\x9f\ud800-\udfff]", "?", text)
+    print(*map(printable, lines), sep="\n")

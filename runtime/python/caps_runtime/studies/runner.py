@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .. import _files, _program
-from .._errors import InputError
+from .._errors import InputError, printable
 from . import page, study_file, summary
 from .definition import Study
 from .execution import Executor
@@ -105,7 +105,9 @@ def _run_in(
     executor = Executor(study, options, TrialFiles(study, queries))
     executor.run(
         schedules,
-        lambda trial: log(f"[{executor.made}/{executor.due}] {summary.progress(study, trial)}"),
+        lambda trial: log(
+            printable(f"[{executor.made}/{executor.due}] {summary.progress(study, trial)}")
+        ),
     )
 
     tables = [TableResult(study, table, own) for table, own in planned.items()]
@@ -120,6 +122,7 @@ def _run_in(
             scenario = queries.scenario(study.base, cell.settings + options.settings)
             _files.write(best[title], scenario["toml"])
             markdown += f"Best configuration of {title}: {best[title]}.\n"
+    markdown = printable(markdown)
     _files.write(folder / "study.md", markdown)
     page.write(folder, study, tables, queries)
     is_interrupted = executor.interrupts > 0

@@ -50,7 +50,9 @@ def markdown(study: Study, tables: list[TableResult], trials: list[Trial]) -> st
 
 
 def _markdown_table(texts: pd.DataFrame) -> str:
-    lines = [f"| {' | '.join(row)} |" for row in [("", *texts), *texts.itertuples(name=None)]]
+    rows = [("", *texts), *texts.itertuples(name=None)]
+    escaped = ([cell.replace("|", r"\|").replace("\n", " ") for cell in row] for row in rows)
+    lines = [f"| {' | '.join(row)} |" for row in escaped]
     return "\n".join([lines[0], "|" + "---|" * (1 + texts.shape[1]), *lines[1:]])
 
 
