@@ -157,6 +157,29 @@ def test_a_random_search_is_reproducible_and_extensible():
     assert row_settings(space + "trials = 3")[:2] == rows
 
 
+def test_rounding_keeps_random_values_in_their_range():
+    rows = row_settings("trials = 20\nrandom = {beta = {from = 0.999, to = 0.9999}}")
+    assert all(0.999 <= float(setting.removeprefix("beta=")) <= 0.9999 for (setting,) in rows)
+
+
+def test_tables_do_not_overwrite_each_others_results():
+    with pytest.raises(RunError, match=r"x.toml:7: title: another table also writes to .* 't'"):
+        parse(ONE_TABLE + GRID + '[[table]]\ntitle = "T*"\ngrid = {lr = [3]}')
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "scale = nan\n" + ONE_TABLE + GRID,
+        "tolerance = inf\n" + ONE_TABLE + GRID,
+        ONE_TABLE + 'row = [{name = "a", published = [nan]}]',
+    ],
+)
+def test_numbers_that_json_lacks_are_rejected(text):
+    with pytest.raises(RunError, match="expected a finite number"):
+        parse(text)
+
+
 def test_a_random_search_skips_repeated_configurations():
     rows = row_settings("trials = 50\ngrid = {lr = [0.1]}\nrandom = {lr = [0.1, 0.2]}")
     assert rows == [("lr=0.1",), ("lr=0.2",)]

@@ -51,9 +51,18 @@ def _random_rows(space: Entry, count: int) -> list[Line]:
     search = create_study(sampler=RandomSampler(seed=_SEED))
     trials = (search.ask(distributions).params for _ in range(count))
     return [
-        _row({key: f"{x:.3g}" if isinstance(x, float) else str(x) for key, x in trial.items()})
+        _row({key: _drawn_text(x, distributions[key]) for key, x in trial.items()})
         for trial in trials
     ]
+
+
+def _drawn_text(value: float | str, distribution: BaseDistribution) -> str:
+    """Round a real number to three digits, or more if that would leave its range."""
+    if not isinstance(value, float):
+        return str(value)
+    texts = (f"{value:.{digits}g}" for digits in range(3, 17))
+    inside = (text for text in texts if distribution.low <= float(text) <= distribution.high)
+    return next(inside, repr(value))
 
 
 def _distribution(entry: Entry) -> BaseDistribution:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import math
 import re
 import sys
 from dataclasses import dataclass
@@ -101,6 +102,12 @@ class Entry:
             self.expected("a string without null characters")
         return self.value
 
+    def finite(self) -> float:
+        number = self.scalar(float)
+        if not math.isfinite(number):
+            self.expected("a finite number")
+        return number
+
     def items(self, what: str) -> list[Entry]:
         """Return the elements of an array, which `what` describes."""
         if not isinstance(self.value, list):
@@ -136,6 +143,10 @@ class Keys:
         """Return a value of the type of `default`."""
         entry = self.find(key)
         return entry.scalar(type(default)) if entry else default
+
+    def finite(self, key: str, default: float) -> float:
+        entry = self.find(key)
+        return entry.finite() if entry else default
 
     def entries(self) -> dict[str, Entry]:
         """Return all entries, in alphabetical order."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -44,7 +43,7 @@ def parse(
     base = (document.file.parent if document.file else Path()) / keys.require("base").scalar(str)
     seeds = _read_seeds(keys.require("seeds"))
     field = keys.get("metric", "")
-    tolerance = keys.get("tolerance", 2.0)
+    tolerance = keys.finite("tolerance", 2.0)
     tables = _TableReader(keys, field).read_all()
     for key in ("scale", "digits", "best", "target", "secondary"):
         keys.find(key)
@@ -55,7 +54,9 @@ def parse(
     field = field or f"mean_test_{objective.name}"
     aggregates = metric_of_field(field) is not None
     usual = objective if aggregates else Objective(field, minimize=False, scale=1.0, digits=2)
-    metric = Metric(field, field, keys.get("scale", usual.scale), _read_digits(keys, usual.digits))
+    metric = Metric(
+        field, field, keys.finite("scale", usual.scale), _read_digits(keys, usual.digits)
+    )
     best = keys.get("best", "smallest" if usual.minimize else "largest")
     if best not in ("largest", "smallest"):
         keys.require("best").expected('"largest" or "smallest"')
@@ -86,13 +87,11 @@ def _read_digits(keys: Keys, default: int = 2) -> int:
 def _read_target(entry: Entry | None, objective: Objective) -> float | None:
     if entry is None:
         return None
-    target = entry.scalar(float)
+    target = entry.finite()
     if objective.name == "acc" and not 0 < target <= 1:
         entry.expected(
             'an accuracy in (0, 1]; for another target, set metric, such as "mean_test_loss"'
         )
-    if not math.isfinite(target):
-        entry.expected("a finite number")
     return target
 
 
@@ -101,7 +100,9 @@ def _read_secondary(study: Keys) -> list[Metric]:
     metrics = []
     for keys in entry.tables() if entry else []:
         name = keys.require("metric").scalar(str)
-        metric = Metric(name, keys.get("title", name), keys.get("scale", 1.0), _read_digits(keys))
+        metric = Metric(
+            name, keys.get("title", name), keys.finite("scale", 1.0), _read_digits(keys)
+        )
         keys.finish()
         if metric.needs_target and not target:
             keys.require("metric").fail(f"{name}: requires the top-level key target")
@@ -115,12 +116,13 @@ def _read_secondary(study: Keys) -> list[Metric]:
 
 
 class _TableReader:
-    """Reads the tables, which share the top-level rows and columns and must not share cells."""
+    """Reads the tables, which share the top-level rows and columns but not their directories."""
 
     def __init__(self, study: Keys, field: str) -> None:
         self._study = study
         self._field = field
         self._unused = {kind: entry for kind in ("column", "row") if (entry := study.find(kind))}
+        self._folders: set[str] = set()
         self._cell_names: set[str] = set()
 
     def read_all(self) -> list[Table]:
@@ -131,6 +133,12 @@ class _TableReader:
 
     def _read(self, keys: Keys) -> Table:
         whole = Line(keys.require("title").scalar(str), _read_settings(keys))
+        if (folder := slugify(whole.name)) in self._folders:
+            keys.require("title").fail(
+                f"title: another table also writes to the directory '{folder}'; "
+                "titles must differ in ASCII letters or digits"
+            )
+        self._folders.add(folder)
         folds = keys.get("folds", 0)
         if folds != 0 and not 2 <= folds <= _FOLDS_MAX:
             keys.require("folds").expected(f"2 or more, at most {_FOLDS_MAX}")
@@ -201,7 +209,7 @@ def _read_published_runs(cell: Entry) -> Published:
     converged = [run for run in runs if run.value != "NC"]
     if any(type(run.value) not in (int, float) for run in converged):
         cell.expected(what)
-    return Published(tuple(run.scalar(float) for run in converged), len(runs) - len(converged))
+    return Published(tuple(run.finite() for run in converged), len(runs) - len(converged))
 
 
 def _read_stopping(keys: Keys, field: str, *, is_search: bool) -> Stopping | None:
