@@ -150,6 +150,12 @@ def test_numbers_name_directories_as_the_program_prints_them():
     assert [shortest(float(text)) for text in texts] == texts
 
 
+def test_exponents_of_opposite_sign_name_different_directories():
+    (table,) = parse(ONE_TABLE + "grid = {rho = [1e-5, 1e5]}").tables
+    assert [cell.name for cell in table.cells] == ["t/rho-1e-05/value", "t/rho-1e05/value"]
+    assert [cell.matches("rho 1e+05") for cell in table.cells] == [False, True]
+
+
 def test_a_random_search_is_reproducible_and_extensible():
     space = "random = {lr = {from = 1e-3, to = 1, log = true}, n = {from = 1, to = 9}}\n"
     rows = row_settings(space + "trials = 2")

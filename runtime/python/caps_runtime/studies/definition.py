@@ -154,6 +154,7 @@ class Study:
 
 def slugify(label: str) -> str:
     """Convert a label to a path component of lowercase letters, digits, dots and dashes."""
+    label = re.sub(r"(?<=\de)\+(?=\d)", "", label)  # 1e+05 must not become 1e-05
     name = re.sub("[^A-Za-z0-9.]+", "-", label).strip("-").lower()
     return name if is_plain_name(name) else "-"
 
