@@ -206,6 +206,11 @@ def test_all_scenarios_are_validated_before_the_first_run(empty):
         study({"folds": 1})
 
 
+def test_an_unknown_metric_suggests_a_field_of_the_summary(empty):
+    with pytest.raises(caps.RunError, match=r"field 'test_acc'; .* such as 'mean_test_acc'"):
+        study({"row": [{"name": "a"}]}, metric="test_acc")
+
+
 def test_runs_whose_peers_drift_apart_are_marked(empty):
     settings = ["protocol={name='local_sgd', local_steps=3, final_sync=false}", "nodes.count=3"]
     results = study({"set": settings, "grid": {"optimizer.lr": [0.01, 1000]}})

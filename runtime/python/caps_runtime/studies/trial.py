@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import difflib
 import io
 import math
 import os
@@ -156,8 +157,12 @@ class TrialFiles:
         elif name in summary and self._queries.metrics(trial.folder).final.get(name) is not None:
             outcome.diverged, outcome.error = True, f"{name} is not finite"
         else:
+            fields = [key for key, value in summary.items() if _number(value) is not None]
+            similar = difflib.get_close_matches(name, fields, n=1)
+            example = f", such as '{similar[0]}'" if similar else ""
             raise InputError(
-                f"{self._study.name}: the run summary has no numeric field '{name}'; see {file}"
+                f"{self._study.name}: {file} has no numeric field '{name}'; set `metric` to one "
+                f"of its fields{example}"
             )
         return outcome
 
