@@ -221,6 +221,15 @@ def test_runs_whose_peers_drift_apart_are_marked(empty):
         assert "consensus distance grew to" in text
 
 
+def test_the_best_configuration_of_an_unfinished_search_is_provisional(empty):
+    search = {"title": "t", "grid": {"optimizer.lr": [0.1, 0.2]}}
+    definition = {"base": "base.toml", "seeds": [1], "table": [search]}
+    partial = caps.study(definition, only="lr 0.1", threads=1, quiet=True).markdown
+    assert "\n1 run: " in partial
+    assert "Best configuration of t so far: " in partial
+    assert "Best configuration of t: " in caps.study(definition, threads=1, quiet=True).markdown
+
+
 def test_a_cross_validated_search_saves_the_best_configuration(empty):
     table = {"folds": 2, "grid": {"optimizer.lr": [0, 0.1]}}
     results = study(table, metric="mean_train_loss")

@@ -121,7 +121,8 @@ def _run_in(
             best[title] = directory / "best.toml"
             scenario = queries.scenario(study.base, cell.settings + options.settings)
             _files.write(best[title], scenario["toml"])
-            markdown += f"Best configuration of {title}: {best[title]}.\n"
+            so_far = "" if all(trial.is_over for trial in planned[result.table]) else " so far"
+            markdown += f"Best configuration of {title}{so_far}: {best[title]}.\n"
     markdown = printable(markdown)
     _files.write(folder / "study.md", markdown)
     page.write(folder, study, tables, queries)

@@ -62,7 +62,10 @@ def _notes(study: Study, trials: list[Trial]) -> list[str]:
         "values in parentheses); NC: did not converge; *: differs from the published value by at "
         f"least {shortest(study.tolerance)} and by more than two standard errors."
     ]
-    if not (seconds := wall_seconds(trials)).empty:
+    seconds = wall_seconds(trials)
+    if len(seconds) == 1:
+        notes.append(f"1 run: {duration(seconds.sum())}.")
+    elif not seconds.empty:
         notes.append(
             f"{len(seconds)} runs: {duration(seconds.mean())} on average, "
             f"{duration(seconds.max())} at most, {duration(seconds.sum())} in total."
