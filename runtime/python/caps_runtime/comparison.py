@@ -42,6 +42,12 @@ def compare(
         RunError: A run is missing or corrupt, a scenario is invalid, or training failed.
         ValueError: There are no runs, scenarios are mixed with runs, or an argument has no effect.
     """
+    for run in runs:
+        if not isinstance(run, (Run, str, os.PathLike)):
+            raise TypeError(
+                f"expected a Run or a path, found {type(run).__name__}; "
+                "pass several runs as separate arguments, as in compare(*runs)"
+            )
     paths = [run.folder if isinstance(run, Run) else Path(run).expanduser() for run in runs]
     are_scenarios = {path.suffix == ".toml" and not path.is_dir() for path in paths}
     if len(are_scenarios) != 1:

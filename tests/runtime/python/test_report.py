@@ -427,6 +427,8 @@ def test_compare_tabulates_runs(runs):
         caps.compare(runs.path / "out", seeds=2)
     with pytest.raises(ValueError, match="either runs or scenario files"):
         caps.compare(runs.path / "out", runs.path / "small.toml")
+    with pytest.raises(TypeError, match="separate arguments"):
+        caps.compare([runs.path / "out", runs.path / "async"])
 
 
 def test_compare_runs_scenarios(runs, tmp_path):
