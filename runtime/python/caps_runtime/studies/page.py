@@ -69,7 +69,7 @@ def dot_charts(study: Study, result: TableResult) -> list[DotChart]:
             axis = Axis(metric.name + (" (%)" if metric.scale == 100 else ""))
         else:
             title, dot = f"{table.title}: {metric.title}", _secondary_dot
-            axis, missing = Axis(metric.title, "log"), "not always" if metric.needs_target else "-"
+            axis, missing = Axis(metric.title, "log"), "missed" if metric.needs_target else "-"
         dots = {row[0].cell.row: [dot(cell, metric) for cell in row] for row in result.ranked}
         name = quote(metric.name, safe="")
         charts.append(DotChart(name, title, axis, missing, table.columns, dots))
