@@ -25,8 +25,8 @@ void write_report(const run_plan& plan, const run_settings& settings,
     run_python_command("render-report", {options.out.string()},
                        json_line(data));
   } catch (const std::exception& e) {
-    log.error("cannot write the report: {}", e.what());
-    print_diagnostic("error: cannot write the report: {}\n", e.what());
+    log.warn("cannot write the report: {}", e.what());
+    print_diagnostic("warning: cannot write the report: {}\n", e.what());
   }
 }
 

@@ -84,7 +84,7 @@ grid_axis axis_around(double low, double high, int64_t points) {
   auto step = (high - low + 2 * padding) / static_cast<double>(points - 1);
   auto before
     = std::clamp<int64_t>(std::llround((padding - low) / step), 0, points - 1);
-  return {-static_cast<double>(before) * step,
+  return {static_cast<double>(-before) * step,
           static_cast<double>(points - 1 - before) * step, points};
 }
 
