@@ -46,7 +46,7 @@ const list async_settings{
 } // namespace
 
 TEST_CASE("bisect finds the event at which a threshold is crossed",
-          "[search]") {
+          "[bisect]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train(async_settings).code == 0);
   auto seen = answers(sandbox, {"exact on", "goto 1", "show 3 weights",
@@ -71,7 +71,7 @@ TEST_CASE("bisect finds the event at which a threshold is crossed",
   CHECK(found[0]["states"] < found[0]["event"]["sequence"]);
 }
 
-TEST_CASE("bisect finds the first non-finite parameter", "[search]") {
+TEST_CASE("bisect finds the first non-finite parameter", "[bisect]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train({"--set", "optimizer.lr=1e39"}).code == 4);
   auto found = answers(sandbox, {"bisect nan(any) > 0"})[0];
@@ -88,7 +88,7 @@ TEST_CASE("bisect finds the first non-finite parameter", "[search]") {
   }));
 }
 
-TEST_CASE("blame attributes parameter changes to senders", "[search]") {
+TEST_CASE("blame attributes parameter changes to senders", "[bisect]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train(async_settings).code == 0);
   auto layer
@@ -111,7 +111,7 @@ TEST_CASE("blame attributes parameter changes to senders", "[search]") {
   CHECK(at_server["net"] > 0);
 }
 
-TEST_CASE("blame separates local steps from messages", "[search]") {
+TEST_CASE("blame separates local steps from messages", "[bisect]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train({"--set", "protocol.name=gossip_sgd"}).code == 0);
   auto got = answers(sandbox, {"goto end", "show 0 weights"});
@@ -125,7 +125,7 @@ TEST_CASE("blame separates local steps from messages", "[search]") {
   CHECK(by.size() >= 2);
 }
 
-TEST_CASE("the debugger lists membership views", "[search]") {
+TEST_CASE("the debugger lists membership views", "[bisect]") {
   cli_sandbox sandbox;
   REQUIRE(
     sandbox
