@@ -45,7 +45,7 @@ target_link_libraries(wire_corpus PRIVATE caps_options caps::runtime)
 
 # Checks that all of the above compile, as one translation unit in which a macro
 # gives each definition of `fuzz` its own name.
-file(GLOB sources CONFIGURE_DEPENDS *_fuzzer.cpp)
+file(GLOB sources *_fuzzer.cpp) # adding a fuzzer above refreshes it
 add_library(compile_fuzzers OBJECT EXCLUDE_FROM_ALL ${sources} fuzzer.cpp wire_corpus.cpp)
 target_link_libraries(compile_fuzzers PRIVATE caps_options caps::runtime)
 caps_optimize(compile_fuzzers -O0)
