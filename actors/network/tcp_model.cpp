@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -25,6 +28,13 @@ constexpr double window_min = 2;
 /// TCP is fair only in the long run. The logarithm of a message's share has
 /// this standard deviation, which is fitted to measurements.
 constexpr double share_deviation = 0.2;
+
+/// Simulating a round and drawing a loss each count as one unit of work. After
+/// this much, `send` skips to the last window if enough segments are left.
+constexpr int64_t work_per_message = 1 << 10;
+constexpr int64_t skipped_segments_min = 1 << 15;
+/// The sample for a long-run rate, which is then accurate to about 1 %.
+constexpr int64_t work_per_path = 1 << 17;
 
 /// Linux waits at least 200 ms longer than a round trip.
 double retransmission_timeout(const tcp_path& path) {
@@ -63,12 +73,21 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
   if (!settings.is_fair_queueing)
     result.share = std::exp(share_deviation * stream_.normal());
   auto has_waited = false;
+  int64_t work = 0;
   for (auto time = now;; next_round(time, path, settings)) {
+    if (work > work_per_message && segments > skipped_segments_min) {
+      auto mean = long_run_of(path, settings);
+      auto rest = (segments - 1) % static_cast<int64_t>(window_) + 1;
+      auto skipped = static_cast<double>(std::exchange(segments, rest) - rest);
+      time += skipped * mean.seconds;
+      round_end_ = time + path.round_trip;
+      result.retransmissions += std::llround(skipped * mean.retransmissions);
+      has_waited |= mean.waits;
+    }
     auto room = static_cast<int64_t>(window_) - sent_in_round_;
     auto burst = std::clamp<int64_t>(room, 0, segments);
-    auto lost = draw_losses(burst, path.packet_loss);
-    sent_in_round_ += burst;
-    lost_in_round_ += lost.count;
+    auto lost = send_burst(burst, path);
+    work += 1 + lost.count;
     result.retransmissions += lost.count;
     time += static_cast<double>(burst) * path.packet_time;
     if (burst == segments) {
@@ -83,13 +102,66 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
       return result;
     }
     segments -= burst - lost.count;
-    // Without an acknowledgment, only a timeout reveals the loss.
-    auto resumes = lost_in_round_ == sent_in_round_
-                     ? time + retransmission_timeout(path)
-                     : round_end_;
+    auto resumes = window_opens(time, path);
     has_waited |= resumes > time;
     time = std::max(time, resumes);
   }
+}
+
+tcp_window::long_run
+tcp_window::long_run_of(const tcp_path& path,
+                        const transport_settings& settings) {
+  thread_local std::map<
+    std::tuple<double, double, double, congestion_control, int64_t>, long_run>
+    known;
+  auto [entry, is_new]
+    = known.try_emplace({path.round_trip, path.packet_loss, path.packet_time,
+                         settings.algorithm, settings.max_window});
+  if (is_new)
+    entry->second = sample_long_run(path, settings);
+  return entry->second;
+}
+
+tcp_window::long_run
+tcp_window::sample_long_run(const tcp_path& path,
+                            const transport_settings& settings) {
+  tcp_window sender;
+  double time = 0;
+  auto sample = [&](int64_t work) {
+    auto start = time;
+    double delivered = 0;
+    long_run sum;
+    while (work > 0 || delivered == 0) {
+      sender.next_round(time, path, settings);
+      auto burst = static_cast<int64_t>(sender.window_);
+      auto lost = sender.send_burst(burst, path).count;
+      work -= 1 + lost;
+      delivered += static_cast<double>(burst - lost);
+      sum.retransmissions += static_cast<double>(lost);
+      time += static_cast<double>(burst) * path.packet_time;
+      auto resumes = sender.window_opens(time, path);
+      sum.waits |= resumes > time;
+      time = std::max(time, resumes);
+    }
+    return long_run{(time - start) / delivered, sum.retransmissions / delivered,
+                    sum.waits};
+  };
+  sample(work_per_message); // slow start
+  return sample(path.packet_loss > 0 ? work_per_path : work_per_message);
+}
+
+tcp_window::losses tcp_window::send_burst(int64_t segments,
+                                          const tcp_path& path) {
+  auto lost = draw_losses(segments, path.packet_loss);
+  sent_in_round_ += segments;
+  lost_in_round_ += lost.count;
+  return lost;
+}
+
+double tcp_window::window_opens(double now, const tcp_path& path) const {
+  // Without an acknowledgment, only a timeout reveals the loss.
+  return lost_in_round_ == sent_in_round_ ? now + retransmission_timeout(path)
+                                          : round_end_;
 }
 
 tcp_window::losses tcp_window::draw_losses(int64_t segments,
@@ -154,6 +226,23 @@ void tcp_window::restart_after_idle(double idle, const tcp_path& path) {
   slow_start_threshold_ = std::max(slow_start_threshold_, 0.75 * window_);
   window_ = std::max(std::min(window_, initial_window),
                      window_ * std::exp2(-timeouts));
+}
+
+double approximate_throughput(const tcp_path& path,
+                              const transport_settings& settings) {
+  auto loss = path.packet_loss;
+  auto window
+    = static_cast<double>(settings.max_window) / segment_payload_bytes;
+  if (loss > 0 && settings.algorithm == congestion_control::cubic)
+    window = std::min(window, std::sqrt(1.5 / loss));
+  // The loss of a whole window takes a timeout, mostly when it has halved.
+  auto round = path.round_trip
+               + std::pow(loss, std::max(window_min, window / 2))
+                   * retransmission_timeout(path);
+  auto packet_time
+    = std::max(path.packet_time,
+               round / window / static_cast<double>(settings.connections));
+  return packet_time > 0 ? (1 - loss) * packet_bytes / packet_time : unlimited;
 }
 
 tcp_transmission send_striped(std::span<tcp_window> streams, double now,

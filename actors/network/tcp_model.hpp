@@ -65,7 +65,8 @@ public:
   explicit tcp_window(random_stream stream = random_stream{0})
     : stream_(stream) {}
 
-  /// Sends a message.
+  /// Sends a message. The cost is bounded: the middle of a very long one is
+  /// sent at the path's long-run rate.
   /// @param now seconds; not before the last call of `finish`
   /// @pre `segments` > 0 and `path.packet_loss` < 1
   tcp_transmission send(double now, int64_t segments, const tcp_path& path,
@@ -86,6 +87,22 @@ private:
     int64_t trailing = 0;
   };
 
+  /// Means per delivered segment of an endless transfer.
+  struct long_run {
+    double seconds = 0;
+    double retransmissions = 0;
+    bool waits = false;
+  };
+
+  /// Depends only on its arguments.
+  static long_run long_run_of(const tcp_path& path,
+                              const transport_settings& settings);
+  static long_run sample_long_run(const tcp_path& path,
+                                  const transport_settings& settings);
+  /// Sends segments of the current round back to back.
+  losses send_burst(int64_t segments, const tcp_path& path);
+  /// Returns when the next round may start, if the window is full at `now`.
+  double window_opens(double now, const tcp_path& path) const;
   losses draw_losses(int64_t segments, double probability);
   double draw_recovery_time(const losses& lost, const tcp_path& path);
   /// Adapts the window to the round that has ended, and starts the next one.
@@ -106,6 +123,12 @@ private:
   int64_t lost_in_round_ = 0;
   double last_sent_ = 0;
 };
+
+/// Returns the bytes per second on the wire of all streams over an otherwise
+/// idle path, by the formula of Mathis et al. (1997). It is cheap, and tends to
+/// underestimate `send_striped`.
+double approximate_throughput(const tcp_path& path,
+                              const transport_settings& settings);
 
 /// Sends a message in equal parts over parallel streams, each with its own
 /// window and an equal share of the path. It is complete with its slowest part.
