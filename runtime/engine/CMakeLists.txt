@@ -38,4 +38,5 @@ caps_sources(engine GROUP network
   network_matrix.cpp
   network_plan.cpp
   ring_plan.cpp
-  target_plan.cpp)
+  target_plan.cpp
+  target_timeout.cpp)

@@ -4,6 +4,7 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/ring_plan.hpp"
+#include "runtime/engine/target_timeout.hpp"
 #include "runtime/scenario/node_count.hpp"
 
 #include <fmt/format.h>
@@ -100,8 +101,7 @@ void require_two_way_edges(const graph& topology,
       topology.directed ? "topology" : "communication.kind"));
 }
 
-exchange_plan make_exchange_plan(const scenario& scenario,
-                                 const graph& topology,
+exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
                                  const source_map& locations) {
   exchange_plan result;
   auto each = locations.locate("communication.kind", [&] {
@@ -117,6 +117,7 @@ exchange_plan make_exchange_plan(const scenario& scenario,
     require_two_way_edges(topology, *result.schedule, locations);
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = scenario.dual_relaxation;
+  adapt_timeout_to_target(scenario, topology, *result.schedule, locations);
   result.adaptive = scenario.exchange_timeout == "adaptive";
   result.timeout = scenario.exchange_timeout_max;
   if (!result.adaptive)

@@ -1,13 +1,13 @@
 #include "runtime/engine/compute_plan.hpp"
 
 #include "actors/network/network_topology.hpp"
+#include "actors/node/message_projection.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/step_probe.hpp"
+#include "runtime/scenario/target_reader.hpp"
 
 #include <fmt/format.h>
 
-#include "actors/node/message_projection.hpp"
-#include "models/tensor/target_model.hpp"
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -44,7 +44,13 @@ compute_model::duration step_time_of(double seconds) {
 }
 
 /// A forward pass takes 2 FLOPs per parameter and token, and a backward pass 4
-/// (Kaplan et al., "Scaling laws for neural language models", 2020).
+/// (Kaplan et al., "Scaling laws for neural language models", 2020). A frozen
+/// parameter needs no gradient of its own, which saves 2.
+double flops_per_token(const scenario& x, double trained_parameters) {
+  return 6 * trained_parameters
+         + 4 * static_cast<double>(frozen_parameters(x.target));
+}
+
 double flops_per_batch(const run_plan& plan) {
   auto tokens = count_tokens(plan);
   auto samples = plan.scenario.batch_size > 0
@@ -56,7 +62,7 @@ double flops_per_batch(const run_plan& plan) {
     throw input_error(
       "peak_tflops needs the FLOPs of a mini-batch, but its "
       "tokens are unknown; set compute.flops or target.tokens_per_step");
-  return 6 * charged_parameters(plan) * per_batch;
+  return flops_per_token(plan.scenario, charged_parameters(plan)) * per_batch;
 }
 
 double seconds_per_byte(const run_plan& plan, const std::string& text) {
@@ -136,10 +142,67 @@ std::vector<compute_model> compute_models(const run_plan& plan,
   return result;
 }
 
+/// The times of a node of a target model, in seconds.
+struct node_pace {
+  double shortest_step = 0;
+  double longest_step = 0;
+  /// Of one pass over the parameters in memory.
+  double pass = 0;
+};
+
+node_pace pace_of(compute_model node, const scenario& x,
+                  const target_model& target, const std::string& key,
+                  const source_map& locations) {
+  constexpr double deviations = 4;
+  constexpr double optimizer_passes = 7;
+  auto parameters = static_cast<double>(target.layout.numel());
+  auto batches = static_cast<double>(x.accumulation_steps);
+  auto mean = batches * to_seconds(node.step_time);
+  if (node.peak_tflops > 0)
+    mean = (node.flops > 0 ? batches * node.flops
+                           : flops_per_token(x, parameters)
+                               * static_cast<double>(target.tokens_per_step))
+           / (node.peak_tflops * 1e12 * node.mfu);
+  auto spread = deviations * batches * to_seconds(node.step_time_std);
+  locations.locate(key + ".trace", [&] { node.read_trace(); });
+  if (node.trace_times) {
+    auto [shortest, longest] = std::ranges::minmax(*node.trace_times);
+    mean = to_seconds(shortest);
+    spread = to_seconds(longest - shortest);
+  }
+  auto bandwidth = locations.locate(key + ".memory_bandwidth", [&] {
+    return parse_bandwidth(node.memory_bandwidth);
+  });
+  auto pass
+    = node.slowdown * parameters * (x.dtype == "float64" ? 8 : 4) / bandwidth;
+  auto step
+    = node.slowdown * mean + to_seconds(node.delay) + optimizer_passes * pass;
+  return {step,
+          step + node.slowdown * spread
+            + deviations * to_seconds(node.delay_std),
+          pass};
+}
+
 } // namespace
 
+double straggler_seconds(const scenario& x, const target_model& target,
+                         int64_t steps, const source_map& locations) {
+  // An update, compression, and the decompression of a message from each node.
+  auto passes = 12 + static_cast<double>(x.nodes);
+  auto all = pace_of(x.compute, x, target, "compute", locations);
+  for (size_t i = 0; i < x.node_overrides.size(); ++i) {
+    auto own = pace_of(x.node_overrides[i].compute, x, target,
+                       fmt::format("node[{}]", i), locations);
+    all = {std::min(all.shortest_step, own.shortest_step),
+           std::max(all.longest_step, own.longest_step),
+           std::max(all.pass, own.pass)};
+  }
+  return static_cast<double>(steps) * (all.longest_step - all.shortest_step)
+         + passes * all.pass;
+}
+
 bool measures_step_time(const scenario& x) {
-  return x.clock == "virtual"
+  return x.clock == "virtual" && !x.protocol.factory()->program()
          && (lacks_measurement(x.compute)
              || std::ranges::any_of(x.node_overrides, lacks_measurement,
                                     &node_override::compute));
@@ -189,6 +252,7 @@ bool models_throughput(const run_plan& plan) {
   auto source = step_time_source(plan);
   auto tokens = count_tokens(plan);
   return (source != "default" && source != "actual") || plan.training.target
+         || plan.training.protocol->program()
          || !plan.training.network->is_ideal()
          || tokens.per_batch + tokens.per_sample > 0;
 }

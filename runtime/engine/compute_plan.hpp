@@ -1,5 +1,6 @@
 #pragma once
 
+#include "models/tensor/target_model.hpp"
 #include "runtime/engine/plan.hpp"
 
 #include <string_view>
@@ -15,6 +16,12 @@ bool measures_step_time(const scenario& x);
 /// of `plan.scenario`, so that recordings repeat it.
 /// @throws input_error with the source location of an invalid key
 void plan_compute(run_plan& plan, const source_map& locations);
+
+/// Estimates how far a node may fall behind the fastest one within `steps`
+/// steps of a target model and one exchange. Needs no data.
+/// @throws input_error with the source location of an invalid key
+double straggler_seconds(const scenario& x, const target_model& target,
+                         int64_t steps, const source_map& locations);
 
 /// Returns where the nodes' step times come from: "actual" on the real clock;
 /// "default" if any node assumes the default; otherwise "given", "trace",

@@ -9,6 +9,7 @@
 #include "models/training/finite.hpp"
 #include "runtime/engine/client_data.hpp"
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/compute_plan.hpp"
 #include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/intervals.hpp"
@@ -25,7 +26,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "runtime/engine/compute_plan.hpp"
 #include <algorithm>
 #include <exception>
 #include <map>

@@ -18,10 +18,12 @@ void target_options::describe(option_visitor& visitor) {
                       "a function that returns a torch.nn.Module, called on "
                       "the meta device: \"file.py:function\", relative to this "
                       "file, or \"module:function\"");
-  visitor.texts("shapes", shapes,
-                "the trainable tensors, each with an optional role, such as "
-                "[\"embedding 32000x4096\", \"4096x4096\", \"4096\"]; replaces "
-                "config and python in the resolved scenario");
+  visitor.texts(
+    "shapes", shapes,
+    "the trainable tensors, each with an optional role, such as "
+    "[\"embedding 32000x4096\", \"4096x4096\", \"4096\"]; a "
+    "tensor such as \"frozen 4096x4096\" costs only FLOPs; replaces "
+    "config and python in the resolved scenario");
   visitor.text("name", name,
                "name of the target in outputs; defaults to that of its "
                "class");

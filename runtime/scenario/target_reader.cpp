@@ -20,6 +20,9 @@ namespace caps {
 
 namespace {
 
+/// Marks the shape of a tensor that is neither trained nor sent.
+constexpr std::string_view frozen_prefix = "frozen ";
+
 /// Adds a tensor such as "embedding 32000x4096" or "4096".
 void add_target_tensor(parameter_layout& layout, const std::string& text) {
   auto space = text.find(' ');
@@ -103,24 +106,6 @@ std::string describing_key(const target_options& target) {
   return keys.front();
 }
 
-/// A timeout that is shorter than a transfer would make nodes continue without
-/// their messages, and thus predict too short a run.
-void lengthen_default_timeout(loaded_scenario& loaded, int64_t parameters) {
-  constexpr int64_t parameters_per_second = 1'000'000;
-  constexpr std::chrono::seconds longest = std::chrono::hours{240};
-  auto& x = loaded.scenario;
-  auto timeout = std::min(
-    longest, std::chrono::seconds{parameters / parameters_per_second});
-  if (x.exchange_timeout == "adaptive") {
-    if (!loaded.locations.is_set("communication.timeout_max"))
-      x.exchange_timeout_max
-        = std::max<std::chrono::nanoseconds>(x.exchange_timeout_max, timeout);
-  } else if (!loaded.locations.is_set("communication.timeout")
-             && timeout > parse_duration(x.exchange_timeout)) {
-    x.exchange_timeout = to_text(timeout);
-  }
-}
-
 std::string parameter_count_text(int64_t count) {
   auto value = static_cast<double>(count);
   for (auto [unit, suffix] : {std::pair{1e12, "T"}, {1e9, "B"}, {1e6, "M"}})
@@ -145,7 +130,8 @@ void resolve_target(loaded_scenario& loaded) {
         target.name = lines.front();
       target.shapes.assign(lines.begin() + 1, lines.end());
     }
-    lengthen_default_timeout(loaded, make_target(target).layout.numel());
+    make_target(target); // validates the shapes
+    frozen_parameters(target);
   });
 }
 
@@ -160,8 +146,20 @@ target_model make_target(const target_options& options) {
     .element_bytes = options.dtype == "float32" ? 4 : 2,
     .tokens_per_step = options.tokens_per_step};
   for (const auto& shape : options.shapes)
-    add_target_tensor(result.layout, shape);
+    if (!shape.starts_with(frozen_prefix))
+      add_target_tensor(result.layout, shape);
+  if (result.layout.numel() == 0)
+    throw input_error("target.shapes: all tensors are frozen; list the "
+                      "trainable ones too");
   return result;
+}
+
+int64_t frozen_parameters(const target_options& options) {
+  parameter_layout frozen;
+  for (const auto& shape : options.shapes)
+    if (shape.starts_with(frozen_prefix))
+      add_target_tensor(frozen, shape.substr(frozen_prefix.size()));
+  return frozen.numel();
 }
 
 std::string projection_note(const target_options& options) {

@@ -10,13 +10,17 @@ namespace caps {
 
 /// Completes a scenario that has a target. Replaces `target.config` or
 /// `target.python` by `target.shapes`, so that a recorded scenario needs
-/// neither the file nor Python, and adapts the default timeout to the target.
+/// neither the file nor Python.
 /// @throws input_error with the source location of an invalid key
 void resolve_target(loaded_scenario& loaded);
 
 /// @pre `options` is set and resolved
 /// @throws input_error if a shape is invalid
 target_model make_target(const target_options& options);
+
+/// Counts the parameters that `make_target` omits, because they are frozen.
+/// @throws input_error if a shape is invalid
+int64_t frozen_parameters(const target_options& options);
 
 /// Returns the sentences that tell which results of a run are projected; empty
 /// without a target.

@@ -118,17 +118,19 @@ def _meta_device() -> contextlib.AbstractContextManager:
 
 
 def _shapes_of(model: torch.nn.Module) -> list[str]:
-    """Describes each trainable tensor once, even if it is tied."""
-    result = []
+    """Describes each trainable tensor once, even if it is tied, and then all frozen ones as one."""
+    result, frozen = [], 0
     for name, tensor in model.named_parameters():
         if torch.nn.parameter.is_lazy(tensor):
             raise InputError(f"the parameter {name} has no shape yet; avoid lazy modules")
-        if tensor.requires_grad and tensor.numel() > 0:
+        if not tensor.requires_grad:
+            frozen += tensor.numel()
+        elif tensor.numel() > 0:
             owner = model.get_submodule(name.rpartition(".")[0])
             result.append(_role_prefix(owner, tensor) + "x".join(map(str, tensor.shape or [1])))
     if not result:
         raise InputError("the model has no trainable parameters")
-    return result
+    return [*result, f"frozen {frozen}"] if frozen else result
 
 
 def _role_prefix(owner: torch.nn.Module, tensor: torch.Tensor) -> str:

@@ -231,7 +231,7 @@ def test_module_is_resolved_once(box):
         "check", "s.toml", f"--set={settings[0]}", "--set=target.dtype='float16'"
     )
     result = run(box, *settings, "communication.timeout='600min'", threads=2)
-    shapes = '["matrix_stack 8x64x32", "1000000x10000", "4x2x3", "4"]'
+    shapes = '["matrix_stack 8x64x32", "1000000x10000", "4x2x3", "4", "frozen 72"]'
     assert f"shapes = {shapes}" in (box.path / "out/scenario.toml").read_text()
     note = result["target"]["note"]
     assert "Sequential with 10 B parameters" in note and "proxy" in note
@@ -259,6 +259,7 @@ def test_module_is_resolved_once(box):
         (["target={parameters=1e9, shapes=['4']}"], "parameters and shapes each describe"),
         (["target.shapes=['4x']"], "expected a shape such as"),
         (["target.shapes=['4000000000x4000000000']"], "more than 1e+13 parameters"),
+        (["target.shapes=['frozen 4']"], "all tensors are frozen"),
         (["target.parameters=1.5"], "expected a whole number"),
         (["target={parameters=0, dtype='float16'}"], "it requires target.parameters"),
         (["target.timing_only=true", "protocol.compressor='caps'"], "depend on their values"),
