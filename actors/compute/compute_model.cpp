@@ -14,12 +14,20 @@ namespace {
 
 using duration = compute_model::duration;
 
+/// Keeps sums from overflowing. A run fails before a time this long has passed.
+constexpr duration duration_max = std::chrono::years{30};
+
+duration saturated(double nanoseconds) {
+  return duration{std::llround(
+    std::clamp(nanoseconds, 0.0, static_cast<double>(duration_max.count())))};
+}
+
 duration draw(duration mean, duration deviation, random_stream& stream) {
   if (deviation.count() == 0)
-    return mean;
+    return std::min(mean, duration_max);
   auto x = static_cast<double>(mean.count())
            + static_cast<double>(deviation.count()) * stream.normal();
-  return duration{std::max<int64_t>(0, std::llround(x))};
+  return saturated(x);
 }
 
 } // namespace
@@ -104,8 +112,8 @@ duration compute_model::draw_step_time(random_stream& stream, size_t gradients,
     x = (*trace_times)[(trace_start + gradients) % trace_times->size()];
   else
     for (size_t i = 0; i < batches; ++i)
-      x += draw(step_time, step_time_std, stream);
-  return duration{std::llround(static_cast<double>(x.count()) * slowdown)};
+      x = std::min(x + draw(step_time, step_time_std, stream), duration_max);
+  return saturated(static_cast<double>(x.count()) * slowdown);
 }
 
 duration compute_model::draw_delay(random_stream& stream) const {
@@ -113,7 +121,7 @@ duration compute_model::draw_delay(random_stream& stream) const {
 }
 
 duration compute_model::memory_time(double bytes) const {
-  return duration{std::llround(bytes * seconds_per_byte * slowdown * 1e9)};
+  return saturated(bytes * seconds_per_byte * slowdown * 1e9);
 }
 
 } // namespace caps

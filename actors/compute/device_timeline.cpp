@@ -7,11 +7,18 @@
 
 namespace caps {
 
+namespace {
+
+/// Keeps sums from overflowing. A run fails long before this time.
+constexpr device_timeline::duration latest_work = std::chrono::years{100};
+
+} // namespace
+
 device_timeline::duration device_timeline::backlog(duration now) {
   auto work = speed_.memory_time(std::exchange(bytes_, 0));
   if (work.count() > 0) {
-    busy_until_ = std::max(busy_until_, now) + work;
-    preempted_ += work;
+    busy_until_ = std::min(std::max(busy_until_, now) + work, latest_work);
+    preempted_ = std::min(preempted_ + work, latest_work);
   }
   return busy_until_.count() > 0 ? std::max(busy_until_, now) - now
                                  : duration{0};

@@ -23,10 +23,14 @@ namespace {
 /// How often to check for a stop request.
 constexpr int events_per_stop_check = 64;
 
+/// Nanoseconds overflow after 292 years. The models of compute and network time
+/// shorten longer delays to this one, so no run may outlast it.
+constexpr std::chrono::days simulated_time_max{30 * 365};
+
 /// Lists the pending waits when no events remain.
 std::string describe_deadlock(const cluster& actors,
                               std::chrono::nanoseconds now) {
-  constexpr size_t shown_max = 5;
+  constexpr size_t shown_max = 16;
   std::vector<std::string> lines;
   size_t all = 0;
   for (const auto& handle : actors.nodes) {
@@ -189,6 +193,12 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
         run_end{exit_code::lost,
                 describe_deadlock(actors.get(), time.now().time_since_epoch()
                                                   - virtual_start)});
+    else if (time.now().time_since_epoch() >= simulated_time_max)
+      watch.notify(run_end{
+        exit_code::bad_input,
+        "the simulated time exceeds 30 years, the limit of the virtual clock; "
+        "check the units of step times and bandwidths, or simulate fewer steps "
+        "and extrapolate"});
   }
   return {*watch.end(), events};
 }
