@@ -139,6 +139,8 @@ void gradient_job::visit_state(state_visitor& visitor,
     visit_nested(visitor, "optimizer", *optimizer);
   }
   visit_value(visitor, "batch_count", batch_count);
+  if (environment->is_elastic)
+    visit_value(visitor, "modeled_time", modeled_time);
   visit_value(visitor, "loss", summary.loss);
   visit_value(visitor, "correct", summary.correct);
   visit_value(visitor, "samples", summary.samples);
@@ -314,6 +316,7 @@ gradient_runner::start(caf::scheduled_actor* self, parameter_vector& parameters,
                              static_cast<size_t>(job->batch_count));
   step_cost.delay = speed.draw_delay(time_stream_);
   step_cost.slowdown = speed.slowdown;
+  job->modeled_time = step_cost.step_time - backlog + step_cost.delay;
   // A backward pass has twice the FLOPs of a forward pass, and only that of the
   // last mini-batch completes the gradient.
   job->backward = {step_cost.step_time + step_cost.delay,

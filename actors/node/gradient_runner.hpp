@@ -55,6 +55,8 @@ struct gradient_job {
   gradient_summary summary;
   /// Not restored from snapshots.
   backward_pass backward;
+  /// The computation's duration on the virtual clock, without the backlog.
+  compute_model::duration modeled_time{0};
   /// Origin of the completion event. Only the node accesses this and
   /// `abandoned`.
   event_origin origin{.kind = event_kind::gradient_ready};

@@ -1,5 +1,6 @@
 #include "actors/node/node_stepper.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "messages/base/options.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/tensor/random_state.hpp"
@@ -82,6 +83,10 @@ std::optional<std::string> node_stepper::complete_computation() {
     return std::nullopt;
   }
   auto job = gradients_.take();
+  // A paused node learns only when it resumes that the computation has ended.
+  if (parts_.environment->is_elastic
+      && virtual_scheduler::of(parts_.messenger.system()) != nullptr)
+    elapsed = std::min(elapsed, job->modeled_time);
   // The metrics of a Byzantine node must not count, and need not be finite.
   auto summary = attack() ? gradient_summary{} : job->summary;
   if (!std::isfinite(summary.loss))
