@@ -1,9 +1,13 @@
 #include "runtime/experiments/analysis/compare_scenarios.hpp"
 
+#include "actors/network/bandwidth.hpp"
+#include "runtime/engine/compute_plan.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
+#include "runtime/experiments/analysis/variants.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
@@ -13,25 +17,24 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/sample.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/reporting/outputs/throughput.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/target_reader.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
+#include <toml++/toml.h>
 
-#include "actors/network/bandwidth.hpp"
-#include "runtime/engine/compute_plan.hpp"
-#include "runtime/experiments/analysis/variants.hpp"
-#include "runtime/os/python_command.hpp"
-#include "runtime/reporting/outputs/throughput.hpp"
 #include <cctype>
 #include <cstdio>
-#include <fmt/ranges.h>
 #include <functional>
 #include <map>
 #include <set>
+#include <sstream>
 #include <string>
 
 namespace caps {
@@ -186,18 +189,25 @@ struct comparison_plan {
   std::vector<compared_metric> columns;
 };
 
+/// Returns a text with everything that the time of a mini-batch depends on.
+std::string workload_of(const run_plan& plan) {
+  const auto& x = plan.scenario;
+  auto tables = toml::parse(to_toml(x));
+  std::ostringstream result;
+  for (auto name : {"model", "task", "data"})
+    result << tables[name] << '\n';
+  result << std::min(std::ranges::max(plan.training.shard_sizes),
+                     x.batch_size > 0 ? x.batch_size : INT64_MAX)
+         << ' ' << x.intra_op_threads;
+  return result.str();
+}
+
 /// Gives all rows that measure the same workload the same step time.
 class shared_measurements {
 public:
   /// Returns the override that repeats the first measurement of its workload.
   std::string setting_for(const run_plan& plan) {
-    const auto& x = plan.scenario;
-    auto workload
-      = fmt::format("{} {} {} {} {} {} {} {}", x.model_name(), x.task.arguments,
-                    plan.model->layout().numel(),
-                    fmt::join(plan.data.train->shape().sample, "x"),
-                    x.batch_size, x.dtype, x.device, x.intra_op_threads);
-    auto [entry, is_new] = times_.try_emplace(workload);
+    auto [entry, is_new] = times_.try_emplace(workload_of(plan));
     if (is_new)
       for (const auto& node : plan.nodes)
         entry->second

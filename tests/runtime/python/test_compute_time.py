@@ -198,6 +198,14 @@ def test_utilization_agrees_with_the_time_breakdown(box):
     assert result["compute_utilization"] == approx(mean["compute"] / result["virtual_seconds"])
 
 
+def test_pause_is_not_compute_time(box):
+    pause = "fault=[{node=1, kind='pause', at='110ms', duration='1s'}]"
+    result = run(box, GIVEN, pause, "recording.snapshot_steps=1")
+    assert result["virtual_seconds"] > 1
+    assert result["compute_utilization"] * result["virtual_seconds"] == approx(STEPS * STEP_TIME)
+    assert_repeatable(box)
+
+
 def test_target_in_the_setting_of_intellect_1(box):
     """DiLoCo on 14 nodes with eight H100 GPUs each (arXiv 2412.01152), on uniform links."""
     nodes, parameters, tokens, local_steps = 14, 10e9, 128 * 8192, 100
@@ -264,6 +272,13 @@ def test_compare_by_protocol_and_bandwidth(box):
     assert compute == approx([compute[0]] * 4, rel=1e-9)
     figure = "".join(ElementTree.parse(box.path / "out/utilization.svg").getroot().itertext())
     assert "allreduce_sgd" in figure and "diloco" in figure
+
+
+def test_compare_measures_each_workload(box):
+    flags = "--set=compute.measure=true", "--set=training.steps=1", "--vary=data.flip=false,true"
+    output = box.command("compare", "s.toml", *flags, "--out=out", "--json")
+    first, second = (row["virtual_seconds"]["mean"] for row in json.loads(output)["scenarios"])
+    assert first != second
 
 
 @pytest.mark.parametrize(
