@@ -83,6 +83,24 @@ void warn_of_coarse_ratio(run_plan& plan) {
       count, numel, 100 * deviation));
 }
 
+/// The target stands for the proxy's shared parameters, and for nothing else.
+void warn_of_other_tensors(run_plan& plan) {
+  constexpr double buffer_share_max = 0.02;
+  const auto& layout = plan.model->layout();
+  if (plan.model->describe().personal)
+    plan.warnings.emplace_back(
+      "target: personal tensors do not shrink the projected messages; describe "
+      "only the shared tensors in [target], and set compute.flops");
+  auto share = static_cast<double>(layout.averaged_numel())
+               / static_cast<double>(layout.numel());
+  if (plan.training.protocol->forms_ring() && share > buffer_share_max)
+    plan.warnings.push_back(fmt::format(
+      "target: an all-reduce scales the proxy's buffers with its parameters, "
+      "which adds {:.0f} % to the projected traffic; use a proxy with fewer "
+      "buffers",
+      100 * share));
+}
+
 } // namespace
 
 void plan_timing_only(run_plan& plan, const source_map& locations) {
@@ -144,6 +162,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
   plan.training.is_timing_only = x.target.timing_only;
   warn_of_coarse_chunks(plan);
   warn_of_coarse_ratio(plan);
+  warn_of_other_tensors(plan);
   if (auto name = compressor_name(x); name == "caps")
     plan.warnings.emplace_back(
       "target: the compressor is assumed to skip the same fraction of the "

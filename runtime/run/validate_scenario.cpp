@@ -127,6 +127,17 @@ traffic charged_traffic(const run_plan& plan) {
   return result;
 }
 
+/// Qualifies `charged_traffic` if the protocol sends less.
+std::string_view compression_note(const run_plan& plan) {
+  auto tables = toml::parse(to_toml(plan.scenario));
+  auto compressor
+    = tables["protocol"]["compressor"].value_or(std::string{"none"});
+  auto first = setting_of(plan, plan.nodes.front(), 0);
+  auto compresses = compressor != "none"
+                    || plan.training.protocol->memory(first).compression < 1;
+  return compresses ? ", before compression" : "";
+}
+
 void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
   auto length = plan.training.length();
   auto uploads = rounds.uploads_of(plan.scenario.nodes);
@@ -137,9 +148,9 @@ void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
           / static_cast<double>(uploads),
         batch_text(plan.scenario));
   auto sent = charged_traffic(plan);
-  print("# traffic: {:.0f} messages and {} per round, {} in total\n",
+  print("# traffic: {:.0f} messages and {} per round, {} in total{}\n",
         sent.messages_per_round, human_bytes(sent.bytes_per_round),
-        human_bytes(sent.bytes));
+        human_bytes(sent.bytes), compression_note(plan));
 }
 
 void print_steps(const run_plan& plan) {
@@ -155,12 +166,10 @@ void print_steps(const run_plan& plan) {
         shared ? " on average, more on faster workers" : "", epochs, per_epoch,
         batch_text(x));
   auto sent = charged_traffic(plan);
-  auto first = setting_of(plan, plan.nodes.front(), 0);
-  auto compresses = plan.training.protocol->memory(first).compression < 1;
   print("# traffic: {} messages and {} per round of {} step{}, {} in total{}\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
         sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
-        human_bytes(sent.bytes), compresses ? ", before compression" : "");
+        human_bytes(sent.bytes), compression_note(plan));
 }
 
 void print_cost(const run_plan& plan) {
