@@ -68,7 +68,7 @@ set(names
   compressors protocol_model protocols
   report report_figures
   study study_file study_rules
-  time_breakdown compute_time target
+  time_breakdown compute_time target target_scale
   optimizer_state task_optimizers
   task_failures task_recordings task_semantics torchscript worker)
 foreach(name IN LISTS names)
