@@ -47,7 +47,12 @@ metrics_row row_of(const node_snapshot& snapshot) {
   row.train.set(loss_metric, unless_nan(snapshot.train_loss));
   row.train.set(accuracy_metric, unless_nan(snapshot.train_accuracy));
   for (const auto& [name, mean] : snapshot.train_metrics)
-    row.train.set(name, mean);
+    if (name.starts_with(test_metric_prefix))
+      row.test.set(name.substr(test_metric_prefix.size()), mean);
+    else if (name.starts_with(validation_metric_prefix))
+      row.validation.set(name.substr(validation_metric_prefix.size()), mean);
+    else
+      row.train.set(name, mean);
   row.train_samples = snapshot.train_samples;
   row.compute_time = std::chrono::nanoseconds{snapshot.compute_time};
   row.batches = snapshot.batches;
@@ -132,6 +137,8 @@ void evaluator_state::take(node_snapshot snapshot) {
 
 metrics_row evaluator_state::measured(const node_snapshot& snapshot) {
   auto row = row_of(snapshot);
+  if (snapshot.weights.empty()) // the server of a program has no model
+    return row;
   auto weights = to_tensor(snapshot.weights).to(config.options.device());
   auto buffers = to_tensor(snapshot.buffers).to(config.options.device());
   try {

@@ -16,7 +16,11 @@ void batch_metrics::add(const gradient_summary& summary) {
   loss_ += summary.loss * weight;
   correct_ += summary.correct;
   samples_ += summary.samples;
-  for (const auto& [name, mean] : summary.metrics) {
+  add_metrics(summary.metrics, weight);
+}
+
+void batch_metrics::add_metrics(const named_metrics& means, double weight) {
+  for (const auto& [name, mean] : means) {
     metric_sums_[name] += mean * weight;
     metric_samples_[name] += weight;
   }

@@ -16,6 +16,9 @@ public:
   /// Adds a batch, weighted by `summary.weight()`.
   void add(const gradient_summary& summary);
 
+  /// Adds values of the task's metrics, without samples.
+  void add_metrics(const named_metrics& means, double weight);
+
   /// Adds the time of a gradient computation, and the mini-batches that it
   /// trained on.
   void add_computation(std::chrono::nanoseconds time, int64_t batches);

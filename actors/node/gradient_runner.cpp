@@ -338,6 +338,16 @@ gradient_runner::start(caf::scheduled_actor* self, parameter_vector& parameters,
   return *job;
 }
 
+gradient_job& gradient_runner::start(caf::scheduled_actor* self,
+                                     const program_work& work) {
+  CAF_ASSERT(!pending_);
+  pending_ = acquire_job();
+  pending_->modeled_time = work.time;
+  ticket_ = environment_->compute->compute(self, work.job ? work.job : [] {},
+                                           {.step_time = work.time});
+  return *pending_;
+}
+
 void gradient_runner::visit_state(state_visitor& visitor,
                                   caf::actor_system& system,
                                   const parameter_vector& parameters) {

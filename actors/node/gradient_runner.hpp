@@ -115,6 +115,9 @@ public:
                       const std::optional<byzantine_attack>& attack,
                       custom_step_optimizer* custom_step);
 
+  /// The same for a job without tensors, which runs a program's work.
+  gradient_job& start(caf::scheduled_actor* self, const program_work& work);
+
   /// Returns the pending job, or null.
   gradient_job* in_progress() const noexcept { return pending_.get(); }
 

@@ -93,6 +93,11 @@ public:
   void count_gradient(double loss, int64_t correct, int64_t samples) {
     training_.count_gradient(loss, correct, samples);
   }
+  const compute_model& speed() const { return training_.speed(); }
+  void compute(program_work work) { training_.compute(std::move(work)); }
+  void count_metrics(const std::map<std::string, double>& values) {
+    training_.count_metrics(values);
+  }
 
   // -- see node_messaging -----------------------------------------------------
 

@@ -8,6 +8,8 @@
 namespace caps {
 
 bool node_snapshotter::is_settled() const noexcept {
+  if (parts_.environment->protocol->program()) // a stack cannot be saved
+    return false;
   return parts_.status.is_finished()
          || (membership_.is_settled() && stepper_.is_settled()
              && !parts_.status.is_paused()

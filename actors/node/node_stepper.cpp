@@ -47,10 +47,16 @@ void node_stepper::compute() {
   if (parts_.config.is_restarted)
     gradients_.skip_steps(step());
   auto backlog = parts_.device.begin_gradient(parts_.messenger.now());
-  auto& job
-    = gradients_.start(&self_, parameters(), parts_.config.compute, backlog,
-                       attack(), parts_.training.custom_step());
+  auto& job = program_work_
+                ? gradients_.start(&self_, *program_work_)
+                : gradients_.start(&self_, parameters(), speed(), backlog,
+                                   attack(), parts_.training.custom_step());
   parts_.events.begin_computation(step(), job.origin);
+}
+
+void node_stepper::compute(program_work work) {
+  program_work_ = std::move(work);
+  compute();
 }
 
 std::optional<backward_pass> node_stepper::pending_backward_pass() const {
@@ -87,6 +93,11 @@ std::optional<std::string> node_stepper::complete_computation() {
   if (parts_.environment->is_elastic
       && virtual_scheduler::of(parts_.messenger.system()) != nullptr)
     elapsed = std::min(elapsed, job->modeled_time);
+  if (std::exchange(program_work_, std::nullopt)) {
+    batch_metrics_.add_computation(elapsed, 0);
+    parts_.protocol->process_gradient({});
+    return std::nullopt;
+  }
   // The metrics of a Byzantine node must not count, and need not be finite.
   auto summary = attack() ? gradient_summary{} : job->summary;
   if (!std::isfinite(summary.loss))

@@ -103,6 +103,11 @@ public:
   bool finish_step() override;
   void finish() override;
   void count_gradient(double loss, int64_t correct, int64_t samples) override;
+  const compute_model& speed() const override { return parts_.config.compute; }
+  void compute(program_work work) override;
+  void count_metrics(const named_metrics& values) override {
+    batch_metrics_.add_metrics(values, 1);
+  }
 
 private:
   /// Returns the Byzantine fault in effect, if any; call during an event.
@@ -123,6 +128,8 @@ private:
   random_stream stream_;
   /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
+  /// What the deferred or pending computation does in place of a gradient.
+  std::optional<program_work> program_work_;
 };
 
 } // namespace caps

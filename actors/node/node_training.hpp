@@ -6,12 +6,25 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 namespace caps {
+
+struct compute_model;
+
+/// A computation of a node that runs a user's program instead of the task.
+struct program_work {
+  /// Its simulated duration.
+  std::chrono::nanoseconds time{0};
+  /// Runs on a compute thread meanwhile, and must own its data; may be empty.
+  std::function<void()> job{};
+};
 
 /// The simulated time of the backward pass that ends a computation.
 struct backward_pass {
@@ -131,6 +144,18 @@ public:
   /// @param correct the correctly classified samples; 0 for regression
   virtual void count_gradient(double loss, int64_t correct, int64_t samples)
     = 0;
+
+  // -- programs (`protocol_factory::program`) ---------------------------------
+
+  /// The node's current compute model.
+  virtual const compute_model& speed() const = 0;
+
+  /// Like `compute`, but without a gradient. Only for the virtual clock.
+  virtual void compute(program_work work) = 0;
+
+  /// Adds values to the means that the node's next report has. A name may start
+  /// with `test_metric_prefix` or `validation_metric_prefix`.
+  virtual void count_metrics(const std::map<std::string, double>& values) = 0;
 };
 
 } // namespace caps

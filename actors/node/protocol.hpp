@@ -234,6 +234,17 @@ struct used_settings {
 class protocol_factory
   : public factory<std::unique_ptr<protocol>, node_context&> {
 public:
+  /// The display name of the user's program, if the nodes run one instead of
+  /// training the scenario's model. Such a run has no weights, no known length
+  /// and no run snapshots.
+  virtual std::optional<std::string> program() const { return {}; }
+
+  /// Returns a copy for the nodes of one execution, if they share something
+  /// that changes, such as processes. Otherwise null.
+  virtual std::shared_ptr<const protocol_factory> for_execution() const {
+    return nullptr;
+  }
+
   /// Returns the parameter server setup. With servers, the scenario's nodes are
   /// workers, connected to every server but not to each other.
   virtual server_requirements servers() const { return {}; }

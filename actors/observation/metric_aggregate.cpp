@@ -91,13 +91,17 @@ metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
     return node >= training_nodes
            && !(row.validation.empty() && row.test.empty());
   });
+  // Only the server of a Flower app knows the training metrics.
+  auto has_workers = std::ranges::any_of(last, [&](const auto& x) {
+    return x.first < training_nodes && !x.second.train.empty();
+  });
   for (auto [node, row] : last) {
     if (has_server && node < training_nodes) // leave out personal models
       row.validation = row.test = {};
     if (std::ranges::binary_search(excluded, node))
       add_names_of(row, result.names);
     else
-      result.add(row, node < training_nodes);
+      result.add(row, node < training_nodes || !has_workers);
   }
   return result;
 }

@@ -15,6 +15,10 @@ inline constexpr auto accuracy_metric = "acc";
 /// The exponential of the mean loss.
 inline constexpr auto perplexity_metric = "perplexity";
 
+/// Mark a node's own metrics that are not training metrics.
+inline constexpr std::string_view test_metric_prefix = "test:";
+inline constexpr std::string_view validation_metric_prefix = "val:";
+
 /// Display order: loss, accuracy, perplexity, then the others alphabetically.
 struct metric_order {
   bool operator()(std::string_view a, std::string_view b) const;

@@ -20,6 +20,14 @@ caps_sources(bridge GROUP roles
   role_class.cpp
   role_operations.cpp)
 
+caps_sources(bridge GROUP programs
+  flower_roles.cpp
+  program_factory.cpp
+  program_role.cpp
+  program_timer.cpp
+  rank_operation.cpp
+  rank_role.cpp)
+
 caps_sources(bridge GROUP tasks
   forked_worker.cpp
   python_optimizer.cpp
@@ -42,8 +50,9 @@ set(worker_files
   samplers.py schedulers.py slots.py streams.py tensors.py torchscript.py
   vectors.py whole_set.py wire.py worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
-list(APPEND worker_files
-  compressor.py groups.py messages.py nodes.py protocol.py role_node.py task.py)
+file(GLOB launch_files RELATIVE ${package} CONFIGURE_DEPENDS ${package}/_launch/*.py)
+list(APPEND worker_files ${launch_files}
+  compressor.py groups.py logged.py messages.py nodes.py protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
 add_custom_command(OUTPUT ${archive}
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"

@@ -15,7 +15,7 @@ struct python_fork_server;
 /// What a new worker gets, apart from the environment, working directory,
 /// standard error and limits of this process.
 struct forked_worker_options {
-  /// "task" or "protocol".
+  /// "task", "protocol" or "program".
   std::string role;
   /// The worker's end of the connection.
   int socket = -1;

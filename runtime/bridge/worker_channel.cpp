@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -22,7 +23,8 @@ namespace {
 constexpr std::chrono::seconds python_exit_grace{3};
 
 const char* role_name(worker_role role) {
-  return role == worker_role::task ? "task" : "protocol";
+  constexpr std::array names{"task", "protocol", "program"};
+  return names.at(static_cast<size_t>(role));
 }
 
 } // namespace
@@ -75,11 +77,22 @@ void worker_channel::close() noexcept {
 worker_message worker_channel::call(const std::string& method,
                                     const worker_message& request,
                                     std::chrono::nanoseconds timeout) {
+  post(method, request, timeout);
+  return next_message();
+}
+
+void worker_channel::post(const std::string& method,
+                          const worker_message& request,
+                          std::chrono::nanoseconds timeout) {
   timeout_ = timeout;
   auto body = to_safetensors(
     {request.tensors, {{"method", method}, {"fields", request.fields.dump()}}});
   uint64_t size = body.size();
   send(body.insert(0, reinterpret_cast<const char*>(&size), sizeof size));
+}
+
+worker_message worker_channel::next_message() {
+  uint64_t size = 0;
   std::memcpy(&size, receive(sizeof size).data(), sizeof size);
   auto reply = from_safetensors(receive(size), "the reply of a Python worker",
                                 checksums::verified_if_present);

@@ -47,12 +47,13 @@ public:
 void retry_on_worker_exit(const std::function<void()>& attempt);
 
 /// The kind of user code that a worker runs.
-enum class worker_role : uint8_t { task, protocol };
+enum class worker_role : uint8_t { task, protocol, program };
 
 /// Owns a `forked_worker` and the socket to it. Not thread-safe.
 class worker_channel {
 public:
-  /// @param memory a file that the worker gets as shared memory
+  /// @param memory a file that the worker gets as shared memory, or a program
+  ///   as its standard output
   /// @param timeout for importing PyTorch; zero for none
   /// @throws input_error if the interpreter cannot be started
   /// @throws worker_lost_error after `timeout`
@@ -68,6 +69,14 @@ public:
   /// @throws worker_lost_error, after which the channel is unusable
   worker_message call(const std::string& method, const worker_message& request,
                       std::chrono::nanoseconds timeout);
+
+  /// The two halves of `call`, for a worker that sends several messages.
+  void post(const std::string& method, const worker_message& request,
+            std::chrono::nanoseconds timeout);
+  worker_message next_message();
+
+  /// Ends the worker at once.
+  void kill() noexcept { process_.reset(); }
 
   /// Tells the worker to exit, without waiting.
   void close() noexcept;

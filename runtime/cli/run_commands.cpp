@@ -4,6 +4,7 @@
 #include "runtime/experiments/download/download_dataset.hpp"
 #include "runtime/run/elected_run.hpp"
 #include "runtime/run/fork_run.hpp"
+#include "runtime/run/launch_program.hpp"
 #include "runtime/run/resume_run.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/run/validate_scenario.hpp"
@@ -100,6 +101,43 @@ void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option("--callback", options.callback_fd)->group("");
 }
 
+void declare_launch(CLI::App& app, launch_options& options) {
+  app
+    .add_option("--scenario", options.scenario,
+                "Scenario file with the nodes, network and compute times")
+    ->transform(local_or_installed)
+    ->required()
+    ->type_name("PATH");
+  app
+    .add_option("program", options.command,
+                "A torch.distributed script and its arguments, as for torchrun")
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->type_name("SCRIPT [ARG...]");
+  app.positionals_at_end();
+  app.add_option("--flower", options.flower, "A Flower app, as for flwr run")
+    ->check(CLI::ExistingDirectory);
+  app
+    .add_option("--run-config", options.run_config,
+                "Overrides of the Flower app's configuration, as for flwr run")
+    ->needs("--flower");
+  app
+    .add_option("--out", options.out,
+                "Output directory [runs/<scenario>-<time>]")
+    ->type_name("PATH");
+  add_force_option(app, options.force);
+  app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
+  add_settings_option(app, options.settings,
+                      "Override a scenario key (key=value); repeatable");
+  add_threads_option(app, options);
+  app.add_flag(
+    "--view", options.view,
+    "Serve the browser viewer during and after the run, until Ctrl-C");
+  app.add_flag("--quiet", options.quiet,
+               "Print only errors and the program's own output");
+  app.add_flag("--json", options.json, "Print only the final summary, as JSON");
+  app.callback([&options] { reject_conflicting_shorthands(options); });
+}
+
 void declare_check(CLI::App& app, run_options& options) {
   app.add_option("scenario", options.scenario, "Scenario file (TOML)")
     ->transform(local_or_installed)
@@ -186,6 +224,9 @@ void add_run_commands(command_line& cli) {
     "check",
     "Validate a scenario and print its resolved settings and estimated cost.",
     declare_check, validate_scenario);
+  cli.add("launch",
+          "Simulate an unmodified torch.distributed script or Flower app.",
+          declare_launch, launch_program);
   cli.add("download", "Download a standard dataset and verify its checksums.",
           declare_download, download_dataset);
   cli.add("resume", "Resume an interrupted, killed or failed run.",

@@ -21,6 +21,7 @@ caps_sources(engine GROUP engine
   observation_log.cpp
   parameter_shards.cpp
   plan.cpp
+  program_plan.cpp
   real_compute.cpp
   real_process.cpp
   real_run.cpp

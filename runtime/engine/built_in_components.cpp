@@ -1,6 +1,7 @@
 #include "runtime/engine/built_in_components.hpp"
 
 #include "models/compression/external_compressor.hpp"
+#include "runtime/bridge/program_factory.hpp"
 #include "runtime/bridge/python_compressor.hpp"
 #include "runtime/bridge/python_protocol.hpp"
 
@@ -25,6 +26,7 @@ components built_in_components() {
   result.optimizers = shared(built_in_optimizers());
   result.schedules = shared(built_in_schedules());
   result.protocols = shared(built_in_protocols());
+  add_program_protocols(*result.protocols);
   result.load_python_protocol = with_python_protocol;
   add_external_compressor(
     {"python", "your own, written in Python", python_compressor});

@@ -46,9 +46,12 @@ std::shared_ptr<node_environment>
 make_node_environment(const run_plan& plan, compute_service& compute,
                       event_sink* events, state_store& states) {
   auto saves_states = plan.membership && plan.membership->restore_own_state;
-  return std::make_shared<node_environment>(node_environment{
+  auto result = std::make_shared<node_environment>(node_environment{
     plan.training, &compute, events, saves_states ? &states : nullptr,
     std::make_shared<initial_weights>(), nullptr});
+  if (auto own = result->protocol->for_execution())
+    result->protocol = std::move(own);
+  return result;
 }
 
 local_actors all_actors_local(const run_plan& plan, run_observer& observer,

@@ -28,6 +28,11 @@ graph connect_servers(int64_t workers, int64_t servers) {
   return result;
 }
 
+graph complete_graph(int64_t nodes) {
+  random_stream unused{0};
+  return built_in_topologies().at("full").factory()->make(nodes, unused);
+}
+
 /// Returns the tree of clients, site aggregators and the server.
 graph connect_sites(const hierarchy& tree) {
   if (tree.sites > tree.clients)
@@ -51,6 +56,8 @@ graph build_topology(const scenario& scenario, const ring_layout& ring,
     return connect_servers(scenario.nodes, servers);
   if (scenario.protocol.factory()->forms_ring())
     return ring_graph(ring, scenario.nodes);
+  if (scenario.protocol.factory()->program())
+    return complete_graph(scenario.nodes);
   return locations.locate("topology.kind", [&] {
     auto seed = static_cast<uint64_t>(scenario.seed);
     random_stream stream{seed, no_node, "topology"};

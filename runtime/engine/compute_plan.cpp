@@ -202,7 +202,7 @@ double straggler_seconds(const scenario& x, const target_model& target,
 }
 
 bool measures_step_time(const scenario& x) {
-  return x.clock == "virtual"
+  return x.clock == "virtual" && !x.protocol.factory()->program()
          && (lacks_measurement(x.compute)
              || std::ranges::any_of(x.node_overrides, lacks_measurement,
                                     &node_override::compute));
@@ -252,6 +252,7 @@ bool models_throughput(const run_plan& plan) {
   auto source = step_time_source(plan);
   auto tokens = count_tokens(plan);
   return (source != "default" && source != "actual") || plan.training.target
+         || plan.training.protocol->program()
          || !plan.training.network->is_ideal()
          || tokens.per_batch + tokens.per_sample > 0;
 }

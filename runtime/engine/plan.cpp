@@ -19,6 +19,7 @@
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/optimizer_plan.hpp"
 #include "runtime/engine/parameter_shards.hpp"
+#include "runtime/engine/program_plan.hpp"
 #include "runtime/engine/target_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -281,6 +282,9 @@ std::vector<node_config> make_nodes(const run_plan& plan,
     node.shard = plan.node_shards[i];
   }
   make_servers(plan, result);
+  if (x.protocol.factory()->program())
+    for (auto& node : result)
+      node.duties.reports_model = node.duties.applies_optimizer = false;
   override_links(x, plan.topology, locations, result);
   stagger_link_traces(link, result);
   return result;
@@ -587,7 +591,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto& x = result.scenario;
   check_arithmetic(x, locations);
   begin(uses_python(x) ? "loading the task" : "loading the data");
-  auto [model, data, needs_float64, optimizers] = load_task(x, locations);
+  auto runs_program = x.protocol.factory()->program().has_value();
+  auto [model, data, needs_float64, optimizers]
+    = runs_program ? load_program(x, locations) : load_task(x, locations);
   result.model = std::move(model);
   result.data = std::move(data);
   result.optimizers = std::move(optimizers);
@@ -619,6 +625,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     = partition_samples(x, result.data, split.train, locations);
   plan_client_test_sets(result, locations);
   result.training = plan_training(result, locations);
+  if (runs_program)
+    plan_open_ended_training(result.training);
   result.training.evaluation_intervals = evaluation_intervals(result);
   result.training.evaluates_at_start = x.evaluation_at_start;
   auto whole_tensors = servers > 0 && shards_whole_tensors(result, locations);

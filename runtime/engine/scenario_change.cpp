@@ -44,6 +44,23 @@ void check(const std::vector<std::string>& settings) {
                   "its options can");
 }
 
+void check_program_change(const scenario& original,
+                          const std::vector<std::string>& settings) {
+  if (!original.protocol.factory()->program())
+    return;
+  for (const auto& setting : settings)
+    if (changes_table(setting, "protocol"))
+      throw input_error(fmt::format(
+        "{}: a running program cannot change; launch it again", setting));
+    else if (changes_table(setting, "compute")
+             || changes_table(setting, "node")) {
+      if (original.compute.measure || setting.find("measure") != setting.npos)
+        throw input_error(fmt::format("{}: measured compute times cannot "
+                                      "change during a run; launch it again",
+                                      setting));
+    }
+}
+
 /// Extracts the mutable parts of each node's configuration.
 std::shared_ptr<const std::vector<node_config>>
 changed_nodes(const run_plan& plan) {
@@ -187,6 +204,7 @@ change_schedule::change_schedule(const std::string& scenario_text,
     = plan_network(original.scenario.network, nodes, original.locations);
   for (const auto& change : changes) {
     check(change.settings);
+    check_program_change(original.scenario, change.settings);
     settings.insert(settings.end(), change.settings.begin(),
                     change.settings.end());
     auto plan = make_plan(

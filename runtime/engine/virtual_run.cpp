@@ -38,15 +38,16 @@ std::string describe_deadlock(const cluster& actors,
     for (const auto& wait : one.waits()) {
       if (++all <= shown_max)
         lines.push_back(fmt::format(
-          "node {} has waited {:.3f} s for {} from node {}", one.id(),
-          to_seconds(now - wait.since), wait.what, wait.from));
+          "node {} has waited {:.3f} s for {} from {}", one.id(),
+          to_seconds(now - wait.since), wait.what,
+          wait.from == no_node ? "any node"
+                               : fmt::format("node {}", wait.from)));
     }
   }
   if (all > shown_max)
     lines.push_back(fmt::format("and {} more", all - shown_max));
-  return "the run is deadlocked: "
-         + (lines.empty() ? "no node reports a pending wait"
-                          : join(lines, "; "));
+  return lines.empty() ? "the run is deadlocked: no node reports a pending wait"
+                       : "the run is deadlocked:\n  " + join(lines, "\n  ");
 }
 
 /// Returns the membership rules if a change has replaced the faults so far.

@@ -10,6 +10,7 @@ caps_sources(run GROUP run
   reported_run.cpp
   resume_run.cpp
   run_options.cpp
+  launch_program.cpp
   run_scenario.cpp
   shard_merging.cpp
   validate_scenario.cpp)

@@ -60,12 +60,13 @@ run_description describe_run(const run_plan& plan,
   const auto& x = plan.scenario;
   const auto& training = plan.training;
   auto counted = training.unit == progress_unit::round ? 1 : x.nodes;
+  auto runs_program = training.protocol->program().has_value();
   return {.scenario = x.name,
           .clock = x.clock,
           .protocol = x.protocol.name(),
           .model = x.model_name(),
           .dataset = x.data_name(),
-          .topology = x.topology.name(),
+          .topology = runs_program ? "full" : x.topology.name(),
           .task_optimizer
           = plan.optimizers.inner.value_or(task_optimizer{}).name,
           .task_outer_optimizer
@@ -73,13 +74,14 @@ run_description describe_run(const run_plan& plan,
           .seed = training.seed,
           .threads = settings.threads,
           .processes = settings.processes,
-          .parameters = plan.model->layout().numel(),
+          .runs_program = runs_program,
+          .parameters = runs_program ? 0 : plan.model->layout().numel(),
           .nodes = x.nodes,
           .servers = training.nodes - x.nodes,
           .is_elastic = plan.membership != nullptr,
           .unit = training.unit,
-          .length = training.length(),
-          .steps_total = counted * training.steps_total(),
+          .length = runs_program ? 0 : training.length(),
+          .steps_total = runs_program ? 0 : counted * training.steps_total(),
           .selection = x.evaluation_metric,
           .declared = declared_metrics(plan),
           .target = describe_target(plan)};
@@ -419,7 +421,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
-  if (!x.target.timing_only)
+  if (!x.target.timing_only && !description.runs_program)
     add_weights_files(all, out, plan.model, run_metadata);
   if (checkpoint_options checkpointing{
         intervals_of(plan).checkpoint, intervals_of(plan).evaluation,

@@ -430,6 +430,19 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
   return result;
 }
 
+/// Only running a program would tell its cost.
+void print_program(const run_plan& plan, const run_options& options) {
+  if (options.json)
+    return print_json(json_object{{"warnings", plan.warnings},
+                                  {"skipped", json_object::array()},
+                                  {"scenario", scenario_json(plan.scenario)}});
+  print("# {} is a valid scenario\n", options.scenario.string());
+  for (const auto& x : plan.warnings)
+    print("# warning: {}\n", x);
+  print("\n{}", to_toml(plan.scenario));
+  flush_standard_output();
+}
+
 /// Returns a policy that adds the code that `policy` refuses to `skipped`.
 access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
   return [policy = std::move(policy), &skipped](const resource& x) {
@@ -512,6 +525,11 @@ exit_code validate_scenario(const run_options& options,
     return exit_code::success;
   }
   const auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
+  if (plan.training.protocol->program()) {
+    setup.end();
+    print_program(plan, options);
+    return exit_code::success;
+  }
   check_selected_metrics(plan);
   auto warnings = plan.warnings;
   auto classes = count_classes(plan, warnings);

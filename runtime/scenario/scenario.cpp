@@ -30,16 +30,20 @@ progress_unit scenario::unit() const {
   if (protocol.factory()->servers().rounds)
     return progress_unit::round;
   auto counts_steps = steps > 0 || evaluation_every_steps > 0
-                      || checkpoint_every_steps > 0
-                      || recording_every_steps > 0;
+                      || checkpoint_every_steps > 0 || recording_every_steps > 0
+                      || protocol.factory()->program();
   return counts_steps ? progress_unit::step : progress_unit::epoch;
 }
 
 std::string scenario::model_name() const {
+  if (auto program = protocol.factory()->program())
+    return *program;
   return task.python.empty() ? model.name() : entry_point_name(task.python);
 }
 
 std::string scenario::data_name() const {
+  if (protocol.factory()->program())
+    return "its own data";
   return task.python.empty() ? data.name() : task_data_name;
 }
 

@@ -266,6 +266,15 @@ void role::evaluate(int64_t batches, continuation then) {
                      .then = bind(std::move(then))});
 }
 
+void role::occupy(program_work work, continuation then) {
+  if (computation_)
+    throw error("cannot run a program's work while a computation is pending");
+  computation_
+    = {.use = computation::purpose::program, .then = bind(std::move(then))};
+  computing_since_ = node_.now();
+  node_.compute(std::move(work));
+}
+
 void role::begin_computation(computation work) {
   if (work.remaining < 1)
     throw error(fmt::format("cannot compute {} batches; at least 1 is needed",
@@ -311,9 +320,8 @@ void role::interrupt(continuation then) {
 
 bool role::trains_on_gradient() const noexcept {
   using purpose = computation::purpose;
-  return !computation_
-         || (computation_->use != purpose::evaluation
-             && computation_->use != purpose::interrupted);
+  return !computation_ || computation_->use == purpose::gradient
+         || computation_->use == purpose::training;
 }
 
 void role::take_gradient(const gradient_ready& batch) {

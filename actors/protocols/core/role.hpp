@@ -158,6 +158,9 @@ public:
   /// of the training metrics.
   void evaluate(int64_t batches, continuation then);
 
+  /// Occupies the node with the work of a program, which counts no step.
+  void occupy(program_work work, continuation then);
+
   bool is_computing() const override {
     return computation_.has_value() && !computation_->is_deferred;
   }
@@ -272,7 +275,7 @@ public:
   void process_message(const protocol_message& content) final;
   void process_timer() final;
   void process_loss(node_id peer, const std::string& reason) final;
-  std::vector<waiting> waits() const final { return channel_.waits(); }
+  std::vector<waiting> waits() const override { return channel_.waits(); }
   std::vector<metric_value> metrics() final;
   void stop_waiting_for(node_id gone) final;
   void neighbors_changed(const edge_changes& changes) final;
@@ -287,7 +290,8 @@ private:
       gradient,
       training,
       evaluation,
-      interrupted
+      interrupted,
+      program
     };
 
     purpose use = purpose::gradient;

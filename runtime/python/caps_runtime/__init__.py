@@ -5,6 +5,7 @@
 from ._errors import RunError
 from .comparison import compare
 from .compressor import Compressor
+from .logged import log
 from .messages import Event, Field, ReceivedMessage, on_message
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
 from .protocol import (
@@ -47,6 +48,7 @@ __all__ = [
     "Viewer",
     "compare",
     "load",
+    "log",
     "on_message",
     "option",
     "run",

@@ -5,6 +5,7 @@
 #include "runtime/engine/node_data.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/run_timings.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/scenario/node_count.hpp"
@@ -16,6 +17,19 @@
 #include <string>
 
 namespace caps {
+
+namespace {
+
+/// Makes the nodes of a program repeat their recorded compute times.
+void adopt_measured_times(recording_file& file, run_plan& plan) {
+  auto times = measure_run(file).step_times;
+  for (auto& node : plan.nodes)
+    node.compute.trace_times
+      = std::make_shared<std::vector<compute_model::duration>>(
+        times[node.id].begin(), times[node.id].end());
+}
+
+} // namespace
 
 std::vector<scenario_change> changes_of(recording_file& file) {
   auto text = file.meta("changes");
@@ -80,6 +94,8 @@ run_plan plan_without_events_of(recording_file& file,
       && std::ranges::all_of(warnings, &nlohmann::json::is_string))
     warnings.get_to(plan.warnings);
   plan.changes = make_changes(file, changes_of(file), registry);
+  if (plan.training.protocol->program() && plan.scenario.compute.measure)
+    adopt_measured_times(file, plan);
   return plan;
 }
 

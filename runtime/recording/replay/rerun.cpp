@@ -106,6 +106,9 @@ public:
   }
 
   std::shared_ptr<const snapshot> save() {
+    if (environment_->protocol->program())
+      throw input_error("this needs a snapshot of the nodes, but the state of "
+                        "a launched program cannot be saved");
     auto result = std::make_shared<snapshot>();
     result->position = driver_.position();
     for (const auto& [id, x] : driver_.held().computations) {

@@ -48,6 +48,9 @@ public:
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& x = sources[i];
       auto plan = x.rebuild_plan(registry_, how_.setup);
+      if (plan.training.protocol->program())
+        throw input_error("a launched program has no loss landscape, because "
+                          "the runtime does not know its model");
       if (plan.training.is_timing_only)
         throw input_error(
           fmt::format("{}: has no loss landscape, because target.timing_only "

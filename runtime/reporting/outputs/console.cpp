@@ -95,11 +95,13 @@ console::console(std::FILE* out, run_description run)
   : out_(out), run_(std::move(run)), terminal_(isatty(fileno(out)) != 0) {}
 
 void console::print_header(const std::filesystem::path& results) {
-  print(fmt::format("{}: {}, {}, {} ({} parameters) on {}, {} clock, {}\n"
-                    "results in {}\n",
-                    run_.scenario, describe_roles(run_), run_.protocol,
-                    run_.model, run_.parameters, run_.dataset, run_.clock,
-                    describe_parallelism(run_), results.string()));
+  auto subject = run_.runs_program
+                   ? run_.model
+                   : fmt::format("{} ({} parameters) on {}", run_.model,
+                                 run_.parameters, run_.dataset);
+  print(fmt::format("{}: {}, {}, {}, {} clock, {}\nresults in {}\n",
+                    run_.scenario, describe_roles(run_), run_.protocol, subject,
+                    run_.clock, describe_parallelism(run_), results.string()));
   if (run_.target)
     print(run_.target->note + "\n");
 }
@@ -206,7 +208,8 @@ void console::print_status(const run_end& end) {
 
 void console::draw_bar() {
   auto now = stopwatch_.seconds();
-  if (!terminal_ || now - bar_drawn_at_ < bar_interval_seconds)
+  if (!terminal_ || run_.runs_program
+      || now - bar_drawn_at_ < bar_interval_seconds)
     return;
   bar_drawn_at_ = now;
   auto share = std::clamp(static_cast<double>(steps_done_)
@@ -239,8 +242,14 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
     metrics.add(row);
   const auto& first = rows.front();
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
-  auto text = fmt::format("{} {}/{}  {:.1f} s ({} {:.2f} s)",
-                          unit_name(run_.unit), first.position, run_.length,
+  auto has_metrics = [](const metrics_row& x) {
+    return !x.train.empty() || !x.validation.empty() || !x.test.empty();
+  };
+  if (run_.runs_program && std::ranges::none_of(rows, has_metrics))
+    return;
+  auto length = run_.runs_program ? "" : fmt::format("/{}", run_.length);
+  auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
+                          unit_name(run_.unit), first.position, length,
                           stopwatch_.seconds(), clock, first.time);
   if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);

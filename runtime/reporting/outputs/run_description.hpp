@@ -38,6 +38,8 @@ struct run_description {
   uint64_t seed = 0;
   size_t threads = 1;
   size_t processes = 1;
+  /// Whether `model` is a user's program. Its size and length are then 0.
+  bool runs_program = false;
   /// Number of model parameters.
   int64_t parameters = 0;
   /// Number of training nodes; parameter servers have higher ids.

@@ -108,6 +108,14 @@ public:
 
   void count_gradient(double, int64_t, int64_t) override {}
 
+  const compute_model& speed() const override {
+    throw error("runs no program");
+  }
+
+  void compute(program_work) override { throw error("runs no program"); }
+
+  void count_metrics(const std::map<std::string, double>&) override {}
+
   void send(node_id to, protocol_message content) override;
 
   void set_timer(duration delay) override;

@@ -48,6 +48,7 @@ set(names
   evaluation stopping
   feature_table
   fork_server
+  launch
   losses
   robust
   tensor_policies

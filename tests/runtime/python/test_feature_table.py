@@ -42,9 +42,13 @@ def program(*arguments):
     return subprocess.check_output([os.environ["CAPS_RUNTIME"], *arguments], text=True)
 
 
+#: These run a user's program; see test_launch.py.
+PROGRAMS = {"flower", "torch_distributed"}
+
+
 def protocols():
     listed = json.loads(program("list", "protocols", "--json"))["components"]
-    return sorted({*(entry["name"] for entry in listed), *SETTINGS})
+    return sorted({*(entry["name"] for entry in listed), *SETTINGS} - PROGRAMS)
 
 
 class Trial:

@@ -63,6 +63,7 @@ EXPORTS = [
 CASES = {
     "run": Case(RUN),
     "run in processes": Case(f"{RUN} --processes 2 --set membership.elastic=true"),
+    "launch": Case("launch --scenario ../ranks.toml --out . --force ../script.py"),
     "resume": Case("resume . --threads 1 --set training.steps=12"),
     "resume from shards": Case("resume . --threads 1", "killed"),
     "fork": Case("fork ../run --at 9 --threads 1 --out . --force"),
@@ -131,6 +132,8 @@ class Victim(Sandbox):
         self.environment["CAPS_DATA_DIR"] = str(self.theirs)
         (path / "s.toml").write_text(SCENARIO)
         (path / "s.study.toml").write_text(STUDY)
+        (path / "ranks.toml").write_text("nodes.count = 2")
+        (path / "script.py").touch()
         (path / "input.txt").write_bytes(TEXT)
         (path / "empty").mkdir()
         self.train("s", out="run")

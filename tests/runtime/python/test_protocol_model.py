@@ -160,7 +160,7 @@ def test_idle_nodes_finish_with_their_neighbors(sandbox):
     [
         ([role("Forgetful")], "in adopt: no operation is pending at node"),
         ([role("Uncounted")], "in aggregate: the server has changed its parameters 100 times"),
-        (code("pass"), "the run is deadlocked: node"),
+        (code("pass"), "the run is deadlocked:"),
         ([role("OneRound")], "in aggregate: no operation is pending at node 4 after 1 of"),
         (code("self.loop(node)"), "in loop: node 0 has run"),
         ([role("Lagging")], "has taken all its 12 steps, but server 4 is only at version 0"),

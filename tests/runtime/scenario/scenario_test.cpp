@@ -195,7 +195,7 @@ TEST_CASE("every shipped scenario is valid", "[scenario]") {
        std::filesystem::recursive_directory_iterator{CAPS_SCENARIOS}) {
     auto name = file.path().filename().string();
     if (!name.ends_with(".toml") || name.ends_with(".base.toml")
-        || name.ends_with(".study.toml"))
+        || name.ends_with(".study.toml") || name == "pyproject.toml")
       continue;
     if (file.path().string().find("examples/protocols/") != std::string::npos)
       continue; // loading them starts Python; see test_protocols.py

@@ -22,7 +22,7 @@ def format_error(error: BaseException, role: str = "task") -> str:
     if isinstance(error, TaskError):
         return str(error)
     report = traceback.TracebackException.from_exception(error)
-    internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen importlib")
+    internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen ")
     report.stack[:] = [x for x in report.stack if not x.filename.startswith(internal)]
     if isinstance(error, ProtocolError):
         return "".join(f"{x.filename}:{x.lineno}: " for x in report.stack[-1:]) + str(error)

@@ -85,6 +85,16 @@ class _Libraries:
         gc.freeze()
         gc.enable()
 
+    def prepare(self, role: str) -> None:
+        """Imports what each rank of a script would, so that they share the time and memory."""
+        if role != "program" or self._failure:
+            return
+        gc.disable()
+        with contextlib.suppress(Exception):  # reported by the code that imports it
+            importlib.import_module("torch._dynamo")  # by optimizers and DDP
+        gc.freeze()
+        gc.enable()
+
     def have_changed(self) -> bool:
         """Whether a package was installed or removed, or an imported file was modified."""
         return self._modification_times() != self._times
@@ -99,6 +109,10 @@ class _Libraries:
         use_requested_blas_threads()
         if request.role == "task":
             return Worker(request.memory_fd)
+        if request.role == "program":
+            from .._launch.worker import ProgramWorker
+
+            return ProgramWorker(channel, request.memory_fd)
         return ProtocolWorker(channel, request.memory_fd)
 
     def _modification_times(self) -> dict[str, int]:
@@ -121,6 +135,7 @@ def _fork_supervisors(
     while request := ForkRequest.peek(requests):
         if request.launch() != launch or (not is_new and libraries.have_changed()):
             request.exec_server(requests)
+        libraries.prepare(request.role)
         if os.fork() == 0:
             return request
         request.dequeue(requests)

@@ -69,7 +69,7 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
 
 def import_source(source: str) -> tuple[ModuleType, str]:
     """Imports "file.py" or "module", and returns it with the directory of its own imports."""
-    _provide_package()
+    provide_package()
     is_file = source.endswith(".py")
     root = os.path.dirname(source) if is_file else os.getcwd()
     sys.path.insert(0, root)  # as with `python file.py` and `python -m module`
@@ -109,12 +109,12 @@ def is_package_installed() -> bool:
     return spec is not None and spec.origin is not None
 
 
-def _provide_package() -> None:
+def provide_package() -> None:
     """Makes the classes of ``caps_runtime`` available if the package is not installed."""
     if "caps_runtime" in sys.modules or is_package_installed():
         return
     package = sys.modules["caps_runtime"] = ModuleType("caps_runtime")
-    for name in ("compressor", "messages", "nodes", "protocol", "role_node", "task"):
+    for name in ("compressor", "logged", "messages", "nodes", "protocol", "role_node", "task"):
         module = importlib.import_module(f"..{name}", __package__)
         sys.modules[f"caps_runtime.{name}"] = module
         vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))

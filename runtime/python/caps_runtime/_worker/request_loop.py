@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import faulthandler
 import signal
 import socket
@@ -16,7 +17,7 @@ from .wire import Channel
 def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], Any]) -> None:
     """Calls one method of a worker per request until the program closes the socket.
 
-    `role` is "task" or "protocol". An error of `make_worker` answers the first request.
+    `role` is "task", "protocol" or "program". An error of `make_worker` answers the first request.
     """
     faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
     channel = Channel(socket.socket(fileno=socket_fd))
@@ -32,5 +33,6 @@ def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], 
                 raise
             channel.send_error(format_error(error, role), isinstance(error, CorruptModelError))
         else:
-            channel.send(reply)
+            with contextlib.suppress(ConnectionError):  # a program's node has ended with it
+                channel.send(reply)
     faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang

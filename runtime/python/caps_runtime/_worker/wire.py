@@ -25,8 +25,11 @@ class Channel:
 
     def receive(self) -> bytearray:
         """Returns the next message; empty at the end of the stream."""
-        message = bytearray(int.from_bytes(self._stream.read(8), "little"))
-        self._stream.readinto(message)
+        try:
+            message = bytearray(int.from_bytes(self._stream.read(8), "little"))
+            self._stream.readinto(message)
+        except ConnectionResetError:  # the program has closed it without reading everything
+            return bytearray()
         return message
 
     def send(self, parts: Sequence[bytes | memoryview]) -> None:

@@ -1,0 +1,255 @@
+#include "runtime/bridge/program_role.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <filesystem>
+#include <mutex>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Flower's message types, without the name of a custom action.
+constexpr std::array flower_kinds{"train", "evaluate", "query"};
+
+/// Runs the ServerApp. Each of its operations is a request to one client, with
+/// a serialized Flower message.
+class flower_server final : public program_role {
+public:
+  flower_server(node_context& node, const program_factory& options,
+                duration deadline)
+    : program_role(node, "flower", options, "run_server_app", "the ServerApp"),
+      deadline_(deadline) {
+    on("answered", &flower_server::answered);
+  }
+
+private:
+  void begin_operation(worker_message command) override {
+    const auto& fields = command.fields;
+    auto ttl = program_duration(fields.at("ttl"));
+    if (deadline_.count() > 0)
+      ttl = std::min(ttl, deadline_);
+    auto client = fields.at("client").get<node_id>();
+    request(client, fields.at("kind"),
+            {{"message", command.tensor("message")},
+             {"expires", to_seconds(node().now() + ttl)}},
+            {"answered",
+             {{"id", fields.at("id").get<double>()},
+              {"client", static_cast<double>(client)}}},
+            {.deadline = ttl});
+  }
+
+  void answered(const event& reply) {
+    worker_message result;
+    if (reply.missing.empty())
+      result.tensors.push_back({"message", reply["message"]});
+    else
+      result.fields["failure"]
+        = peers().is_available(static_cast<node_id>(reply.kept.count("client")))
+            ? "expired"
+            : "unavailable";
+    complete_operation(reply.kept.count("id"), std::move(result));
+  }
+
+  void describe_node(nlohmann::json& fields) const override {
+    auto& absent = fields["absent"] = nlohmann::json::array();
+    for (node_id client = 0; client < node().id(); ++client)
+      if (!peers().is_available(client))
+        absent.push_back(client);
+  }
+
+  duration deadline_;
+};
+
+/// The processes that run the ClientApp, one for each concurrent call. They
+/// keep no client state. Thread-safe.
+class client_app_pool {
+public:
+  /// Throws like `worker_channel::call`.
+  worker_message call(const program_factory& options,
+                      const worker_message& request) {
+    auto process = take_idle();
+    if (!process)
+      process = options.start_process();
+    auto reply = process->call("run_client_app", request, options.timeout());
+    std::lock_guard lock{mutex_};
+    idle_.push_back(std::move(process));
+    return reply;
+  }
+
+private:
+  std::unique_ptr<worker_channel> take_idle() {
+    std::lock_guard lock{mutex_};
+    if (idle_.empty())
+      return nullptr;
+    auto result = std::move(idle_.back());
+    idle_.pop_back();
+    return result;
+  }
+
+  std::mutex mutex_;
+  std::vector<std::unique_ptr<worker_channel>> idle_;
+};
+
+class flower final : public program_factory,
+                     public std::enable_shared_from_this<flower> {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.code_file("app", app_,
+                      "the directory with the app's pyproject.toml");
+    visitor.text("run_config", run_config_,
+                 "overrides of its configuration, such as \"lr=0.1 rounds=5\"");
+    visitor.time("deadline", deadline_,
+                 "a client's reply counts as timed out after this time; "
+                 "\"0s\": only the strategy's own timeout applies");
+    program_factory::describe(visitor);
+  }
+
+  std::optional<std::string> program() const override {
+    return (std::filesystem::path{app_} / "")
+      .lexically_normal()
+      .parent_path()
+      .filename()
+      .string();
+  }
+
+  void check_files() const override {
+    auto file = std::filesystem::path{app_} / "pyproject.toml";
+    if (std::error_code unknown; app_.empty() || !exists(file, unknown))
+      throw input_error(fmt::format("protocol.app: {} does not exist; expected "
+                                    "the directory of a Flower app",
+                                    file.string()));
+  }
+
+  nlohmann::json settings(node_context& node) const override {
+    auto result = program_factory::settings(node);
+    result.update({{"path", app_}, {"run_config", run_config_}});
+    return result;
+  }
+
+  server_requirements servers() const override {
+    return {.servers = 1,
+            .shared_steps = true,
+            .workers_update = true,
+            .rounds = federated_rounds{}};
+  }
+
+  std::shared_ptr<const protocol_factory> for_execution() const override {
+    auto result = std::make_shared<flower>(*this);
+    result->pool_ = std::make_shared<client_app_pool>();
+    return result;
+  }
+
+  std::unique_ptr<protocol> make(node_context& node) const override;
+
+  /// Calls the ClientApp.
+  worker_message call(const worker_message& request) const {
+    return pool_->call(*this, request);
+  }
+
+private:
+  std::string app_;
+  std::string run_config_;
+  std::chrono::nanoseconds deadline_{0};
+  std::shared_ptr<client_app_pool> pool_;
+};
+
+/// Handles the server's messages one at a time, and keeps the client's state.
+class flower_client final : public role {
+public:
+  /// @param app must outlive the role
+  flower_client(node_context& node, const flower& app)
+    : role(node, "flower"), app_(app), timer_(node) {
+    for (std::string_view kind : flower_kinds)
+      on_message(std::string{kind}, [this, kind](const event& request) {
+        queue_.push_back({request, kind == "train" ? 1 : 1. / 3});
+        if (queue_.size() == 1)
+          call_app();
+      });
+    on("called", &flower_client::charge_rest);
+    on("answer", &flower_client::answer);
+    state("state", state_, {.retained = true});
+  }
+
+private:
+  struct queued_request {
+    event request;
+    /// The least that it costs. The call overlaps with the simulation for this
+    /// long, which lets several clients compute in parallel.
+    double steps_min = 0;
+  };
+
+  /// Starts the next request that has not expired, if any.
+  void call_app() {
+    std::erase_if(queue_, [this](const queued_request& x) {
+      return x.request.values.scalar("expires") <= to_seconds(node().now());
+    });
+    if (queue_.empty())
+      return;
+    const auto& [request, steps_min] = queue_.front();
+    auto time
+      = node().speed().measure ? timer_.measured(0) : timer_.modeled(steps_min);
+    node().begin_round(static_cast<int64_t>(request.version));
+    worker_message call{app_.settings(node()),
+                        {{"message", request["message"]}}};
+    if (!state_.empty())
+      call.tensors.push_back({"state", state_.front()});
+    call.fields["now"] = node().now().count();
+    call.fields["step_time"] = to_seconds(time) / steps_min;
+    result_ = std::make_shared<worker_message>();
+    occupy({time, [app = app_.shared_from_this(), call,
+                   result = result_] { *result = app->call(call); }},
+           "called");
+  }
+
+  void charge_rest() {
+    const auto& fields = result_->fields;
+    auto steps = fields.at("steps").get<double>() - queue_.front().steps_min;
+    auto slept = fields.at("slept").get<double>();
+    occupy({node().speed().measure
+              ? timer_.measured(fields.at("seconds").get<double>()
+                                + slept / node().speed().slowdown)
+              : timer_.modeled(steps) + program_duration(slept)},
+           "answer");
+  }
+
+  void answer() {
+    auto result = std::exchange(result_, nullptr);
+    if (result->fields.at("has_succeeded").get<bool>())
+      state_ = {result->tensor("state")};
+    node().skip_to(step()
+                   + result->fields.at("backward_passes").get<int64_t>());
+    reply(queue_.front().request.request,
+          {{"message", result->tensor("message")}});
+    node().end_round();
+    queue_.pop_front();
+    call_app();
+  }
+
+  const flower& app_;
+  program_timer timer_;
+  std::deque<queued_request> queue_;
+  /// Flower's serialized `Context.state`, once a call has succeeded.
+  std::vector<at::Tensor> state_;
+  std::shared_ptr<worker_message> result_;
+};
+
+std::unique_ptr<protocol> flower::make(node_context& node) const {
+  if (!pool_)
+    throw input_error("a Flower app runs only with `caps_runtime launch`");
+  if (node.role() == node_role::parameter_server)
+    return std::make_unique<flower_server>(node, *this, deadline_);
+  return std::make_unique<flower_client>(node, *this);
+}
+
+} // namespace
+
+std::unique_ptr<protocol_factory> make_flower() {
+  return std::make_unique<flower>();
+}
+
+} // namespace caps

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+#include "messages/base/registry.hpp"
+#include "runtime/bridge/worker_channel.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+// Protocols whose nodes run an unmodified program of the user. The adapters are
+// in runtime/python/caps_runtime/_launch.
+
+namespace caps {
+
+/// The options that all kinds of programs have.
+class program_factory : public protocol_factory {
+public:
+  void describe(option_visitor& visitor) override;
+  used_settings uses(const exchange_plan&) const override;
+
+  /// @throws input_error if the program is missing or has changed
+  virtual void check_files() const = 0;
+
+  /// Returns the fields of `Settings` in _launch/settings.py.
+  virtual nlohmann::json settings(node_context& node) const;
+
+  /// Starts a Python process. Throws like `worker_channel`.
+  std::unique_ptr<worker_channel> start_process() const;
+
+  /// Real time for which a process may be silent; zero for no limit.
+  std::chrono::nanoseconds timeout() const noexcept { return timeout_; }
+
+private:
+  std::string directory_;
+  std::chrono::nanoseconds timeout_ = std::chrono::minutes{10};
+};
+
+std::unique_ptr<protocol_factory> make_torch_distributed();
+std::unique_ptr<protocol_factory> make_flower();
+
+void add_program_protocols(registry<protocol_factory>& protocols);
+
+/// Selects the standard output of the programs that start from now on. By
+/// default, it is this process's standard error.
+void send_program_output_to(int descriptor);
+
+} // namespace caps

@@ -1,0 +1,77 @@
+#pragma once
+
+#include "actors/protocols/core/role.hpp"
+#include "runtime/bridge/program_factory.hpp"
+#include "runtime/bridge/program_timer.hpp"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// A node that runs blocking Python code in a process of its own.
+///
+/// The process writes commands, which the node executes in order and in
+/// simulated time; `Node` in _launch/node.py lists them. It blocks only in a
+/// "wait", so the processes of several nodes compute in parallel. A subclass
+/// implements the operations that it starts and waits for.
+class program_role : public role {
+public:
+  /// @param options must outlive the role
+  /// @param method the function in _launch/worker.py that runs the code
+  /// @param name what errors call the node, such as "rank 3"
+  program_role(node_context& node, std::string_view protocol_name,
+               const program_factory& options, std::string method,
+               std::string name);
+
+  ~program_role() override;
+
+  void start() override;
+  std::vector<waiting> waits() const override;
+
+protected:
+  /// Starts the operation `command.fields["id"]`.
+  virtual void begin_operation(worker_message command) = 0;
+
+  /// Returns a node that a pending operation waits for; `no_node` for any.
+  virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
+
+  /// Adds to the answer to each "wait".
+  virtual void describe_node(nlohmann::json& /*fields*/) const {}
+
+  /// Keeps an operation's result for the answer to the current or next "wait".
+  void complete_operation(int64_t id, worker_message result);
+
+private:
+  /// A "wait" command.
+  struct blocked_call {
+    std::vector<int64_t> operations;
+    /// The program's call and its source line.
+    std::string text;
+    duration since{0};
+    /// The timer of its time limit, if any.
+    std::optional<wait_id> timer{};
+  };
+
+  /// Executes commands until one takes simulated time.
+  void proceed();
+  /// Returns whether the next command can follow at once.
+  bool execute(worker_message command);
+  void begin_wait(const nlohmann::json& fields);
+  void end_wait_if_done();
+  void end_wait();
+
+  const program_factory& options_;
+  std::string method_;
+  std::string name_;
+  std::unique_ptr<worker_channel> process_;
+  program_timer timer_;
+  std::optional<blocked_call> blocked_;
+  std::map<int64_t, worker_message> completed_;
+  bool has_exited_ = false;
+};
+
+} // namespace caps

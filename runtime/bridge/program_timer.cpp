@@ -1,0 +1,48 @@
+#include "runtime/bridge/program_timer.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+program_timer::duration program_timer::modeled(double steps) {
+  // Integers keep the thirds of many steps from drifting.
+  constexpr int64_t ticks_per_step = 3'000'000;
+  duration result{0};
+  auto time_of = [this](int64_t ticks) {
+    return program_duration(to_seconds(step_time_) * static_cast<double>(ticks)
+                            / ticks_per_step);
+  };
+  for (int64_t ticks = std::llround(steps * ticks_per_step); ticks > 0;) {
+    if (ticks_left_ == 0) {
+      step_time_ = node_.speed().draw_step_time(node_.stream(), count_++);
+      step_time_ += node_.speed().draw_delay(node_.stream());
+      ticks_left_ = ticks_per_step;
+    }
+    auto used = std::min(ticks, ticks_left_);
+    result += time_of(ticks_left_) - time_of(ticks_left_ - used);
+    ticks_left_ -= used;
+    ticks -= used;
+  }
+  return result;
+}
+
+program_timer::duration program_timer::measured(double seconds) {
+  if (recorded_ && count_ < recorded_->size())
+    return program_duration(to_seconds((*recorded_)[count_++]));
+  return program_duration(seconds * node_.speed().slowdown);
+}
+
+node_context::duration program_duration(double seconds) {
+  constexpr double seconds_max = 10 * 365 * 86400.0;
+  if (!(seconds >= 0 && seconds <= seconds_max))
+    throw error(fmt::format(
+      "cannot simulate a time of {} s; the limit is ten years", seconds));
+  return node_context::duration{std::llround(seconds * 1e9)};
+}
+
+} // namespace caps

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "actors/compute/compute_model.hpp"
+#include "actors/node/node_context.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+namespace caps {
+
+/// Converts the work of a node's program to simulated time.
+class program_timer {
+public:
+  using duration = node_context::duration;
+
+  /// @param node must outlive this object
+  explicit program_timer(node_context& node)
+    : node_(node), recorded_(node.speed().trace_times) {}
+
+  /// Returns the time of the node's next `steps` steps, which may be a
+  /// fraction. Each whole step has its own draw from the compute model.
+  duration modeled(double steps);
+
+  /// Returns the time of the node's next computation, which took `seconds` of
+  /// CPU time. A replay gets the recorded time instead.
+  duration measured(double seconds);
+
+private:
+  node_context& node_;
+  std::shared_ptr<const std::vector<duration>> recorded_;
+  /// Steps or computations begun so far.
+  size_t count_ = 0;
+  /// The time of the current step, and the ticks that it has left.
+  duration step_time_{0};
+  int64_t ticks_left_ = 0;
+};
+
+/// Converts a number of seconds from a program.
+/// @throws error unless it is from 0 to ten years
+node_context::duration program_duration(double seconds);
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#pragma once
+
+#include "actors/protocols/groups/ring/ring_allreduce.hpp"
+#include "runtime/bridge/worker_channel.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// One rank's part in a `torch.distributed` call: a ring all-reduce that sums,
+/// or a schedule of sends and receives. See _launch/schedules.py.
+class rank_operation {
+public:
+  struct incoming {
+    node_id from = no_node;
+    at::Tensor data;
+  };
+
+  /// Carries the messages of this operation.
+  struct transport {
+    std::function<void(node_id, const at::Tensor&)> send;
+    /// Takes the next message of a node, or of any for `no_node`.
+    std::function<std::optional<incoming>(node_id)> receive;
+  };
+
+  explicit rank_operation(worker_message command);
+
+  /// The same on all ranks that take part.
+  int64_t key() const noexcept { return key_; }
+
+  /// Labels its messages, such as "all_reduce".
+  const std::string& kind() const noexcept { return kind_; }
+
+  /// The process group of a collective; unset for a send or a receive.
+  std::optional<int64_t> group() const noexcept { return group_; }
+
+  /// The sender of the message that `advance` has missed.
+  node_id awaited() const noexcept { return awaited_; }
+
+  /// Continues as far as messages have arrived. Returns whether it is complete.
+  bool advance(const transport& messages);
+
+  /// The received tensors by slot, and the "source" of the last one.
+  worker_message take_result() { return std::move(result_); }
+
+private:
+  struct action {
+    bool sends = false;
+    /// `no_node` receives from any node, or sends to the last source.
+    node_id peer = no_node;
+    /// Names a tensor; empty for a message without data.
+    std::string slot;
+  };
+
+  bool advance_ring(const transport& messages);
+  bool advance_schedule(const transport& messages);
+
+  int64_t key_;
+  std::string kind_;
+  std::optional<int64_t> group_;
+  std::map<std::string, at::Tensor> slots_;
+  std::vector<action> schedule_;
+  size_t next_ = 0;
+  std::optional<ring_allreduce> ring_;
+  /// The chunk that the ring has yet to send or to sum up.
+  at::Tensor chunk_;
+  node_id awaited_ = no_node;
+  worker_message result_;
+};
+
+} // namespace caps

@@ -1,0 +1,199 @@
+#include "messages/base/file_digest.hpp"
+#include "runtime/bridge/program_role.hpp"
+#include "runtime/bridge/rank_operation.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <list>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Compares the collectives of all ranks, outside the simulated network.
+class collective_check {
+public:
+  /// @throws error if another rank has made a different call at this position
+  void enter(node_id rank, const nlohmann::json& call) {
+    auto [i, is_first] = open_.try_emplace(call.at("key"), rank, call);
+    auto& [first_rank, first, count] = i->second;
+    if (first.at("signature") != call.at("signature"))
+      throw error(fmt::format(
+        "mismatched collectives; all ranks of a group must make the same calls "
+        "in the same order\n  rank {}: {}\n  rank {}: {}",
+        first_rank, first.at("call").get<std::string>(), rank,
+        call.at("call").get<std::string>()));
+    if (++count == call.at("size"))
+      open_.erase(i);
+  }
+
+private:
+  struct entry {
+    entry(node_id id, nlohmann::json fields)
+      : rank(id), call(std::move(fields)) {}
+
+    node_id rank;
+    nlohmann::json call;
+    int64_t count = 0;
+  };
+
+  std::map<int64_t, entry> open_;
+};
+
+/// One rank of a `torch.distributed` script. The collectives of a group run one
+/// after the other, and all other operations concurrently.
+class rank_role final : public program_role {
+public:
+  rank_role(node_context& node, const program_factory& options,
+            collective_check& calls)
+    : program_role(node, "torch_distributed", options, "run_rank",
+                   fmt::format("rank {}", node.id())),
+      calls_(calls) {
+    for (auto kind :
+         {"all_gather", "all_reduce", "all_to_all", "barrier", "broadcast",
+          "gather", "received", "reduce", "reduce_scatter", "scatter", "send"})
+      on_message(kind, &rank_role::receive);
+  }
+
+private:
+  /// A connection delivers in order, also if the links of the scenario do not.
+  struct connection {
+    uint64_t sent = 0;
+    int64_t delivered = 0;
+    std::map<int64_t, named_values> early;
+  };
+
+  void begin_operation(worker_message command) override {
+    if (command.fields.contains("group"))
+      calls_.enter(node().id(), command.fields);
+    int64_t id = command.fields.at("id");
+    operations_.emplace(id, std::move(command));
+    advance();
+  }
+
+  node_id awaited_node(int64_t id) const override {
+    auto i = operations_.find(id);
+    return i != operations_.end() ? i->second.awaited() : no_node;
+  }
+
+  void receive(const event& message) {
+    auto& edge = connections_[message.from];
+    edge.early.emplace(message.values.count("number"), message.values);
+    while (auto next = edge.early.extract(edge.delivered)) {
+      ++edge.delivered;
+      const auto* data = next.mapped().find("data");
+      arrived_[next.mapped().count("key")].push_back(
+        {message.from, data != nullptr ? *data : at::Tensor{}});
+    }
+    advance();
+  }
+
+  void transmit(const rank_operation& operation, node_id to,
+                const at::Tensor& data) {
+    named_values values{
+      {"key", static_cast<double>(operation.key())},
+      {"number", static_cast<double>(connections_[to].sent++)}};
+    if (data.defined())
+      values.set({"data", data});
+    send(to, operation.kind(), std::move(values));
+  }
+
+  std::optional<rank_operation::incoming> take(int64_t key, node_id from) {
+    auto queue = arrived_.find(key);
+    if (queue == arrived_.end())
+      return {};
+    auto first = std::ranges::find_if(queue->second, [from](const auto& x) {
+      return from == no_node || x.from == from;
+    });
+    if (first == queue->second.end())
+      return {};
+    auto result = std::move(*first);
+    queue->second.erase(first);
+    if (queue->second.empty())
+      arrived_.erase(queue);
+    return result;
+  }
+
+  void advance() {
+    std::set<int64_t> busy_groups;
+    for (auto i = operations_.begin(); i != operations_.end();) {
+      auto& x = i->second;
+      auto is_queued = x.group() && busy_groups.contains(*x.group());
+      if (!is_queued
+          && x.advance(
+            {[&](node_id to, const at::Tensor& data) { transmit(x, to, data); },
+             [&](node_id from) { return take(x.key(), from); }})) {
+        complete_operation(i->first, x.take_result());
+        i = operations_.erase(i);
+        continue;
+      }
+      if (x.group())
+        busy_groups.insert(*x.group());
+      ++i;
+    }
+  }
+
+  collective_check& calls_;
+  /// In the order of the program's calls.
+  std::map<int64_t, rank_operation> operations_;
+  std::map<node_id, connection> connections_;
+  /// By key, the messages that no operation has taken yet.
+  std::map<int64_t, std::list<rank_operation::incoming>> arrived_;
+};
+
+class torch_distributed final : public program_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.code_file("script", script_, "the Python file that each rank runs");
+    digest_.describe(visitor, "script_digest", "protocol.script", script_);
+    visitor.texts("arguments", arguments_, "its command line arguments");
+    program_factory::describe(visitor);
+  }
+
+  std::optional<std::string> program() const override {
+    return std::filesystem::path{script_}.filename().string();
+  }
+
+  void check_files() const override {
+    if (script_.empty())
+      throw input_error("protocol.script: is not set; expected a Python file");
+    read_pinned_file(script_, digest_, "a Python script");
+  }
+
+  nlohmann::json settings(node_context& node) const override {
+    auto result = program_factory::settings(node);
+    result.update({{"path", script_}, {"arguments", arguments_}});
+    return result;
+  }
+
+  std::shared_ptr<const protocol_factory> for_execution() const override {
+    auto result = std::make_shared<torch_distributed>(*this);
+    result->calls_ = std::make_shared<collective_check>();
+    return result;
+  }
+
+  std::unique_ptr<protocol> make(node_context& node) const override {
+    if (!calls_)
+      throw input_error("a script runs only with `caps_runtime launch`");
+    return std::make_unique<rank_role>(node, *this, *calls_);
+  }
+
+private:
+  std::string script_;
+  file_digest digest_;
+  std::vector<std::string> arguments_;
+  std::shared_ptr<collective_check> calls_;
+};
+
+} // namespace
+
+std::unique_ptr<protocol_factory> make_torch_distributed() {
+  return std::make_unique<torch_distributed>();
+}
+
+} // namespace caps

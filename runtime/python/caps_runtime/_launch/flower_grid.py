@@ -1,0 +1,144 @@
+"""Flower's `Grid` on the simulated network."""
+
+from __future__ import annotations
+
+import collections
+import logging
+import sys
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from flwr.app import Error, Message, RecordDict
+from flwr.common.constant import SUPERLINK_NODE_ID, ErrorCode
+from flwr.serverapp import Grid
+
+from .._worker.errors import TaskError
+from .flower_app import FIRST_NODE_ID, RUN_ID, decode_message, encode_message, set_message_id
+from .flower_rounds import Rounds
+from .node import Node
+
+#: By the "failure" of an operation; see `flower_server` in runtime/bridge/flower_roles.cpp.
+_FAILURES = {
+    "expired": (ErrorCode.MESSAGE_UNAVAILABLE, "no reply within the TTL or protocol.deadline"),
+    "unavailable": (ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"),
+}
+#: A year, in seconds.
+_TTL_MAX = 365 * 86_400
+#: The longest wait of `pull_messages` in seconds, so that a loop without `sleep` ends.
+_PULL_SECONDS = 0.1
+#: In how many seconds a ServerApp may poll for clients, if all are connected and if not.
+_POLLS_MAX, _POLLS_MAX_WITH_ABSENT = 100, 86_400
+
+
+@dataclass
+class _Request:
+    operation: int
+    #: Without its content.
+    message: Message
+
+
+class SimulatedGrid(Grid):
+    """Each message is an operation of the node. Replies have the order of their messages."""
+
+    def __init__(self, node: Node, rounds: Rounds) -> None:
+        self._node, self._rounds = node, rounds
+        self._run = sys.modules[Grid.__module__].Run.create_empty(RUN_ID)  # Flower has moved it
+        #: By message id, until the reply is pulled.
+        self._requests: dict[str, _Request] = {}
+        self._sent_to: collections.Counter[int] = collections.Counter()
+        #: The seconds in which the ServerApp has asked for the clients since its last message.
+        self._polls: set[int] = set()
+        logging.getLogger("flwr").addFilter(self._is_new_record)
+
+    def set_run(self, run: Any) -> None:
+        raise TaskError("caps_runtime launch does not support Grid.set_run")
+
+    @property
+    def run(self) -> Any:
+        return self._run
+
+    def create_message(
+        self,
+        content: RecordDict,
+        message_type: str,
+        dst_node_id: int,
+        group_id: str,
+        ttl: float | None = None,
+    ) -> Message:
+        return Message(content, dst_node_id, message_type, ttl=ttl, group_id=group_id)
+
+    def get_node_ids(self) -> list[int]:
+        self._node.wait(())
+        clients, absent = self._node.settings.nodes, set(self._node.status["absent"])
+        self._polls.add(self._node.status["now"] // 10**9)
+        if len(self._polls) > (_POLLS_MAX_WITH_ABSENT if absent else _POLLS_MAX):
+            raise TaskError(
+                f"the strategy keeps waiting for more than the {clients - len(absent)} of "
+                f"{clients} clients that are available; lower its minimum, or increase nodes.count"
+            )
+        return [FIRST_NODE_ID + x for x in range(clients) if x not in absent]
+
+    def push_messages(self, messages: Iterable[Message]) -> list[str]:
+        return [self._push(x) for x in messages]
+
+    def pull_messages(self, message_ids: Iterable[str]) -> list[Message]:
+        # The ids are often a set.
+        pending = sorted(self._requests.keys() & set(message_ids), key=self._operation)
+        is_any_ready = any(self._operation(x) in self._node.results for x in pending)
+        return self._receive(pending, 0 if is_any_ready else _PULL_SECONDS)
+
+    def send_and_receive(
+        self, messages: Iterable[Message], *, timeout: float | None = None
+    ) -> list[Message]:
+        message_ids = self.push_messages(messages)
+        replies = self._receive(message_ids, timeout)
+        for message_id in message_ids:
+            self._requests.pop(message_id, None)
+        awaited = {x.operation for x in self._requests.values()}
+        for late in self._node.results.keys() - awaited:
+            del self._node.results[late]
+        return replies
+
+    def _push(self, message: Message) -> str:
+        metadata = message.metadata
+        client = metadata.dst_node_id - FIRST_NODE_ID
+        if not 0 <= client < self._node.settings.nodes:
+            raise ValueError(f"dst_node_id {metadata.dst_node_id} is not the id of a client")
+        kind = metadata.message_type.partition(".")[0]
+        if kind == "train":
+            self._rounds.send_training(metadata.group_id)
+        self._polls.clear()
+        self._sent_to[client] += 1
+        message_id = f"{client}.{self._sent_to[client]}"
+        set_message_id(message, message_id)
+        vars(metadata).update(_run_id=RUN_ID, _src_node_id=SUPERLINK_NODE_ID)
+        kind = kind if kind in ("train", "evaluate") else "query"
+        fields = {"client": client, "kind": kind, "ttl": min(metadata.ttl, _TTL_MAX)}
+        operation = self._node.start(fields, {"message": encode_message(message)})
+        header = Message(content=RecordDict(), metadata=metadata)
+        self._requests[message_id] = _Request(operation, header)
+        return message_id
+
+    def _operation(self, message_id: str) -> int:
+        return self._requests[message_id].operation
+
+    def _receive(self, message_ids: list[str], seconds: float | None) -> list[Message]:
+        """Waits for all replies, but at most `seconds`, and returns those that have arrived."""
+        if not message_ids:
+            return []
+        self._node.wait(map(self._operation, message_ids), "the reply to a message", seconds)
+        self._rounds.receive()
+        self._polls.clear()
+        return [self._take(x) for x in message_ids if self._operation(x) in self._node.results]
+
+    def _take(self, message_id: str) -> Message:
+        request = self._requests.pop(message_id)
+        result = self._node.results.pop(request.operation)
+        if "message" in result.tensors:
+            return decode_message(result.tensors["message"])
+        return Message(Error(*_FAILURES[result.fields["failure"]]), reply_to=request.message)
+
+    def _is_new_record(self, record: logging.LogRecord) -> bool:
+        """Flower would log this line in each simulated second."""
+        return len(self._polls) <= 1 or not str(record.msg).startswith("Waiting for nodes")

@@ -1,0 +1,88 @@
+"""Runs the `Server` of Flower's legacy API without threads, whose order would not repeat."""
+
+from __future__ import annotations
+
+import functools
+import threading
+import time
+import timeit
+from collections.abc import Callable
+from types import SimpleNamespace
+from typing import Any
+
+from flwr.app import Message
+from flwr.common import Code
+from flwr.server import ClientManager, SimpleClientManager, server
+from flwr.server.compat import app
+from flwr.server.compat.grid_client_proxy import GridClientProxy, compat
+from flwr.server.workflow import default_workflows
+from flwr.serverapp import Grid
+
+
+def replace_threads(grid: Grid) -> None:
+    """Call this before importing the app, which may import the replaced functions."""
+    decode_fit = functools.partial(compat.recorddict_to_fitres, keep_input=False)
+    server.fit_clients = _group_call(grid, "train", compat.fitins_to_recorddict, decode_fit)
+    server.evaluate_clients = _group_call(
+        grid, "evaluate", compat.evaluateins_to_recorddict, compat.recorddict_to_evaluateres
+    )
+    server.reconnect_clients = lambda *_, **__: ([], [])  # a Grid has no such message
+    for module in (app, default_workflows):
+        module.start_update_client_manager_thread = _track_clients
+    SimpleClientManager.wait_for = _wait_for
+    timeit.default_timer = time.perf_counter
+
+
+def _group_call(
+    grid: Grid, kind: str, encode: Callable[..., Any], decode: Callable[..., Any]
+) -> Callable[..., Any]:
+    def call(
+        client_instructions: list[Any], max_workers: Any, timeout: float | None, group_id: int
+    ) -> tuple[list[Any], list[Any]]:
+        replies = grid.send_and_receive(
+            Message(encode(instruction, True), x.node_id, kind, ttl=timeout, group_id=str(group_id))
+            for x, instruction in client_instructions
+        )
+        results, failures = [], []
+        for (client, _), reply in zip(client_instructions, replies):
+            if reply.has_error():
+                failures.append(ValueError(f"node {client.node_id}: {reply.error.reason}"))
+            else:
+                result = decode(reply.content)
+                (results if result.status.code == Code.OK else failures).append((client, result))
+        return results, failures
+
+    return call
+
+
+def _track_clients(grid: Grid, manager: ClientManager) -> tuple[Any, Any, Any]:
+    """Updates the manager whenever it is asked. Returns stand-ins for a thread and two events."""
+    clients: dict[int, GridClientProxy] = {}
+
+    def update() -> None:
+        available = set(grid.get_node_ids())
+        for node_id in sorted(clients.keys() - available):
+            manager.unregister(clients.pop(node_id))
+        for node_id in sorted(available - clients.keys()):
+            clients[node_id] = GridClientProxy(node_id, grid, grid.run.run_id)
+            manager.register(clients[node_id])
+
+    def call_updated(method: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
+        update()
+        return method(*arguments, **options)
+
+    for name in ("all", "num_available", "sample"):
+        setattr(manager, name, functools.partial(call_updated, getattr(manager, name)))
+    update()
+    is_done = threading.Event()
+    is_done.set()
+    return SimpleNamespace(join=lambda: None), is_done, is_done
+
+
+def _wait_for(manager: ClientManager, num_clients: int, timeout: float = float("inf")) -> bool:
+    end = time.monotonic() + timeout
+    while manager.num_available() < num_clients:
+        if time.monotonic() >= end:
+            return False
+        time.sleep(1)
+    return True

@@ -1,0 +1,378 @@
+"""The backend that stands in for Gloo and NCCL."""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import os
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from types import SimpleNamespace
+from typing import Any
+
+import torch
+import torch.distributed as dist
+
+from .._worker.tensors import DTYPE_NAMES
+from . import schedules
+from .node import Result
+from .work import PendingWork, Work
+
+Tensor = torch.Tensor
+
+_REDUCTIONS = {
+    "SUM": torch.add,
+    "AVG": torch.add,
+    "PRODUCT": torch.mul,
+    "MIN": torch.minimum,
+    "MAX": torch.maximum,
+    "BAND": torch.bitwise_and,
+    "BOR": torch.bitwise_or,
+    "BXOR": torch.bitwise_xor,
+}
+_LIBRARY_FOLDERS = tuple(os.path.dirname(x) + os.sep for x in (torch.__file__, __file__))
+
+
+class ProcessGroup(dist.ProcessGroup):
+    """Turns each call into one operation of the node.
+
+    PyTorch fixes the names of the methods and their arguments. Most lists have one entry per device
+    of the rank, and only one device is supported.
+    """
+
+    def __init__(self, pending: PendingWork, nodes: Sequence[int], rank: int, number: int) -> None:
+        """`nodes` has the global ranks; `number` counts the earlier groups with the same ones."""
+        super().__init__(rank, len(nodes))
+        self._pending, self._nodes, self._rank, self._size = pending, list(nodes), rank, len(nodes)
+        self._key = _key(self._nodes, number)
+        self._collectives = 0
+
+    # -- reductions
+
+    def allreduce(self, tensors: list[Tensor] | Tensor, opts: Any = None) -> Work:
+        tensors = [tensors] if isinstance(tensors, Tensor) else tensors
+        return self._reduce("all_reduce", tensors, _reduction(opts), tensors)
+
+    allreduce_coalesced = allreduce
+
+    def reduce(self, tensors: list[Tensor], opts: Any) -> Work:
+        outputs = tensors if opts.rootRank == self._rank else []
+        return self._reduce("reduce", tensors, _reduction(opts), outputs, root=opts.rootRank)
+
+    def _reduce(
+        self, kind: str, inputs: list[Tensor], op: str, outputs: list[Tensor], **details: Any
+    ) -> Work:
+        term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
+        dtype, rank, size = term.dtype, self._rank, self._size
+        if op in ("SUM", "AVG") and dtype in DTYPE_NAMES and dtype != torch.bool:
+            ring = [rank, size, self._nodes[rank - 1], self._nodes[(rank + 1) % size]]
+            algorithm, slots = {"ring": ring}, {"sum": term}
+        else:  # rarely more than a few numbers
+            algorithm = self._schedule(schedules.all_gather(rank, size))
+            slots = {str(rank): _bytes(term.clone())}
+
+        def finish(received: dict[str, Tensor]) -> list[Tensor]:
+            terms = [received["sum"]] if "ring" in algorithm else self._by_rank(slots | received)
+            parts = self._combine(terms, dtype, op).split([x.numel() for x in inputs])
+            return [_assign(x, part) for x, part in zip(outputs, parts)]
+
+        return self._collective(kind, inputs, {"op": op, **details}, algorithm, slots, finish)
+
+    def reduce_scatter(
+        self, outputs: list[Tensor], inputs: list[list[Tensor]], opts: Any = None
+    ) -> Work:
+        op, output = _reduction(opts), outputs[0]
+        self._require_one_per_rank("reduce_scatter", inputs[0])
+
+        def finish(terms: list[Tensor]) -> list[Tensor]:
+            return [_assign(output, self._combine(terms, output.dtype, op))]
+
+        return self._exchange("reduce_scatter", inputs[0], inputs[0], {"op": op}, finish)
+
+    def reduce_scatter_single(self, output: Tensor, input: Tensor, opts: Any = None) -> Work:
+        return self.reduce_scatter([output], [self._split(input)], opts)
+
+    def _combine(self, terms: list[Tensor], dtype: torch.dtype, op: str) -> Tensor:
+        total = functools.reduce(_REDUCTIONS[op], (x.view(dtype) for x in terms))
+        return total / self._size if op == "AVG" else total
+
+    # -- other collectives
+
+    def broadcast(self, tensors: list[Tensor], opts: Any = None) -> Work:
+        root, output = getattr(opts, "rootRank", 0), tensors[0]
+        schedule = self._schedule(schedules.broadcast(self._rank, self._size, root))
+        slots = {"0": _bytes(output)} if self._rank == root else {}
+
+        def finish(received: dict[str, Tensor]) -> list[Tensor]:
+            return [_assign(output, received["0"]) if received else output]
+
+        return self._collective("broadcast", tensors, {"src": root}, schedule, slots, finish)
+
+    def allgather(
+        self, outputs: list[list[Tensor]], inputs: list[Tensor], opts: Any = None
+    ) -> Work:
+        return self._gather("all_gather", outputs[0], inputs[0], outputs[0], None)
+
+    def all_gather_single(self, output: Tensor, input: Tensor, opts: Any = None) -> Work:
+        return self._gather("all_gather", self._split(output), input, [output], None)
+
+    def gather(self, outputs: list[list[Tensor]], inputs: list[Tensor], opts: Any) -> Work:
+        parts = outputs[0] if self._rank == opts.rootRank else []
+        return self._gather("gather", parts, inputs[0], parts, opts.rootRank)
+
+    def gather_single(self, output: Tensor, input: Tensor, opts: Any) -> Work:
+        parts = self._split(output) if self._rank == opts.rootRank else []
+        return self._gather("gather", parts, input, [output], opts.rootRank)
+
+    def _gather(
+        self, kind: str, parts: list[Tensor], own: Tensor, outputs: list[Tensor], root: int | None
+    ) -> Work:
+        rank, size = self._rank, self._size
+        if root in (None, rank):
+            self._require_one_per_rank(kind, parts)
+            _assign(parts[rank], _bytes(own).clone())  # they may overlap
+
+        def finish(received: dict[str, Tensor]) -> list[Tensor]:
+            for peer, data in received.items():
+                _assign(parts[int(peer)], data)
+            return outputs
+
+        if root is None:
+            schedule, compared, details = schedules.all_gather(rank, size), parts, {}
+        else:
+            schedule, compared, details = schedules.gather(rank, size, root), [own], {"dst": root}
+        slots = {str(rank): _bytes(own)}
+        return self._collective(kind, compared, details, self._schedule(schedule), slots, finish)
+
+    def scatter(self, outputs: list[Tensor], inputs: list[list[Tensor]], opts: Any) -> Work:
+        root, rank, slots = opts.rootRank, self._rank, {}
+        if rank == root:
+            self._require_one_per_rank("scatter", inputs[0])
+            slots = {str(i): _bytes(x) for i, x in enumerate(inputs[0])}
+            _assign(outputs[0], slots.pop(str(rank)).clone())
+
+        def finish(received: dict[str, Tensor]) -> list[Tensor]:
+            return [_assign(outputs[0], received[str(rank)])] if received else outputs
+
+        schedule = self._schedule(schedules.scatter(rank, self._size, root))
+        return self._collective("scatter", outputs, {"src": root}, schedule, slots, finish)
+
+    def alltoall(self, outputs: list[Tensor], inputs: list[Tensor], opts: Any = None) -> Work:
+        for tensors in (inputs, outputs):
+            self._require_one_per_rank("all_to_all", tensors)
+
+        def finish(parts: list[Tensor]) -> list[Tensor]:
+            return [_assign(x, part) for x, part in zip(outputs, parts)]
+
+        return self._exchange("all_to_all", inputs, [], {"dtype": inputs[0].dtype}, finish)
+
+    def all_to_all_single(
+        self,
+        output: Tensor,
+        input: Tensor,
+        output_sizes: list[int],
+        input_sizes: list[int],
+        opts: Any = None,
+    ) -> Work:
+        outputs = list(output.split(output_sizes)) if output_sizes else self._split(output)
+        inputs = list(input.split(input_sizes)) if input_sizes else self._split(input)
+        return self.alltoall(outputs, inputs)
+
+    def _exchange(
+        self,
+        kind: str,
+        inputs: list[Tensor],
+        compared: list[Tensor],
+        details: dict[str, Any],
+        finish: Callable[[list[Tensor]], list[Tensor]],
+    ) -> Work:
+        """Sends input i to rank i. `finish` gets the bytes from each rank."""
+        slots = {f"to {i}": _bytes(x) for i, x in enumerate(inputs)}
+        own = {str(self._rank): slots.pop(f"to {self._rank}").clone()}
+        schedule = self._schedule(schedules.all_to_all(self._rank, self._size))
+        return self._collective(
+            kind, compared, details, schedule, slots, lambda x: finish(self._by_rank(own | x))
+        )
+
+    def barrier(self, opts: Any = None) -> Work:
+        schedule = self._schedule(schedules.barrier(self._rank, self._size))
+        return self._collective("barrier", [], {}, schedule, {}, lambda _: [])
+
+    def monitored_barrier(self, timeout: Any = None, wait_all_ranks: bool = False) -> None:
+        self.barrier().wait(timeout)
+
+    # A wait for the last collective of a group also finishes the earlier ones.
+
+    def allgather_coalesced(
+        self, outputs: list[list[Tensor]], inputs: list[Tensor], opts: Any = None
+    ) -> Work:
+        return [self.allgather([list(x)], [own]) for x, own in zip(zip(*outputs), inputs)][-1]
+
+    def all_gather_single_coalesced(
+        self, outputs: list[Tensor], inputs: list[Tensor], opts: Any = None
+    ) -> Work:
+        return [self.all_gather_single(*x) for x in zip(outputs, inputs)][-1]
+
+    def reduce_scatter_single_coalesced(
+        self, outputs: list[Tensor], inputs: list[Tensor], opts: Any = None
+    ) -> Work:
+        return [self.reduce_scatter_single(*x, opts) for x in zip(outputs, inputs)][-1]
+
+    # The names of earlier releases.
+    _allgather_base = all_gather_single
+    _reduce_scatter_base = reduce_scatter_single
+    alltoall_base = all_to_all_single
+    allgather_into_tensor_coalesced = all_gather_single_coalesced
+    reduce_scatter_tensor_coalesced = reduce_scatter_single_coalesced
+
+    # -- point to point
+
+    def send(self, tensors: list[Tensor], dst: int, tag: int) -> Work:
+        fields = self._transfer("send", tensors, dst, dst, tag, schedules.send(dst))
+        return Work(self._pending, fields, {"0": _bytes(tensors[0])}, lambda _: tensors)
+
+    def recv(self, tensors: list[Tensor], src: int | None, tag: int) -> Work:
+        fields = self._transfer("recv", tensors, src, self._rank, tag, schedules.receive(src))
+
+        def finish(result: Result) -> list[Tensor]:
+            result.fields["source"] = self._nodes.index(result.fields["source"])
+            return [_assign(tensors[0], result.tensors["0"])]
+
+        return Work(self._pending, fields, {}, finish)
+
+    def recv_anysource(self, tensors: list[Tensor], tag: int) -> Work:
+        return self.recv(tensors, None, tag)
+
+    def _transfer(
+        self,
+        name: str,
+        tensors: list[Tensor],
+        peer: int | None,
+        receiver: int,
+        tag: int,
+        schedule: list[schedules.Action],
+    ) -> dict[str, Any]:
+        if peer is not None and (peer == self._rank or not 0 <= peer < self._size):
+            raise ValueError(f"{name}: expected another of the {self._size} ranks, found {peer}")
+        return {
+            "key": _key(self._key, receiver, tag),
+            "kind": "send" if name == "send" else "received",
+            "call": _describe(name, tensors, {"tag": tag}),
+            **self._schedule(schedule),
+        }
+
+    # -- what PyTorch asks of a backend
+
+    def getBackendName(self) -> str:
+        return "caps"
+
+    def getGroupName(self) -> str:
+        return self._name
+
+    def setGroupName(self, name: str) -> None:
+        self._name = name
+
+    def getGroupDesc(self) -> str:
+        return self._description
+
+    def setGroupDesc(self, description: str) -> None:
+        self._description = description
+
+    @property
+    def _device_types(self) -> list[torch.device]:
+        return [torch.device("cpu")]
+
+    def _get_backend(self, device: torch.device) -> Any:
+        return SimpleNamespace(supports_coalescing=False, supports_splitting=False)
+
+    def _ignore(self, *_: Any) -> None:
+        pass
+
+    _set_sequence_number_for_group = _start_coalescing = _end_coalescing = _ignore
+
+    # -- operations
+
+    def _collective(
+        self,
+        kind: str,
+        compared: list[Tensor],
+        details: dict[str, Any],
+        algorithm: dict[str, Any],
+        slots: dict[str, Tensor],
+        finish: Callable[[dict[str, Tensor]], list[Tensor]],
+    ) -> Work:
+        """All ranks must agree on `kind`, `details`, and the dtypes and sizes of `compared`."""
+        self._collectives += 1
+        fields = {
+            "key": _key(self._key, self._collectives),
+            "kind": kind,
+            "group": self._key,
+            "size": self._size,
+            "signature": repr([kind, details, [(x.dtype, x.numel()) for x in compared]]),
+            "call": _describe(kind, compared, details),
+            **algorithm,
+        }
+        return Work(self._pending, fields, slots, lambda result: finish(result.tensors))
+
+    def _schedule(self, actions: Iterable[schedules.Action]) -> dict[str, Any]:
+        nodes = self._nodes
+        return {"schedule": [(do, x if x is None else nodes[x], slot) for do, x, slot in actions]}
+
+    def _by_rank(self, slots: dict[str, Tensor]) -> list[Tensor]:
+        return [slots[str(i)] for i in range(self._size)]
+
+    def _split(self, tensor: Tensor) -> list[Tensor]:
+        if tensor.numel() % self._size:
+            raise ValueError(f"cannot divide {list(tensor.shape)} among {self._size} ranks")
+        return list(tensor.detach().view(-1).tensor_split(self._size))
+
+    def _require_one_per_rank(self, kind: str, tensors: list[Tensor]) -> None:
+        if len(tensors) != self._size:
+            raise ValueError(f"{kind}: expected {self._size} tensors, found {len(tensors)}")
+
+
+def _key(*values: Any) -> int:
+    """Returns a positive hash that a float64 holds exactly."""
+    return 1 + int.from_bytes(hashlib.blake2b(repr(values).encode(), digest_size=6).digest(), "big")
+
+
+def _reduction(opts: Any) -> str:
+    op = getattr(opts, "reduceOp", dist.ReduceOp.SUM if opts is None else opts)
+    for name in _REDUCTIONS:
+        if op == getattr(dist.ReduceOp, name):
+            return name
+    raise NotImplementedError("caps_runtime launch does not support ReduceOp.PREMUL_SUM")
+
+
+def _flat(tensor: Tensor) -> Tensor:
+    if tensor.layout != torch.strided:
+        raise NotImplementedError("caps_runtime launch does not support sparse tensors")
+    return tensor.detach().contiguous().view(-1)
+
+
+def _bytes(tensor: Tensor) -> Tensor:
+    flat = _flat(tensor)
+    return flat.as_strided(flat.shape, (1,)).view(torch.uint8)  # one element has any stride
+
+
+def _assign(output: Tensor, data: Tensor) -> Tensor:
+    """Copies the bytes of `data`. Like a real backend, it does not tell autograd."""
+    data, size = _bytes(data), output.numel() * output.element_size()
+    if data.numel() != size:
+        raise ValueError(f"received {data.numel()} bytes for {_shape(output)}, which has {size}")
+    if size > 0:
+        output.data.copy_(data.view(output.dtype).view(output.shape))
+    return output
+
+
+def _shape(tensor: Tensor) -> str:
+    return f"{str(tensor.dtype).removeprefix('torch.')} {list(tensor.shape)}"
+
+
+def _describe(name: str, tensors: list[Tensor], details: dict[str, Any]) -> str:
+    """Returns the call with its innermost source line outside PyTorch."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_code.co_filename.startswith(_LIBRARY_FOLDERS):
+        frame = frame.f_back
+    arguments = [*dict.fromkeys(map(_shape, tensors)), *(f"{k}={v}" for k, v in details.items())]
+    return f"{name}({', '.join(arguments)}) at {frame.f_code.co_filename}:{frame.f_lineno}"

@@ -1,0 +1,55 @@
+"""The requests that a program's process serves."""
+
+from __future__ import annotations
+
+import ctypes
+import faulthandler
+import os
+import signal
+import sys
+from typing import Any
+
+from .._worker.loading import provide_package
+from .._worker.tensors import Reply, RequestHandler, Tensors
+from .._worker.wire import Channel
+from .settings import Settings
+
+
+class ProgramWorker(RequestHandler):
+    def __init__(self, channel: Channel, output_fd: int) -> None:
+        self._channel = channel
+        self._client_app: Any = None
+        os.dup2(output_fd, sys.stdout.fileno())
+        faulthandler.unregister(signal.SIGTERM)  # all ranks get it if one of them fails
+        provide_package()
+        # Ends the process once Python has shut down, with a status that nobody reads. Triton would
+        # go on to report the objects that the fork server has frozen as leaks.
+        ctypes.pythonapi.Py_AtExit(ctypes.CDLL(None)._exit)
+
+    def run_rank(self, _: Tensors, **fields: Any) -> Reply:
+        """Runs a `torch.distributed` script."""
+        from .rank import run_rank
+
+        run_rank(self._channel, _enter(fields))
+        return {}, {}
+
+    def run_server_app(self, _: Tensors, **fields: Any) -> Reply:
+        from .flower import run_server_app
+
+        run_server_app(self._channel, _enter(fields))
+        return {}, {}
+
+    def run_client_app(self, tensors: Tensors, now: int, step_time: float, **fields: Any) -> Reply:
+        """Handles one message of one client, at `now` simulated nanoseconds."""
+        from .flower_client import ClientAppRunner
+
+        settings = _enter(fields)
+        self._client_app = self._client_app or ClientAppRunner(settings)
+        return self._client_app.handle(settings, now, step_time, tensors)
+
+
+def _enter(fields: dict[str, Any]) -> Settings:
+    settings = Settings(**fields)
+    if settings.directory:
+        os.chdir(settings.directory)
+    return settings

@@ -1,0 +1,52 @@
+#include "runtime/run/launch_program.hpp"
+
+#include "runtime/bridge/program_factory.hpp"
+#include "runtime/run/run_scenario.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+std::vector<std::string> program_settings(const launch_options& options) {
+  if (options.command.empty() == options.flower.empty())
+    throw input_error("launch: expected either a script or --flower, as in "
+                      "`launch --scenario FILE train.py --lr 0.1`");
+  if (!options.flower.empty())
+    return {"protocol.name=flower",
+            "protocol.app=" + toml_string(options.flower),
+            "protocol.run_config=" + toml_string(options.run_config)};
+  std::vector<std::string> arguments;
+  std::transform(options.command.begin() + 1, options.command.end(),
+                 std::back_inserter(arguments),
+                 [](const std::string& x) { return toml_string(x); });
+  return {"protocol.name=torch_distributed",
+          "protocol.script=" + toml_string(options.command.front()),
+          fmt::format("protocol.arguments=[{}]", fmt::join(arguments, ", "))};
+}
+
+} // namespace
+
+exit_code launch_program(const launch_options& options,
+                         const components& registry) {
+  run_options run = options;
+  run.settings = program_settings(options);
+  run.settings.push_back(
+    "protocol.directory="
+    + toml_string(std::filesystem::current_path().string()));
+  std::ranges::copy(options.settings, std::back_inserter(run.settings));
+  if (!options.json)
+    send_program_output_to(STDOUT_FILENO);
+  return run_scenario(run, registry);
+}
+
+} // namespace caps
