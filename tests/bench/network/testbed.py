@@ -23,6 +23,7 @@ class Links:
     packet_loss: float = 0  # probability per packet and direction
     buffer: float = 400  # queue of each shaper, in ms
     congestion_control: str = "cubic"
+    mtu: int = 1500  # bytes
 
     def __str__(self):
         parts = [f"{self.uplink}/{self.downlink} Mbit/s"]
@@ -40,6 +41,7 @@ def token_bucket(device, rate, buffer):
 
 def host_script(links):
     return f"""
+ip link set eth0 mtu {links.mtu}
 ip route change 10.77.0.0/24 dev eth0 congctl {links.congestion_control}
 {token_bucket("eth0", links.uplink, links.buffer)}
 """
@@ -69,6 +71,18 @@ setsid -f sh -c 'sleep infinity | {cable}'
 """
 
 
+def shape(network, links):
+    """Gives each host of a `Network` its access link."""
+    for host in network.addresses:
+        network.run(None, "ip", "link", "set", host, "mtu", str(links.mtu))
+        network.run(host, "sh", "-ec", host_script(links))
+        network.run(None, "sh", "-ec", token_bucket(host, links.downlink, links.buffer))
+        if links.packet_loss:
+            network.run(host, "sh", "-ec", loss_script(links))
+        if links.latency:
+            network.run(None, "sh", "-ec", delay_script(host, links))
+
+
 class Testbed(contextlib.AbstractContextManager):
     """Hosts h0, h1, ... with one node each. The last host is the head."""
 
@@ -77,7 +91,7 @@ class Testbed(contextlib.AbstractContextManager):
         self.head = self.hosts[-1]
         self.network = Network(self.hosts, directory)
         try:
-            self._shape(links)
+            shape(self.network, links)
             self._start_agents()
         except BaseException:
             self.network.__exit__()
@@ -85,15 +99,6 @@ class Testbed(contextlib.AbstractContextManager):
 
     def __exit__(self, *_):
         self.network.__exit__()
-
-    def _shape(self, links):
-        for host in self.hosts:
-            self.network.run(host, "sh", "-ec", host_script(links))
-            self.network.run(None, "sh", "-ec", token_bucket(host, links.downlink, links.buffer))
-            if links.packet_loss:
-                self.network.run(host, "sh", "-ec", loss_script(links))
-            if links.latency:
-                self.network.run(None, "sh", "-ec", delay_script(host, links))
 
     def _start_agents(self):
         directory = self.network.directory
