@@ -61,7 +61,7 @@ void reject_options_before_subcommand(const CLI::App& app) {
 
 bool is_python_command(const CLI::App& app, const std::string& name) {
   return std::ranges::any_of(app.get_subcommands({}), [&](const auto* command) {
-    return command->get_name() == name && command->get_prefix_command();
+    return command->get_name() == name && is_forwarded(*command);
   });
 }
 

@@ -78,6 +78,11 @@ private:
   std::vector<std::string> forwarded_;
 };
 
+/// Whether a command leaves all its options, except --help, to Python.
+inline bool is_forwarded(const CLI::App& command) {
+  return command.get_prefix_command() && command.get_options().size() <= 1;
+}
+
 // One function and source file per group of commands.
 void add_run_commands(command_line& cli);
 void add_experiment_commands(command_line& cli);

@@ -1,5 +1,7 @@
 #include "runtime/cli/command_reference.hpp"
 
+#include "runtime/cli/command_line.hpp"
+
 #include <CLI/CLI.hpp>
 
 #include <sstream>
@@ -42,7 +44,7 @@ described_command describe_command(const CLI::App& app) {
   described_command result{app.get_name(),
                            app.get_description(),
                            app.get_group(),
-                           app.get_prefix_command(),
+                           is_forwarded(app),
                            {}};
   for (const auto* x : app.get_options({}))
     if (!x->get_group().empty())

@@ -108,12 +108,9 @@ void declare_launch(CLI::App& app, launch_options& options) {
     ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
-  app
-    .add_option("program", options.command,
-                "A torch.distributed script and its arguments, as for torchrun")
-    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-    ->type_name("SCRIPT [ARG...]");
-  app.positionals_at_end();
+  // A positional option would split an argument such as "[30,60]".
+  app.prefix_command();
+  app.footer("The options are followed by SCRIPT [ARG...], as for torchrun.");
   app.add_option("--flower", options.flower, "A Flower app, as for flwr run")
     ->check(CLI::ExistingDirectory);
   app
@@ -135,7 +132,10 @@ void declare_launch(CLI::App& app, launch_options& options) {
   app.add_flag("--quiet", options.quiet,
                "Print only errors and the program's own output");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");
-  app.callback([&options] { reject_conflicting_shorthands(options); });
+  app.callback([&app, &options] {
+    reject_conflicting_shorthands(options);
+    options.command = app.remaining();
+  });
 }
 
 void declare_check(CLI::App& app, run_options& options) {

@@ -18,6 +18,11 @@ namespace caps {
 namespace {
 
 std::vector<std::string> program_settings(const launch_options& options) {
+  if (!options.command.empty() && options.command.front().starts_with('-'))
+    throw input_error(fmt::format(
+      "launch: unknown option '{}'; the scenario replaces the options of "
+      "torchrun, and those of the script follow its name",
+      options.command.front()));
   if (options.command.empty() == options.flower.empty())
     throw input_error("launch: expected either a script or --flower, as in "
                       "`launch --scenario FILE train.py --lr 0.1`");

@@ -89,6 +89,7 @@ def test_every_call_has_the_right_result(box, ranks):
     [
         ("train.py buckets", 3, 1e-6),
         ("train.py gossip", 3, 0),
+        ("train.py static_graph", 2, 1e-6),
         pytest.param("train.py float16", 3, 1e-3, marks=pytest.mark.long),
         pytest.param("train.py powersgd", 3, 1e-5, marks=pytest.mark.long),
         pytest.param("train.py post_local", 4, 1e-6, marks=pytest.mark.long),
@@ -115,6 +116,23 @@ def test_the_seed_determines_a_script_that_sets_none(box):
     first, again, other = (printed(launch_code(box, source, f"seed={x}")) for x in (1, 1, 2))
     assert first == again != other
     assert len(set(first)) == 3
+
+
+def test_script_gets_its_arguments_and_ends_as_in_python(box):
+    source = """
+        import atexit, pickle, sys, torch
+        class Net(torch.nn.Linear):
+            pass
+        torch.jit.trace(Net(1, 1), torch.ones(1))
+        unclosed = open("arguments", "wb")
+        atexit.register(lambda: pickle.dump((Net, sys.argv[1:]), unclosed))
+    """
+    (box.path / "script.py").write_text(textwrap.dedent(source))
+    launch(box, "script.py [30,60] --seed 2 -- --help", "nodes.count=1")
+    assert re.search(
+        rb"Net.*\[30,60\].*--seed.*--help", (box.path / "arguments").read_bytes(), re.DOTALL
+    )
+    assert "unknown option" in launch(box, "--nproc-per-node 2 script.py", code=2)
 
 
 def test_caps_hook_skips_layers(box):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import pkgutil
 import subprocess  # noqa: F401  it must bind the real clock
 import sys
 import threading
@@ -64,6 +65,9 @@ def simulate_time(now: Callable[[], int], sleep: Callable[[float], None]) -> Cal
 
         def __init__(self, name: str, simulated: Callable[..., Any]) -> None:
             self.__name__, self._real, self._simulated = name, getattr(time, name), simulated
+
+        def __reduce__(self) -> tuple[Any, ...]:
+            return pkgutil.resolve_name, (f"time:{self.__name__}",)
 
         def __call__(self, *arguments: Any) -> Any:
             caller = sys._getframe().f_back

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import atexit
 import collections
+import contextlib
 import functools
+import gc
 import inspect
+import io
 import os
-import runpy
 import sys
 import threading
 from collections.abc import Iterator
 from datetime import timedelta
+from pathlib import Path
+from types import ModuleType
 from typing import Any, NoReturn
 
 import torch
@@ -23,7 +27,7 @@ from .._worker.wire import Channel
 from .node import Node
 from .process_group import ProcessGroup
 from .settings import Settings
-from .work import PendingWork
+from .work import PendingWork, Work
 
 
 def run_rank(channel: Channel, settings: Settings) -> None:
@@ -32,13 +36,20 @@ def run_rank(channel: Channel, settings: Settings) -> None:
     pending = PendingWork(node)
     _set_environment(settings)
     _replace_backends(pending)
+    _hide_from_compiler()
     _replace_rendezvous(settings)
     _refuse_other_launchers()
     settings.seed_generators()
     sys.argv = [settings.path, *settings.arguments]
     sys.path.insert(0, os.path.dirname(settings.path))
+    # Unlike with `runpy`, the module outlives the script, as exit handlers and open files need.
+    main = sys.modules["__main__"] = ModuleType("__main__")
+    main.__file__ = settings.path
     try:
-        runpy.run_path(settings.path, run_name="__main__")
+        exec(
+            compile(Path(settings.path).read_bytes(), settings.path, "exec", dont_inherit=True),
+            vars(main),
+        )
     except SystemExit as exit:
         if exit.code:
             raise TaskError(f"the script called sys.exit({exit.code!r})") from None
@@ -91,6 +102,15 @@ def _replace_backends(pending: PendingWork) -> None:
     distributed_c10d._maybe_attach_flight_recorder = lambda *_, **__: None  # needs a C++ backend
 
 
+def _hide_from_compiler() -> None:
+    """`torch.compile` must not trace into the backend, which is usually C++."""
+    if disable := getattr(getattr(torch, "compiler", None), "disable", None):
+        for owner in (ProcessGroup, Work):
+            for name, method in list(vars(owner).items()):
+                if inspect.isfunction(method) and not name.startswith("_"):
+                    setattr(owner, name, disable(method))
+
+
 def _replace_rendezvous(settings: Settings) -> None:
     def rendezvous(url: str, rank: int = -1, size: int = -1, **_: Any) -> Iterator[Any]:
         if rank not in (-1, settings.node) or size not in (-1, settings.nodes):
@@ -125,4 +145,9 @@ def _finish_like_the_interpreter() -> None:
     """Lets threads and exit handlers save their results before the run ends."""
     threading._shutdown()
     atexit._run_exitfuncs()
-    sys.stdout.flush()
+    for x in gc.get_objects():
+        if issubclass(type(x), io.IOBase):
+            with contextlib.suppress(ValueError, OSError):  # it is closed, or only for reading
+                x.flush()
+    with contextlib.suppress(ValueError):
+        sys.__stdout__.flush()

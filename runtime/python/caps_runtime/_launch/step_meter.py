@@ -61,7 +61,8 @@ class StepMeter:
 
         @functools.wraps(call)
         def call_module(module: torch.nn.Module, /, *arguments: Any, **options: Any) -> Any:
-            if _is_compiling() or self.is_in_backward:  # recomputation is part of that pass
+            # Recomputation is part of the backward pass.
+            if _is_compiling() or self.is_in_backward or torch.jit.is_tracing():
                 return call(module, *arguments, **options)
             if self._is_in_model:
                 return self._count_layer(module, call(module, *arguments, **options))

@@ -79,7 +79,7 @@ class Work(WorkBase):
         if self.future is None:
             self.future = torch.futures.Future()
             if self in self._pending:
-                self._pending.finish_after_backward_pass()
+                self._pending.expect_wait_in_cpp()
             else:
                 self.future.set_result(self._outputs)
         return self.future
@@ -94,7 +94,9 @@ class PendingWork:
         self._pending: dict[int, Work] = {}
         #: C++ callers in PyTorch 1 do not keep the Python part of a `Work` alive.
         self._finished: collections.deque[Work] = collections.deque(maxlen=4)
+        self._is_in_delayed_all_reduce = False
         self._intercept_futures()
+        self._intercept_delayed_all_reduce()
 
     def __contains__(self, work: Work) -> bool:
         return work.id in self._pending
@@ -123,20 +125,37 @@ class PendingWork:
         while work := next((x for x in self._pending.values() if x.group), None):
             self.wait(work)
 
-    def finish_after_backward_pass(self) -> None:
-        """DDP then waits for its futures in C++, where no Python hook could let time pass."""
+    def expect_wait_in_cpp(self) -> None:
+        """Completes futures before DDP waits for them in C++, where no hook could let time pass.
+
+        That is after the backward pass, or at once in the first step of a static graph.
+        """
 
         def finish() -> None:
             self.node.meter.complete_pass()
             while self._finish_next_future():
                 pass
 
-        if self.node.meter.is_in_backward:
+        if self._is_in_delayed_all_reduce:
+            finish()
+        elif self.node.meter.is_in_backward:
             torch.autograd.Variable._execution_engine.queue_callback(finish)
 
     def _finish_next_future(self, seconds: float | None = None) -> bool:
         work = next((x for x in self._pending.values() if x.future is not None), None)
         return work is not None and self.wait(work, seconds)
+
+    def _intercept_delayed_all_reduce(self) -> None:
+        all_reduce = torch.distributed.Reducer._delay_all_reduce
+
+        def flagged(reducer: Any) -> None:
+            self._is_in_delayed_all_reduce = True
+            try:
+                all_reduce(reducer)
+            finally:
+                self._is_in_delayed_all_reduce = False
+
+        torch.distributed.Reducer._delay_all_reduce = flagged
 
     def _intercept_futures(self) -> None:
         wait, done = torch._C.Future.wait, torch._C.Future.done

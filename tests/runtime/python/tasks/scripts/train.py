@@ -49,6 +49,10 @@ def buckets(model):
     return ddp(model, bucket_mb=1e-3)
 
 
+def static_graph(model):
+    return stepper(DistributedDataParallel(model, static_graph=True), sgd(model))
+
+
 def float16(model):
     return ddp(model, default_hooks.fp16_compress_hook)
 
