@@ -15,6 +15,7 @@ from testbed import Links, Network, caps_runtime, shape
 
 SCRIPT = Path(__file__).parents[2] / "runtime/python/tasks/scripts/train.py"
 HOSTS = ["h0", "h1", "h2"]
+METHODS = ["ddp", "buckets", "float16", "powersgd", "zero", "gossip"]
 
 
 def on_gloo(network, arguments):
@@ -38,7 +39,7 @@ def simulated(directory, rate, arguments):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("methods", nargs="*", default=["buckets", "float16", "zero", "gossip"])
+    parser.add_argument("methods", nargs="*", default=METHODS)
     parser.add_argument("--program", default="build/caps_runtime")
     parser.add_argument("--rate", type=int, default=20, help="in Mbit/s")
     options = parser.parse_args()
