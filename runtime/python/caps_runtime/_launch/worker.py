@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import ctypes
-import faulthandler
 import os
-import signal
 import sys
 from typing import Any
 
@@ -20,7 +18,6 @@ class ProgramWorker(RequestHandler):
         self._channel = channel
         self._client_app: Any = None
         os.dup2(output_fd, sys.stdout.fileno())
-        faulthandler.unregister(signal.SIGTERM)  # all ranks get it if one of them fails
         provide_package()
         # Ends the process once Python has shut down, with a status that nobody reads. Triton would
         # go on to report the objects that the fork server has frozen as leaks.

@@ -19,7 +19,8 @@ def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], 
 
     `role` is "task", "protocol" or "program". An error of `make_worker` answers the first request.
     """
-    faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
+    if role != "program":  # all its processes get the signal if one of them fails
+        faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
     channel = Channel(socket.socket(fileno=socket_fd))
     worker = reply = None
     while request := channel.receive():
