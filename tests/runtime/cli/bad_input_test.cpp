@@ -112,7 +112,8 @@ TEST_CASE("unknown components are rejected with a list of valid names",
   check_scenario("[protocol]\nname = \"dsgdd\"\n",
                  "scenario.toml:2:8: protocol.name: unknown value 'dsgdd' (did "
                  "you mean 'dsgd'?); known: "
-                   + names(caps::built_in_protocols()));
+                   + names(caps::built_in_protocols())
+                   + ", torch_distributed, flower");
   check_scenario(
     "[model]\nname = \"transformer\"\n",
     "scenario.toml:2:8: model.name: unknown value 'transformer'; known: "
