@@ -61,6 +61,20 @@ void add_override_options(CLI::App& app, run_options& options) {
   app.callback([&options] { reject_conflicting_shorthands(options); });
 }
 
+void add_output_options(CLI::App& app, run_options& options) {
+  app
+    .add_option("--out", options.out,
+                "Output directory [runs/<scenario>-<time>]")
+    ->type_name("PATH");
+  add_force_option(app, options.force);
+}
+
+void add_view_option(CLI::App& app, run_options& options) {
+  app.add_flag(
+    "--view", options.view,
+    "Serve the browser viewer during and after the run, until Ctrl-C");
+}
+
 exit_code run_command(const candidate_options& options,
                       const components& registry) {
   return options.rendezvous.empty() ? run_scenario(options, registry)
@@ -71,11 +85,7 @@ void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option("--scenario", options.scenario, "Scenario file to run (TOML)")
     ->transform(local_or_installed)
     ->type_name("PATH");
-  app
-    .add_option("--out", options.out,
-                "Output directory [runs/<scenario>-<time>]")
-    ->type_name("PATH");
-  add_force_option(app, options.force);
+  add_output_options(app, options);
   add_override_options(app, options);
   add_plugin_option(app, options);
   app
@@ -86,9 +96,7 @@ void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option(
     "--metrics", options.metrics_port,
     "Serve Prometheus metrics at /metrics on this local port during the run");
-  app.add_flag(
-    "--view", options.view,
-    "Serve the browser viewer during and after the run, until Ctrl-C");
+  add_view_option(app, options);
   app.add_flag("--quiet", options.quiet, "Print only errors");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");
   app
@@ -117,18 +125,12 @@ void declare_launch(CLI::App& app, launch_options& options) {
     .add_option("--run-config", options.run_config,
                 "Overrides of the Flower app's configuration, as for flwr run")
     ->needs("--flower");
-  app
-    .add_option("--out", options.out,
-                "Output directory [runs/<scenario>-<time>]")
-    ->type_name("PATH");
-  add_force_option(app, options.force);
+  add_output_options(app, options);
   app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
   add_settings_option(app, options.settings,
                       "Override a scenario key (key=value); repeatable");
   add_threads_option(app, options);
-  app.add_flag(
-    "--view", options.view,
-    "Serve the browser viewer during and after the run, until Ctrl-C");
+  add_view_option(app, options);
   app.add_flag("--quiet", options.quiet,
                "Print only errors and the program's own output");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");

@@ -33,7 +33,7 @@ class StepMeter:
         on_step: Callable[[], None] = lambda: None,
         on_forward: Callable[[], None] = lambda: None,
     ) -> None:
-        """Calls `on_step` when training goes on after a backward pass, and `on_forward` after
+        """Calls `on_step` when training continues after a backward pass, and `on_forward` after
         each call of a model."""
         self.steps = 0.0
         self.backward_passes = 0
