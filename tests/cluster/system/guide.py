@@ -1,9 +1,9 @@
-"""Extracts commands from the guide to multi-host runs."""
+"""Extracts commands from the guide to schedulers."""
 
 import re
 from pathlib import Path
 
-GUIDE = Path(__file__).resolve().parents[3] / "runtime/cluster/README.md"
+GUIDE = Path(__file__).resolve().parents[3] / "runtime/cluster/launchers.md"
 
 
 def code_block(containing):

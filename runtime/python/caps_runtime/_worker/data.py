@@ -109,7 +109,7 @@ class Split:
         return [x.index_select(0, rows) for x in dataset.tensors]
 
     def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:
-        """Hashes the data as models/own.md describes, and returns the hash and warnings.
+        """Hashes the data (see runtime/python/tasks.md); returns the hash and warnings.
 
         `seed` seeds all random generators.
         """
