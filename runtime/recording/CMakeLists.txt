@@ -42,6 +42,7 @@ caps_sources(recording GROUP replay
   merge/snapshot_translation.cpp
   replay/divergence.cpp
   replay/fork.cpp
+  replay/fork_parent.cpp
   replay/kernel_selection.cpp
   replay/pending_deliveries.cpp
   replay/race.cpp

@@ -6,6 +6,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/calibrated_plan.hpp"
 #include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
@@ -77,6 +78,7 @@ exit_code fork_run(const fork_options& options, const components& registry) {
                   ? default_output_directory(plan.scenario.name + "-fork")
                   : options.out;
   reports.force = options.force;
+  reports.parent = describe_parent(file, at, reports.out);
   reports.origin = fmt::format("from {}, forked after event {}",
                                options.recording.string(), at);
   auto uses_traces = plan.scenario.clock == "real";

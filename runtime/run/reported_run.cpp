@@ -307,6 +307,8 @@ recorder* record(const run_plan& plan, const run_settings& settings,
   auto metadata = recording_metadata_of(plan);
   if (!options.changes.empty())
     metadata.meta["changes"] = to_json(options.changes);
+  if (options.parent)
+    metadata.meta["parent"] = *options.parent;
   if (auto warnings = all_warnings(plan, options); !warnings.empty())
     metadata.meta["warnings"] = nlohmann::json(warnings).dump(
       -1, ' ', false, nlohmann::json::error_handler_t::replace);

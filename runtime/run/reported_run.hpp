@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ struct report_options {
   std::vector<std::string> warnings;
   /// Scenario changes applied during the run.
   std::vector<scenario_change> changes;
+  /// For a fork, the result of `describe_parent`.
+  std::optional<std::string> parent;
   /// Last event replayed in recorded order before the clock takes over; 0 for
   /// none.
   int64_t prefix_length = 0;

@@ -234,6 +234,7 @@ exit_code resume_run(const resume_options& options,
     reports.prefix_length = spec.order_until;
   auto resume_point = describe_resume_point(file, settings.from, last);
   reports.changes = changes_of(file);
+  reports.parent = file.meta("parent");
   reports.force = true;
   reports.origin = fmt::format("from the incomplete recording {}; {};",
                                file.path().string(), resume_point);

@@ -40,7 +40,8 @@ struct recording_table {
 ///   each process's nodes), clock_uncertainty (error bound of the alignment of
 ///   the hosts' clocks)
 /// - in a fork: changes (a JSON array of {after, set}), told (the length of the
-///   event prefix ordered by a real-clock recording)
+///   event prefix ordered by a real-clock recording), parent ({path, after,
+///   time, fingerprint}; see replay/fork_parent.hpp)
 /// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
 ///   events (the count), chain (of the last event)
 ///
@@ -102,7 +103,7 @@ struct recording_table {
 ///
 /// A chain is the `row_digest` of a row's other columns except `wall`, seeded
 /// with the previous row's chain (initially 0). Two recordings of the same
-/// virtual-clock run differ only in `wall`, `seal` and `started`.
+/// virtual-clock run differ only in `wall`, `seal`, `started` and `parent`.
 std::span<const recording_table> recording_tables();
 
 } // namespace caps

@@ -1,0 +1,76 @@
+#include "runtime/recording/replay/fork_parent.hpp"
+
+#include "messages/base/errors.hpp"
+#include "runtime/recording/format/query.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+using json = nlohmann::json;
+
+int64_t column_at(recording_file& file, const char* column, int64_t event) {
+  query q{file, fmt::format("SELECT {} FROM event WHERE sequence = ?", column)};
+  return q.bind(event).next() ? q.integer(0).value_or(0) : 0;
+}
+
+/// Identifies a recording's events up to `event`. The chain alone would be
+/// predictable for a public scenario, so the wall-clock time is included.
+json fingerprint(recording_file& file, int64_t event) {
+  return {column_at(file, "chain", event), column_at(file, "wall", event)};
+}
+
+bool is_parent(const fs::path& path, int64_t event, const json& expected) {
+  // Opening any other SQLite database could write to its WAL index.
+  if (path.extension() != ".caps")
+    return false;
+  try {
+    recording_file file{path};
+    return event >= file.first() && event <= file.last()
+           && fingerprint(file, event) == expected;
+  } catch (const error&) {
+    return false;
+  }
+}
+
+} // namespace
+
+std::string describe_parent(recording_file& parent, int64_t after,
+                            const fs::path& out) {
+  // A relative path stays valid when both runs move together.
+  auto path = fs::proximate(parent.path(), fs::absolute(out));
+  return json{{"path", path.string()},
+              {"after", after},
+              {"time", column_at(parent, "time", after)},
+              {"fingerprint", fingerprint(parent, after)}}
+    .dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+std::optional<fork_parent> find_parent(recording_file& fork) {
+  auto text = fork.meta("parent");
+  if (!text)
+    return std::nullopt;
+  try {
+    auto meta = json::parse(*text);
+    fork_parent result;
+    meta.at("after").get_to(result.event);
+    meta.at("time").get_to(result.time);
+    for (const auto& change : json::parse(fork.meta("changes").value_or("[]")))
+      if (change.at("after") == result.event)
+        change.at("set").get_to(result.settings);
+    std::error_code missing;
+    auto path = fs::canonical(
+      fork.path().parent_path() / meta.at("path").get<std::string>(), missing);
+    if (is_parent(path, result.event, meta.at("fingerprint")))
+      result.recording = path;
+    return result;
+  } catch (const json::exception&) {
+    return std::nullopt;
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Where a fork left its parent.
+struct fork_parent {
+  /// The last shared event, and its time in nanoseconds.
+  int64_t event = 0;
+  int64_t time = 0;
+  /// The overrides that took effect there, as "key=value".
+  std::vector<std::string> settings;
+  /// The parent's recording; empty if it has been moved or overwritten.
+  std::filesystem::path recording;
+};
+
+/// Returns the value of the `meta` key "parent" for a fork after event `after`.
+/// @param out the fork's output directory, which need not exist
+std::string describe_parent(recording_file& parent, int64_t after,
+                            const std::filesystem::path& out);
+
+/// Returns `nullopt` if `fork` is not a fork, or its metadata is malformed.
+///
+/// The recorded path is untrusted. It counts only if it leads to a recording
+/// with the recorded fingerprint, which takes access to that file to compute.
+std::optional<fork_parent> find_parent(recording_file& fork);
+
+} // namespace caps
