@@ -4,13 +4,17 @@
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
+#include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
+#include <set>
 #include <unordered_map>
+#include <utility>
 
 namespace caps {
 
@@ -20,6 +24,8 @@ namespace {
 constexpr size_t cached_series_max = 8;
 
 constexpr auto digits = "0123456789";
+
+constexpr auto non_finite = std::numeric_limits<float>::infinity();
 
 constexpr auto waited = "waited";
 constexpr auto mean_distance = "mean_distance";
@@ -36,13 +42,31 @@ float value_of(const indexed_event& event, const std::string& name) {
   return event.travels() ? static_cast<float>(event.bytes) : std::nanf("");
 }
 
-std::vector<metric_point> read_events(const event_index& events,
+/// Returns the events at which a node diverged. A recording stores neither the
+/// loss of such a step nor that of an abandoned one.
+std::set<int64_t> divergences(recording_file& file) {
+  std::set<int64_t> result;
+  for (query q{file, "SELECT sequence, text FROM note WHERE kind = 'failure'"};
+       q.next();)
+    if (q.text(1).find("diverged") != std::string::npos)
+      result.insert(q.integer(0).value_or(0));
+  return result;
+}
+
+std::vector<metric_point> read_events(recording_file& file,
+                                      const event_index& events,
                                       const std::string& name) {
+  auto of_gradients = name == "loss" || name == "norm";
+  auto diverged = divergences(file);
   std::vector<metric_point> result;
   for (size_t i = 0; i < events.size(); ++i) {
     const auto& x = events[i];
     auto value = value_of(x, name);
-    if (x.node >= 0 && std::isfinite(value))
+    if (std::isnan(value) && of_gradients
+        && (diverged.contains(events.number_of(i))
+            || (!x.travels() && !std::isnan(x.loss))))
+      value = non_finite;
+    if (x.node >= 0 && !std::isnan(value))
       result.push_back(
         {x.time, events.number_of(i), static_cast<uint32_t>(x.node), value});
   }
@@ -58,10 +82,9 @@ std::vector<metric_point> read_metric(recording_file& file,
   std::vector<metric_point> result;
   for (metric_reader metrics{file, name}; auto x = metrics.next();) {
     auto node = places.find(x->node);
-    if (x->value && std::isfinite(*x->value))
-      result.push_back({x->time, x->sequence,
-                        node == places.end() ? all : node->second,
-                        static_cast<float>(*x->value)});
+    result.push_back({x->time, x->sequence,
+                      node == places.end() ? all : node->second,
+                      x->value ? static_cast<float>(*x->value) : non_finite});
   }
   std::ranges::stable_sort(result, {}, &metric_point::time);
   int64_t latest = 0; // rows with equal times may be out of sequence
@@ -108,7 +131,7 @@ const std::vector<metric_point>& curves::values_of(const std::string& name) {
   auto names = series_names(file_);
   if (std::ranges::find(names, name) == names.end())
     throw input_error(fmt::format("unknown metric '{}'", name));
-  return kept_[name] = read_events(events_, name);
+  return kept_[name] = read_events(file_, events_, name);
 }
 
 curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
@@ -121,6 +144,7 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
   struct sum {
     double value = 0;
     size_t count = 0;
+    bool has_non_finite = false;
   };
   curve_bundle result;
   result.nodes.resize(nodes);
@@ -129,23 +153,28 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
     auto part = std::floor(static_cast<double>(begin->time - from) / width);
     auto limit = static_cast<double>(from) + (part + 1) * width;
     double time = 0;
-    auto first = begin;
+    double finite = 0;
     do {
-      time += static_cast<double>(begin->time - from);
-      sums[begin->node].value += static_cast<double>(begin->value);
-      ++sums[begin->node].count;
+      auto& own = sums[begin->node];
+      if (std::isfinite(begin->value)) {
+        time += static_cast<double>(begin->time - from);
+        ++finite;
+        own.value += static_cast<double>(begin->value);
+        ++own.count;
+      } else if (!std::exchange(own.has_non_finite, true)) {
+        result.non_finite.push_back(*begin);
+      }
       ++begin;
     } while (begin < end && static_cast<double>(begin->time) < limit);
-    result.times.push_back(
-      from + std::llround(time / static_cast<double>(begin - first)));
+    if (finite > 0)
+      result.times.push_back(from + std::llround(time / finite));
     for (size_t i = 0; i < nodes; ++i) {
-      auto& [value, count] = sums[i];
-      if (count == 0)
+      auto own = std::exchange(sums[i], {});
+      if (own.count == 0)
         continue;
       result.nodes[i].resize(result.times.size(), std::nanf(""));
       result.nodes[i].back()
-        = static_cast<float>(value / static_cast<double>(count));
-      sums[i] = {};
+        = static_cast<float>(own.value / static_cast<double>(own.count));
     }
   }
   for (auto& values : result.nodes)

@@ -21,6 +21,8 @@ struct curve_bundle {
   /// By node index: one value per time, NaN if missing. Empty for a node
   /// without values. An extra last entry holds the run-level series.
   std::vector<std::vector<float>> nodes;
+  /// Each node's first NaN or infinity in each time bin. `nodes` omits them.
+  std::vector<metric_point> non_finite;
 };
 
 /// Provides a run's time series to the viewer: recorded metrics, event fields

@@ -11,7 +11,7 @@
 namespace caps {
 
 /// Returns the norm, minimum, maximum and histogram of each layer of a node
-/// state. See runtime/reporting/viewer/README.md for the fields.
+/// state. See ui/src/api.ts for the fields.
 /// @param other if not null, adds each layer's L2 distance to this state
 /// @param chosen a layer whose values are included if it is small enough to
 ///   plot

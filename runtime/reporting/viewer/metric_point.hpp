@@ -12,6 +12,7 @@ struct metric_point {
   int64_t sequence = 0;
   /// Node index; equal to the node count for a run-level metric.
   uint32_t node = 0;
+  /// Infinity stands for any non-finite value.
   float value = 0;
 };
 

@@ -23,7 +23,7 @@ public:
   explicit predictions(const components& registry) : registry_(registry) {}
 
   /// Evaluates the first test samples of a recorded run. See
-  /// runtime/reporting/viewer/README.md for the fields.
+  /// ui/src/api.ts for the fields.
   /// @param buffers may be null
   /// @throws input_error if the node holds only a shard of the model, or the
   ///   run has no test samples

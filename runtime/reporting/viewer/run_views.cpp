@@ -175,8 +175,13 @@ json run_views::curve(const std::string& name, time_window window,
         && (nodes.empty() || std::ranges::find(nodes, i) != nodes.end()))
       chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
                         {"values", list_of(all.nodes[i])}});
+  auto non_finite = json::array();
+  for (const auto& x : all.non_finite)
+    non_finite.push_back(
+      {x.time, x.node < nodes_ ? json(x.node) : json(nullptr), x.sequence});
   return {{"times", all.times},
           {"curves", std::move(chosen)},
+          {"non_finite", std::move(non_finite)},
           {"spread", spread_of(all)}};
 }
 

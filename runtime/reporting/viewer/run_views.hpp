@@ -20,7 +20,7 @@ struct time_window {
 };
 
 /// Computes the JSON data for the viewer's timeline, graph and charts,
-/// downsampled to screen resolution. See runtime/reporting/viewer/README.md for
+/// downsampled to screen resolution. See ui/src/api.ts for
 /// the fields.
 class run_views {
 public:

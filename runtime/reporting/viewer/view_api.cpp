@@ -1,6 +1,7 @@
 #include "runtime/reporting/viewer/view_api.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 #include "runtime/reporting/viewer/run_overview.hpp"
@@ -119,8 +120,17 @@ json recordings_view(view_api& api, const fields&) {
   auto list = json::array();
   for (size_t i = 0; i < api.size(); ++i) {
     auto& file = api.run(i).file();
+    json fork;
+    if (auto parent = find_parent(file)) {
+      auto index = api.index_of(parent->recording);
+      fork = {{"parent", index ? json(*index) : json(nullptr)},
+              {"event", parent->event},
+              {"time", parent->time},
+              {"settings", parent->settings}};
+    }
     list.push_back({{"name", file.meta("scenario_name").value_or("")},
-                    {"file", file.path().string()}});
+                    {"file", file.path().string()},
+                    {"fork", std::move(fork)}});
   }
   const auto& helpers = api.helpers();
   return {{"version", 1},
@@ -326,13 +336,27 @@ view_api::view_api(options x, const std::atomic<bool>& canceled)
   : options_(std::move(x)), canceled_(canceled) {
   for (const auto& path : options_.recordings)
     add(path);
+  for (size_t i = 0, given = runs_.size(); i < given; ++i)
+    if (auto parent = find_parent(runs_[i].file());
+        parent && !parent->recording.empty())
+      add(parent->recording);
+}
+
+std::optional<size_t>
+view_api::index_of(const std::filesystem::path& recording) const {
+  std::lock_guard lock{mutex_};
+  std::error_code missing;
+  for (size_t i = 0; i < runs_.size(); ++i)
+    if (runs_[i].path() == recording
+        || std::filesystem::equivalent(runs_[i].path(), recording, missing))
+      return i;
+  return std::nullopt;
 }
 
 size_t view_api::add(const std::filesystem::path& recording) {
+  if (auto index = index_of(recording))
+    return *index;
   std::lock_guard lock{mutex_};
-  auto found = std::ranges::find(runs_, recording, &viewed_run::path);
-  if (found != runs_.end())
-    return static_cast<size_t>(found - runs_.begin());
   runs_.emplace_back(recording, options_.helpers, canceled_,
                      options_.time_limit,
                      options_.written_here.contains(recording));

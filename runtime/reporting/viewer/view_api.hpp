@@ -32,7 +32,8 @@ public:
     std::chrono::nanoseconds time_limit = std::chrono::minutes{1};
   };
 
-  /// Opens the recordings. Throws like `recording_file`.
+  /// Opens the recordings, then the parents of those that are forks. Throws
+  /// like `recording_file`.
   /// @param canceled aborts long operations when set
   view_api(options x, const std::atomic<bool>& canceled);
 
@@ -52,6 +53,9 @@ public:
 
   /// Opens a recording, unless it is already open, and returns its index.
   size_t add(const std::filesystem::path& recording);
+
+  /// Returns `nullopt` if the recording is not open.
+  std::optional<size_t> index_of(const std::filesystem::path& recording) const;
 
   size_t size() const;
   viewed_run& run(size_t number);

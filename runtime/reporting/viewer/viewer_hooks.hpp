@@ -32,7 +32,7 @@ struct viewer_hooks {
   std::function<std::filesystem::path()> tour{};
 
   /// Returns the model's predictions on a few test samples, given parameters
-  /// and buffers. See runtime/reporting/viewer/README.md for the fields.
+  /// and buffers. See ui/src/api.ts for the fields.
   std::function<nlohmann::ordered_json(recording_file&, const node_state&,
                                        const node_state*)>
     predict{};

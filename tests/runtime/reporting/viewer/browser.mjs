@@ -1,5 +1,5 @@
 // Helpers that start Chromium and the caps_runtime viewer.
-import { execFileSync, spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -26,10 +26,12 @@ function runArguments(name, scenario, settings) {
 }
 
 /** Returns the recording of a run, creating it on first use. */
-export function recording(name, scenario, settings = []) {
+export function recording(name, scenario, settings = [], exitCode = 0) {
   const file = join(folder, "runs", name, "run.caps");
-  if (!existsSync(file))
-    execFileSync(program, runArguments(name, scenario, settings));
+  if (existsSync(file)) return file;
+  const run = spawnSync(program, runArguments(name, scenario, settings));
+  if (run.status !== exitCode)
+    throw new Error(`${name} exited with ${run.status}: ${run.stderr}`);
   return file;
 }
 

@@ -49,7 +49,7 @@ const waitForSeek = (page) =>
 
 async function open(
   urlState = "#event=0",
-  { from = server, toured = true, ...options } = {},
+  { from = server, toured = true, prepare, ...options } = {},
 ) {
   const context = await browser.newContext({
     viewport: { width: 1280, height: 800 },
@@ -76,6 +76,7 @@ async function open(
       /^(http:\/\/127\.0\.0\.1:|data:|blob:)/.test(x.url()) ||
       failures.push(`external request: ${x.url()}`),
   );
+  if (prepare) await page.addInitScript(prepare);
   await Promise.all([
     urlState.includes("event=") && waitForSeek(page),
     page.goto(from.address + urlState),
@@ -127,9 +128,39 @@ const waitForUrlState = (page, name, value) =>
   );
 const box = async (page, selector) => page.locator(selector).boundingBox();
 
-await test("autoplays and pauses on Space", async () => {
-  const page = await open("");
+const search = async (page, line) => {
+  await page.fill("#prompt", line);
+  await page.keyboard.press("Enter");
+};
+const axisLabels = async (page, metric, axis) => {
+  const labels = page.locator(`.chart[aria-label="${metric}"] .${axis} text`);
+  await labels.first().waitFor();
+  return labels.allTextContents();
+};
+
+await test("opens paused, and a search finds the first match", async () => {
+  const page = await open("#recording=1");
+  await waitForText(page, "Start");
+  await page.waitForSelector(".plot svg");
+  assert.equal(await page.locator("button.play").textContent(), "Play");
+  const line = "until staleness > 2";
+  const first = replay(servers, line).event.sequence;
+  await search(page, line);
+  await waitForUrlState(page, "event", first);
+  assert.equal(await page.locator(".earlier-match").count(), 0);
+  // A search from a later event also offers the first match.
+  await search(page, "goto end");
+  await waitForUrlState(page, "event", replay(servers, "goto end").position);
+  await search(page, line);
+  await page.click(".earlier-match button");
+  await waitForUrlState(page, "event", first);
+  await page.context().close();
+});
+
+await test("plays on Space and pauses for a command", async () => {
+  const page = await open();
   const clock = page.locator(".clock");
+  await page.keyboard.press("Space");
   await page.waitForSelector('button:text("Pause")');
   const before = await clock.textContent();
   await page.waitForFunction(
@@ -137,7 +168,7 @@ await test("autoplays and pauses on Space", async () => {
     before,
   );
   await page.screenshot({ path: `${folder}/screenshots/playing.png` });
-  await page.keyboard.press("Space");
+  await page.keyboard.press("/");
   await page.waitForSelector('button:text("Play")');
   await page.context().close();
 });
@@ -199,17 +230,13 @@ await test("scrubs and zooms on the timeline", async () => {
 
 await test("selects a range on the chart", async () => {
   const page = await open();
-  await page.selectOption('[aria-label="Metric"]', "loss");
-  await waitForUrlState(page, "metric", "loss");
-  // The curves of the other two recordings replace the plot, which ends a drag.
+  // Hide the other recordings, whose lengths extend the time axis.
+  for (const name of ["async", "cut"])
+    await page.click(`.chart-legend button:has-text("${name}")`);
   await page.waitForFunction(
-    () =>
-      performance
-        .getEntriesByType("resource")
-        .filter((x) => x.name.endsWith("/curves")).length >= 3,
+    () => document.querySelectorAll(".chart:first-child .line").length === 3,
   );
-  await page.waitForSelector(".u-over");
-  const { x, y, width, height } = await box(page, ".u-over");
+  const { x, y, width, height } = await box(page, ".plot-area >> nth=0");
   await page.mouse.move(x + width * 0.5, y + height / 2);
   await page.mouse.down();
   await page.mouse.move(x + width * 0.75, y + height / 2, { steps: 4 });
@@ -224,6 +251,92 @@ await test("selects a range on the chart", async () => {
     `${from} ${to} of ${end}`,
   );
   await page.context().close();
+});
+
+await test("shows several tall charts, apart from the timeline", async () => {
+  const page = await open("#event=0", { viewport: { width: 950, height: 650 } });
+  await axisLabels(page, "test_acc", "y-axis");
+  const plot = '.chart[aria-label="loss"] .plot';
+  const small = await box(page, plot);
+  assert.ok(small.height >= 140, `${small.height} px`);
+  const axis = await box(page, ".x-axis >> nth=-1");
+  const timeline = await box(page, ".timeline");
+  assert.ok(timeline.y - (axis.y + axis.height) >= 40);
+  const handle = await box(page, '.splitter[aria-orientation="vertical"]');
+  await page.mouse.move(handle.x, 300);
+  await page.mouse.down();
+  await page.mouse.move(handle.x - 50, 300);
+  await page.mouse.up();
+  assert.equal(Math.round((await box(page, plot)).width - small.width), 50);
+  await page.keyboard.press("c");
+  assert.ok((await box(page, plot)).height > small.height + 50);
+  await page.selectOption('[aria-label="Add a metric"]', "norm");
+  await page.click('.chart[aria-label="loss"] [title="Remove the chart"]');
+  await page.waitForFunction(() =>
+    location.hash.includes("metric=norm&metric=test_acc&"),
+  );
+  await page.context().close();
+});
+
+await test("plots a diverged run on a logarithmic axis", async () => {
+  const settings = ["optimizer.lr=30", "model.name=mlp", ...small];
+  const file = recording("diverged", "ring3", settings, 4);
+  const from = await view([file]);
+  const page = await open("", { from });
+  const labels = await axisLabels(page, "loss", "y-axis");
+  assert.ok(labels.length >= 4, labels.join());
+  assert.ok(labels[0] <= 2 && labels.at(-1) >= 1e30, labels.join());
+  for (const x of labels) assert.match(x, /^1(e-?\d+)?$/);
+  const chart = page.locator('.chart[aria-label="loss"]');
+  assert.equal(await chart.locator(".non-finite").count(), 1);
+  await chart.locator(':text("NaN or inf")').click();
+  await waitForText(page, "diverged");
+  const nan = replay(file, "until kind = 'gradient_ready' and loss is null");
+  await waitForUrlState(page, "event", nan.position);
+  await page.screenshot({ path: `${folder}/screenshots/diverged.png` });
+  await search(page, "diagnose");
+  await waitForUrlState(page, "event", replay(file, "diagnose").position);
+  await page.context().close();
+  await from.end();
+});
+
+/** Counts the graph's message dots, and those that touch a step label. */
+function watchDots() {
+  const context = CanvasRenderingContext2D.prototype;
+  const { arc, clearRect, fillText } = context;
+  let dots = [];
+  window.seen = { dots: 0, labels: 0, overlaps: 0 };
+  context.clearRect = function (...args) {
+    dots = [];
+    clearRect.apply(this, args);
+  };
+  context.arc = function (x, y, radius, ...args) {
+    if (this.canvas.matches(".front") && radius < 10) {
+      dots.push([x, y, radius]);
+      ++seen.dots;
+    }
+    arc.call(this, x, y, radius, ...args);
+  };
+  context.fillText = function (text, x, y, ...args) {
+    if (text.startsWith("step")) {
+      const half = this.measureText(text).width / 2;
+      ++seen.labels;
+      for (const [dotX, dotY, r] of dots)
+        if (Math.abs(dotX - x) < half + r && Math.abs(dotY - y) < 6 + r)
+          ++seen.overlaps;
+    }
+    fillText.call(this, text, x, y, ...args);
+  };
+}
+
+await test("keeps message dots off the labels", async () => {
+  for (const link of ["#event=400", "#recording=1&event=200"]) {
+    const page = await open(link, { prepare: watchDots });
+    await page.keyboard.press("Space");
+    await page.waitForFunction(() => seen.dots > 300 && seen.labels > 300);
+    assert.equal(await page.evaluate(() => seen.overlaps), 0);
+    await page.context().close();
+  }
 });
 
 await longTest("redraws every canvas in the same frame as a resize", async () => {
@@ -272,9 +385,9 @@ await longTest("redraws every canvas in the same frame as a resize", async () =>
 
 await test("inspects a node", async () => {
   const page = await open("#event=500");
-  const { x, y, width } = await box(page, ".graph .front");
+  const { x, y, width, height } = await box(page, ".graph .front");
   // The first node of a ring is at the top.
-  for (let down = 5; down < 90; down += 8) {
+  for (let down = 5; down < height / 2; down += 16) {
     await page.mouse.move(x + width / 2, y + down);
     if (
       await page.evaluate(
@@ -401,7 +514,7 @@ await test("re-executes the run for exact states", async () => {
   await page.context().close();
 });
 
-await test("forks a run and shows the divergence", async () => {
+await test("forks a run and links to the first difference", async () => {
   const page = await open("#event=300&node=0");
   await waitForText(page, "event 300 of");
   await page.keyboard.press("f");
@@ -415,9 +528,10 @@ await test("forks a run and shows the divergence", async () => {
   await page.fill("textarea", "node=[{id=0, slowdown=4}]");
   await Promise.all([waitForSeek(page), page.click("[role=dialog] .play")]);
   await waitForUrlState(page, "recording", 3);
-  await page.waitForSelector(':text("diverges from ring3")');
+  await page.waitForSelector('.chart-legend :text("ring3 (parent)")');
+  await page.waitForSelector(".plot .branch");
   await page.screenshot({ path: `${folder}/screenshots/fork.png` });
-  await page.click(':text("diverges from ring3")');
+  await page.click(':text("first difference")');
   await page.waitForFunction(
     () =>
       Number(new URLSearchParams(location.hash.slice(1)).get("event")) > 300,
@@ -425,9 +539,36 @@ await test("forks a run and shows the divergence", async () => {
   await page.context().close();
 });
 
+await test("overlays a fork from the command line on its parent", async () => {
+  const out = `${folder}/runs/branch`;
+  execFileSync(program, [
+    ...["fork", ring, "--at", "300", "--set", "optimizer.lr=0.1"],
+    ...["--out", out, "--force", "--quiet", "--threads", "1"],
+  ]);
+  const from = await view([out]);
+  const page = await open("", { from });
+  await page.waitForSelector('.branch-point:has-text("optimizer.lr=0.1")');
+  const lines = page.locator('.chart[aria-label="loss"] .line');
+  await lines.nth(1).waitFor();
+  const [parent, fork] = await lines.evaluateAll((all) =>
+    all.map((x) => x.getAttribute("d").slice(1).split("L")),
+  );
+  // The lines part within two steps after the marker.
+  const marker = await page.locator(".branch path").first().getAttribute("d");
+  const branch = parent.findIndex(
+    (x) => Number.parseFloat(x) > Number.parseFloat(marker.slice(1)) + 0.1,
+  );
+  const difference = parent.findIndex((x, i) => x !== fork[i]);
+  assert.ok(branch > 0 && difference >= branch && difference <= branch + 2);
+  await page.click(".branch-point button");
+  await waitForUrlState(page, "event", 300);
+  await page.context().close();
+  await from.end();
+});
+
 await test("exports curves as CSV and SVG", async () => {
   const page = await open();
-  await page.waitForSelector(".u-over");
+  await page.waitForSelector(".plot svg");
   for (const [name, begin] of [
     ["CSV", "seconds,node 0,"],
     ["SVG", "<svg "],
@@ -515,7 +656,7 @@ await longTest("shows the curves of a recording without events", async () => {
   ]);
   const page = await open("", { from: curves });
   await waitForText(page, "contains only metrics");
-  await page.waitForSelector(".u-over");
+  await page.waitForSelector(".plot svg");
   await page.context().close();
   await curves.end();
 });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that the embedded viewer is up to date, then runs the browser tests:
+# Checks that the embedded viewer is up to date, then runs its tests:
 #
 #   page_test.sh PROGRAM FOLDER [SCRIPT [ARGUMENTS]]
 #
@@ -44,8 +44,10 @@ if ! diff -r built "$ui/page" >/dev/null; then
 fi
 echo "the embedded viewer is up to date"
 
+cp "$here"/*.mjs .
+node axes_test.mjs
+
 chromium=$(command -v chromium || command -v chromium-browser) \
   || skip "Chromium is missing (Debian: chromium)"
-cp "$here"/*.mjs .
 exec timeout --kill-after=10 420 node "$script" "$program" "$chromium" \
   "$(readlink -f "$here/../../../..")" "$@"

@@ -1,30 +1,31 @@
 // Writes the screenshots of runtime/reporting/viewer/README.md to the given directory.
-import { launch, recording, rest, view } from "./browser.mjs";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { launch, program, recording, rest, view } from "./browser.mjs";
 
 const [folder] = rest;
-const short = ["training.epochs=2", "data.samples_per_node=4800"];
-const ring = [
-  recording("ring3 short", "ring3", short),
-  recording("ring3 higher lr", "ring3", [
-    "optimizer.lr=0.03",
-    "link.latency=4ms",
-    ...short,
-  ]),
-];
-const servers = [
-  recording("async short", "async_sgd", [
-    "training.epochs=1",
-    "data.samples_per_node=3200",
-  ]),
-];
+const parent = recording("baseline", "ring3", [
+  "training.epochs=6",
+  "data.samples_per_node=1600",
+  "link.latency=4ms",
+]);
+const fork = join(parent, "../../higher-lr");
+execFileSync(program, [
+  ...["fork", parent, "--at", "700", "--set", "optimizer.lr=0.03"],
+  ...["--out", fork, "--force", "--quiet"],
+]);
+const servers = recording("async short", "async_sgd", [
+  "training.epochs=1",
+  "data.samples_per_node=3200",
+]);
 const browser = await launch();
 for (const [name, runs, link, colorScheme, key] of [
-  ["ring3", ring, "#recording=1&event=1818&node=1", "light", ""],
-  ["async", servers, "#event=300", "dark", "w"],
+  ["ring3", [fork], "#event=1815&node=1", "light", ""],
+  ["async", [servers], "#event=300&metric=loss&metric=staleness", "dark", "w"],
 ]) {
   const server = await view(runs);
   const context = await browser.newContext({
-    viewport: { width: 1200, height: 750 },
+    viewport: { width: 1280, height: 800 },
     colorScheme,
   });
   await context.addCookies([

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/viewer/view_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
@@ -152,6 +153,25 @@ TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width",
   CHECK(metric["times"] == json({22 * ms, 42 * ms}));
 }
 
+TEST_CASE_METHOD(fixture, "curves list non-finite values separately",
+                 "[view_api]") {
+  // Node 1 abandons a step, and node 0 diverges.
+  made.execute("UPDATE event SET loss = NULL WHERE sequence IN (14, 22)");
+  made.execute("INSERT INTO note VALUES(99, 22, 0, 0, 'failure', 'node 0 "
+               "diverged', 0)");
+  made.execute("UPDATE metric SET value = NULL WHERE time > 30000000");
+  made.commit();
+  auto curves = [&](const char* metric) {
+    json request{
+      {"metric", metric}, {"from", 0}, {"to", 42 * ms}, {"columns", 100}};
+    return ask("curves", request.dump());
+  };
+  CHECK(curves("loss")["non_finite"] == json::array({{30 * ms, 0, 22}}));
+  CHECK(curves("loss")["curves"][0]["values"][2] == nullptr);
+  CHECK(curves("test_loss")["times"] == json::array({22 * ms}));
+  CHECK(curves("test_loss")["non_finite"][0][0] == 42 * ms);
+}
+
 TEST_CASE_METHOD(fixture, "derived metrics are available", "[view_api]") {
   for (int node : {0, 1, 2}) {
     std::vector<float> all(5, static_cast<float>(node));
@@ -276,6 +296,42 @@ TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
   CHECK_THAT(
     refusal("fork", R"({"event": 9, "settings": "link.message_loss=1"})"),
     contains("expected an array"));
+}
+
+TEST_CASE_METHOD(fixture, "a fork opens its parent and no other file",
+                 "[view_api]") {
+  synthetic_recording parent, unrelated;
+  for (auto x : {&parent, &unrelated}) {
+    make_ring(*x, 4);
+    x->commit();
+  }
+  // The same scenario, run at another time.
+  unrelated.execute("UPDATE event SET wall = wall + 1");
+  unrelated.commit();
+  recording_file file{parent.file()};
+  auto genuine
+    = json::parse(describe_parent(file, 13, made.file().parent_path()));
+  auto recordings = [&](const json& meta) {
+    api.reset();
+    shown.recordings.clear();
+    made.meta("parent", meta.dump());
+    made.commit();
+    return ask("recordings", "{}")["recordings"];
+  };
+  auto both = recordings(genuine);
+  REQUIRE(both.size() == 2);
+  CHECK(both[0]["fork"]["parent"] == 1);
+  CHECK(both[0]["fork"]["time"] == 20 * ms);
+  CHECK(both[1]["fork"] == nullptr);
+  for (const auto& path : {unrelated.file().string(), std::string{"gone.caps"},
+                           std::string{"/etc/passwd"}, std::string{"."}}) {
+    auto forged = genuine;
+    forged["path"] = path;
+    auto alone = recordings(forged);
+    CHECK(alone.size() == 1);
+    CHECK(alone[0]["fork"]["parent"] == nullptr);
+  }
+  CHECK(recordings({{"path", 1}})[0]["fork"] == nullptr);
 }
 
 TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[view_api]") {

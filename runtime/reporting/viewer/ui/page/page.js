@@ -1,890 +1,618 @@
-"use strict";(()=>{var lr,fe,rl,zc,sn,el,il,sl,vi,tr,Co,ll,wi,_i,yi,Ic,rr={},ir=[],Fc=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,ar=Array.isArray;function Jt(e,t){
-for(var n in t)e[n]=t[n];return e}function xi(e){e&&e.parentNode&&e.parentNode.removeChild(e)}function Hc(e,t,n){var o,r,i,s={};for(i in t)i=="key"?o=t[i]:i=="r\
-ef"?r=t[i]:s[i]=t[i];if(arguments.length>2&&(s.children=arguments.length>3?lr.call(arguments,2):n),typeof e=="function"&&e.defaultProps!=null)for(i in e.defaultProps)
-s[i]===void 0&&(s[i]=e.defaultProps[i]);return nr(e,s,o,r,null)}function nr(e,t,n,o,r){var i={type:e,props:t,key:n,ref:o,__k:null,__:null,__b:0,__e:null,__c:null,
-constructor:void 0,__v:r??++rl,__i:-1,__u:0};return r==null&&fe.vnode!=null&&fe.vnode(i),i}function Ae(e){return e.children}function or(e,t){this.props=e,this.context=t}function wn(e,t){if(t==null)return e.__?wn(e.__,e.__i+1):null;for(var n;t<e.__k.length;t++)
-if((n=e.__k[t])!=null&&n.__e!=null)return n.__e;return typeof e.type=="function"?wn(e):null}function Vc(e){if(e.__P&&e.__d){var t=e.__v,n=t.__e,o=[],r=[],i=Jt({},
-t);i.__v=t.__v+1,fe.vnode&&fe.vnode(i),ki(e.__P,i,t,e.__n,e.__P.namespaceURI,32&t.__u?[n]:null,o,n??wn(t),!!(32&t.__u),r),i.__v=t.__v,i.__.__k[i.__i]=i,dl(o,i,r),
-t.__e=t.__=null,i.__e!=n&&al(i)}}function al(e){if((e=e.__)!=null&&e.__c!=null)return e.__e=e.__c.base=null,e.__k.some(function(t){if(t!=null&&t.__e!=null)return e.
-__e=e.__c.base=t.__e}),al(e)}function tl(e){(!e.__d&&(e.__d=!0)&&sn.push(e)&&!sr.__r++||el!=fe.debounceRendering)&&((el=fe.debounceRendering)||il)(sr)}function sr(){
-try{for(var e,t=1;sn.length;)sn.length>t&&sn.sort(sl),e=sn.shift(),t=sn.length,Vc(e)}finally{sn.length=sr.__r=0}}function ul(e,t,n,o,r,i,s,l,a,c,d){var p,h,v,_,
-w,x,S=o&&o.__k||ir,k=t.length;for(a=Oc(n,t,S,a,k),p=0;p<k;p++)(v=n.__k[p])!=null&&(h=v.__i!=-1&&S[v.__i]||rr,v.__i=p,x=ki(e,v,h,r,i,s,l,a,c,d),_=v.__e,v.ref&&h.
-ref!=v.ref&&(h.ref&&Si(h.ref,null,v),d.push(v.ref,v.__c||_,v)),w==null&&_!=null&&(w=_),4&v.__u?(a=cl(v,a,e),h.__e&&(h.__e=null)):typeof v.type=="function"&&x!==
-void 0?a=x:_&&(a=_.nextSibling),v.__u&=-7);return n.__e=w,a}function Oc(e,t,n,o,r){var i,s,l,a,c,d=n.length,p=d,h=0;for(e.__k=new Array(r),i=0;i<r;i++)(s=t[i])!=
-null&&typeof s!="boolean"&&typeof s!="function"?(typeof s=="string"||typeof s=="number"||typeof s=="bigint"||s.constructor==String?s=e.__k[i]=nr(null,s,null,null,
-null):ar(s)?s=e.__k[i]=nr(Ae,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=e.__k[i]=nr(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):e.__k[i]=s,
-a=i+h,s.__=e,s.__b=e.__b+1,l=null,(c=s.__i=Wc(s,n,a,p))!=-1&&(p--,(l=n[c])&&(l.__u|=2)),l==null||l.__v==null?(c==-1&&(r>d?h--:r<d&&h++),typeof s.type!="function"&&
-(s.__u|=4)):c!=a&&(c==a-1?h--:c==a+1?h++:(c>a?h--:h++,s.__u|=4))):e.__k[i]=null;if(p)for(i=0;i<d;i++)(l=n[i])!=null&&(2&l.__u)==0&&(l.__e==o&&(o=wn(l)),pl(l,l));
-return o}function cl(e,t,n){var o,r;if(typeof e.type=="function"){for(o=e.__k,r=0;o&&r<o.length;r++)o[r]&&(o[r].__=e,t=cl(o[r],t,n));return t}e.__e!=t&&(t&&e.type&&
-!t.parentNode&&(t=wn(e)),t=n.insertBefore(e.__e,t||null));do t=t&&t.nextSibling;while(t!=null&&t.nodeType==8);return t}function Wc(e,t,n,o){var r,i,s,l=e.key,a=e.type,c=t[n],d=c!=null&&(2&c.__u)==0;if(c===null&&l==null||d&&l==c.key&&a==c.type)return n;if(o>(d?1:0)){for(r=n-1,i=n+
-1;r>=0||i<t.length;)if((c=t[s=r>=0?r--:i++])!=null&&(2&c.__u)==0&&l==c.key&&a==c.type)return s}return-1}function nl(e,t,n){t[0]=="-"?e.setProperty(t,n??""):e[t]=
-n==null?"":typeof n!="number"||Fc.test(t)?n:n+"px"}function er(e,t,n,o,r){var i,s;e:if(t=="style")if(typeof n=="string")e.style.cssText=n;else{if(typeof o=="str\
-ing"&&(e.style.cssText=o=""),o)for(t in o)n&&t in n||nl(e.style,t,"");if(n)for(t in n)o&&n[t]==o[t]||nl(e.style,t,n[t])}else if(t[0]=="o"&&t[1]=="n")i=t!=(t=t.replace(
-ll,"$1")),s=t.toLowerCase(),t=s in e||t=="onFocusOut"||t=="onFocusIn"?s.slice(2):t.slice(2),e.l||(e.l={}),e.l[t+i]=n,n?o?n[Co]=o[Co]:(n[Co]=wi,e.addEventListener(
-t,i?yi:_i,i)):e.removeEventListener(t,i?yi:_i,i);else{if(r=="http://www.w3.org/2000/svg")t=t.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(t!="width"&&
-t!="height"&&t!="href"&&t!="list"&&t!="form"&&t!="tabIndex"&&t!="download"&&t!="rowSpan"&&t!="colSpan"&&t!="role"&&t!="popover"&&t in e)try{e[t]=n??"";break e}catch{}
-typeof n=="function"||(n==null||n===!1&&t[4]!="-"?e.removeAttribute(t):e.setAttribute(t,t=="popover"&&n==1?"":n))}}function ol(e){return function(t){if(this.l){
-var n=this.l[t.type+e];if(t[tr]==null)t[tr]=wi++;else if(t[tr]<n[Co])return;return n(fe.event?fe.event(t):t)}}}function ki(e,t,n,o,r,i,s,l,a,c){var d,p,h,v,_,w,
-x,S,k,T,C,D,A,W,N,V,O=t.type;if(t.constructor!==void 0)return null;128&n.__u&&(a=!!(32&n.__u),i=[l=t.__e=n.__e]),(d=fe.__b)&&d(t);e:if(typeof O=="function"){p=s.
-length;try{if(k=t.props,T=O.prototype&&O.prototype.render,C=(d=O.contextType)&&o[d.__c],D=d?C?C.props.value:d.__:o,n.__c?S=(h=t.__c=n.__c).__=h.__E:(T?t.__c=h=new O(
-k,D):(t.__c=h=new or(k,D),h.constructor=O,h.render=Gc),C&&C.sub(h),h.state||(h.state={}),h.__n=o,v=h.__d=!0,h.__h=[],h._sb=[]),T&&h.__s==null&&(h.__s=h.state),T&&
-O.getDerivedStateFromProps!=null&&(h.__s==h.state&&(h.__s=Jt({},h.__s)),Jt(h.__s,O.getDerivedStateFromProps(k,h.__s))),_=h.props,w=h.state,h.__v=t,v)T&&O.getDerivedStateFromProps==
-null&&h.componentWillMount!=null&&h.componentWillMount(),T&&h.componentDidMount!=null&&h.__h.push(h.componentDidMount);else{if(T&&O.getDerivedStateFromProps==null&&
-k!==_&&h.componentWillReceiveProps!=null&&h.componentWillReceiveProps(k,D),t.__v==n.__v||!h.__e&&h.shouldComponentUpdate!=null&&h.shouldComponentUpdate(k,h.__s,
-D)===!1){t.__v!=n.__v&&(h.props=k,h.state=h.__s,h.__d=!1),t.__e=n.__e,t.__k=n.__k,t.__k.some(function(L){L&&(L.__=t)}),ir.push.apply(h.__h,h._sb),h._sb=[],h.__h.
-length&&s.push(h),l=wn(n);break e}h.componentWillUpdate!=null&&h.componentWillUpdate(k,h.__s,D),T&&h.componentDidUpdate!=null&&h.__h.push(function(){h.componentDidUpdate(
-_,w,x)})}if(h.context=D,h.props=k,h.__P=e,h.__e=!1,A=fe.__r,W=0,T)h.state=h.__s,h.__d=!1,A&&A(t),d=h.render(h.props,h.state,h.context),ir.push.apply(h.__h,h._sb),
-h._sb=[];else do h.__d=!1,A&&A(t),d=h.render(h.props,h.state,h.context),h.state=h.__s;while(h.__d&&++W<25);h.state=h.__s,h.getChildContext!=null&&(o=Jt(Jt({},o),
-h.getChildContext())),T&&!v&&h.getSnapshotBeforeUpdate!=null&&(x=h.getSnapshotBeforeUpdate(_,w)),N=d!=null&&d.type===Ae&&d.key==null?hl(d.props.children):d,l=ul(
-e,ar(N)?N:[N],t,n,o,r,i,s,l,a,c),h.base=t.__e,t.__u&=-161,h.__h.length&&s.push(h),S&&(h.__E=h.__=null)}catch(L){if(s.length=p,t.__v=null,a||i!=null){if(L.then){
-for(t.__u|=a?160:128;l&&l.nodeType==8&&l.nextSibling;)l=l.nextSibling;i!=null&&(i[i.indexOf(l)]=null),t.__e=l}else if(i!=null)for(V=i.length;V--;)xi(i[V])}else t.
-__e=n.__e;t.__k==null&&(t.__k=n.__k||[]),L.then||fl(t),fe.__e(L,t,n)}}else i==null&&t.__v==n.__v?(t.__k=n.__k,t.__e=n.__e):l=t.__e=Bc(n.__e,t,n,o,r,i,s,a,c);return(d=
-fe.diffed)&&d(t),128&t.__u?void 0:l}function fl(e){e&&(e.__c&&(e.__c.__e=!0),e.__k&&e.__k.some(fl))}function dl(e,t,n){for(var o=0;o<n.length;o++)Si(n[o],n[++o],
-n[++o]);fe.__c&&fe.__c(t,e),e.some(function(r){try{e=r.__h,r.__h=[],e.some(function(i){i.call(r)})}catch(i){fe.__e(i,r.__v)}})}function hl(e){return typeof e!="\
-object"||e==null||e.__b>0?e:ar(e)?e.map(hl):e.constructor!==void 0?null:Jt({},e)}function Bc(e,t,n,o,r,i,s,l,a){var c,d,p,h,v,_,w,x=n.props||rr,S=t.props,k=t.type;
-if(k=="svg"?r="http://www.w3.org/2000/svg":k=="math"?r="http://www.w3.org/1998/Math/MathML":r||(r="http://www.w3.org/1999/xhtml"),i!=null){for(c=0;c<i.length;c++)
-if((v=i[c])&&"setAttribute"in v==!!k&&(k?v.localName==k:v.nodeType==3)){e=v,i[c]=null;break}}if(e==null){if(k==null)return document.createTextNode(S);e=document.
-createElementNS(r,k,S.is&&S),l&&(fe.__m&&fe.__m(t,i),l=!1),i=null}if(k==null)x===S||l&&e.data==S||(e.data=S);else{if(i=k=="textarea"&&S.defaultValue!=null?null:
-i&&lr.call(e.childNodes),!l&&i!=null)for(x={},c=0;c<e.attributes.length;c++)x[(v=e.attributes[c]).name]=v.value;for(c in x)v=x[c],c=="dangerouslySetInnerHTML"?p=
-v:c=="children"||c in S||c=="value"&&"defaultValue"in S||c=="checked"&&"defaultChecked"in S||er(e,c,null,v,r);for(c in S)v=S[c],c=="children"?h=v:c=="dangerousl\
-ySetInnerHTML"?d=v:c=="value"?_=v:c=="checked"?w=v:l&&typeof v!="function"||x[c]===v||er(e,c,v,x[c],r);if(d)l||p&&(d.__html==p.__html||d.__html==e.innerHTML)||(e.
-innerHTML=d.__html),t.__k=[];else if(p&&(e.innerHTML=""),ul(t.type=="template"?e.content:e,ar(h)?h:[h],t,n,o,k=="foreignObject"?"http://www.w3.org/1999/xhtml":r,
-i,s,i?i[0]:n.__k&&wn(n,0),l,a),i!=null)for(c=i.length;c--;)xi(i[c]);l&&k!="textarea"||(c="value",k=="progress"&&_==null?e.removeAttribute("value"):_!=null&&(_!==
-e[c]||k=="progress"&&!_||k=="option"&&_!=x[c])&&er(e,c,_,x[c],r),c="checked",w!=null&&w!=e[c]&&er(e,c,w,x[c],r))}return e}function Si(e,t,n){try{if(typeof e=="f\
-unction"){var o=typeof e.__u=="function";o&&e.__u(),o&&t==null||(e.__u=e(t))}else e.current=t}catch(r){fe.__e(r,n)}}function pl(e,t,n){var o,r;if(fe.unmount&&fe.
-unmount(e),(o=e.ref)&&(o.current&&o.current!=e.__e||Si(o,null,t)),(o=e.__c)!=null){if(o.componentWillUnmount)try{o.componentWillUnmount()}catch(i){fe.__e(i,t)}o.
-base=o.__P=o.__n=null}if(o=e.__k)for(r=0;r<o.length;r++)o[r]&&pl(o[r],t,n||typeof e.type!="function");n||xi(e.__e),e.__c=e.__=e.__e=void 0}function Gc(e,t,n){return this.
-constructor(e,n)}function xn(e,t,n){var o,r,i,s;t==document&&(t=document.documentElement),fe.__&&fe.__(e,t),r=(o=typeof n=="function")?null:n&&n.__k||t.__k,i=[],
-s=[],ki(t,e=(!o&&n||t).__k=Hc(Ae,null,[e]),r||rr,rr,t.namespaceURI,!o&&n?[n]:r?null:t.firstChild?lr.call(t.childNodes):null,i,!o&&n?n:r?r.__e:t.firstChild,o,s),
-dl(i,e,s),e.props.children=null}lr=ir.slice,fe={__e:function(e,t,n,o){for(var r,i,s;t=t.__;)if((r=t.__c)&&!r.__)try{if((i=r.constructor)&&i.getDerivedStateFromError!=null&&(r.setState(i.getDerivedStateFromError(
-e)),s=r.__d),r.componentDidCatch!=null&&(r.componentDidCatch(e,o||{}),s=r.__d),s)return r.__E=r}catch(l){e=l}throw e}},rl=0,zc=function(e){return e!=null&&e.constructor===
-void 0},or.prototype.setState=function(e,t){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Jt({},this.state),typeof e=="function"&&(e=e(Jt({},n),
-this.props)),e&&Jt(n,e),e!=null&&this.__v&&(t&&this._sb.push(t),tl(this))},or.prototype.forceUpdate=function(e){this.__v&&(this.__e=!0,e&&this.__h.push(e),tl(this))},
-or.prototype.render=Ae,sn=[],il=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,sl=function(e,t){return e.__v.__b-t.__v.__b},
-sr.__r=0,vi=Math.random().toString(8),tr="__d"+vi,Co="__a"+vi,ll=/(PointerCapture)$|Capture$/i,wi=0,_i=ol(!1),yi=ol(!0),Ic=0;var Uc=new URLSearchParams(location.search).get("token")??"",Mi=class extends Error{};async function se(e,t){let n;try{n=await fetch(`/api/1/${e}`,{method:"POST",
-headers:{authorization:`Bearer ${Uc}`},body:JSON.stringify(t)})}catch{throw new Mi("Cannot reach the server. Restart caps_runtime view.")}if(n.ok)return await n.
-json();let o=await n.text(),r=o.trim();try{r=JSON.parse(o).error}catch{}throw new Error(r)}var ct=class{constructor(t,n,o){this.view=t;this.onResponse=n;this.onError=
-o}#e=!1;#n;request(t){this.#n=t,this.#e||this.#t()}async#t(){for(this.#e=!0;this.#n;){let t=this.#n;this.#n=void 0;try{let n=await se(this.view,t);this.onResponse(
-n,t)}catch(n){this.onError(n)}}this.#e=!1}};var jc=12,qc=1.5;function cr(e){let t=e.pace*jc,n=e.state===2?Math.min(e.end*1.02,t):t;return{window:[Math.floor(-e.pace/4),Math.max(Math.ceil(n),1e3)],speed:e.
-pace/qc}}function fr(e){return["loss","test_loss","train_loss","steps"].find(n=>e.metrics.includes(n))??e.metrics[0]??""}var ur=class{constructor(t){this.state=
-t}#e=new Set;set(t){let n=new Set;for(let o of Object.keys(t))this.state[o]!==t[o]&&n.add(o);if(n.size!==0){this.state={...this.state,...t};for(let o of[...this.#e])
-o(n)}}subscribe(t){return this.#e.add(t),()=>this.#e.delete(t)}redraw(t,n){let o=!1,r=()=>{o||(o=!0,requestAnimationFrame(()=>{o=!1,n()}))};return this.subscribe(
-i=>{t.some(s=>i.has(s))&&r()}),r(),r}};var ml={reading:250,growing:1500};function hr(e){let{run:t,following:n}=e.state;e.set({following:!n&&t.state===1,playing:!1})}var dr=class{constructor(t,n){this.
-store=t;this.cursor=n;t.subscribe(o=>{o.has("run")&&this.#n()}),this.#n(),t.state.following&&this.#r()}#e=!1;async seekWhenAvailable(t){let{recording:n}=this.store.
-state,o=()=>{let{run:r}=this.store.state;return r.first+r.events>t||r.state===2};for(;this.store.state.recording===n&&!o();)await new Promise(r=>setTimeout(r,100));
-this.store.state.recording===n&&await this.cursor.go(`goto ${t}`)}#n(){let{state:t}=this.store.state.run;this.#e||t===2||(this.#e=!0,setTimeout(()=>{this.#t().catch(
-this.cursor.onError).finally(()=>{this.#e=!1,this.#n()})},t===0?ml.reading:ml.growing))}async#t(){let{recording:t,run:n}=this.store.state,o=await se("growth",{recording:t}),
-i=o.state===2||o.edition!==n.edition?await se("run",{recording:t}):null,{state:s}=this.store;if(!(s.recording!==t||s.run!==n)){if(i)this.store.set({run:i,revision:s.
-revision+1});else{let l=n.events===0&&o.events>0,a=o.events===n.events&&o.end===n.end;Object.assign(n,o),s.metric||this.store.set({metric:fr(n)}),l&&this.store.
-set(cr(n)),a||this.store.set({revision:s.revision+1})}s.following&&this.#r()}}#r(){let{run:t,window:n,following:o}=this.store.state,r=n[1]-n[0];this.cursor.scrub(
-t.end),this.store.set({following:o&&t.state!==2}),(t.end>n[1]-r/10||t.end<n[0])&&this.cursor.window([t.end-r*.85,t.end+r*.15])}};var To,Re,Ci,gl,mr=0,Sl=[],Ne=fe,bl=Ne.__b,vl=Ne.__r,_l=Ne.diffed,yl=Ne.__c,wl=Ne.unmount,xl=Ne.__;function Ei(e,t){Ne.__h&&Ne.__h(Re,e,mr||t),mr=0;var n=Re.__H||
-(Re.__H={__:[],__h:[]});return e>=n.__.length&&n.__.push({}),n.__[e]}function pe(e){return mr=1,Pi(Cl,e)}function Pi(e,t,n){var o=Ei(To++,2);if(o.t=e,!o.__c&&(o.
-__=[n?n(t):Cl(void 0,t),function(l){var a=o.__N?o.__N[0]:o.__[0],c=o.t(a,l);a!==c&&(o.__N=[c,o.__[1]],o.__c.setState({}))}],o.__c=Re,!Re.__f)){var r=function(l,a,c){
-if(!o.__c.__H)return!0;var d=!1,p=o.__c.props!==l;if(o.__c.__H.__.some(function(v){if(v.__N){d=!0;var _=v.__[0];v.__=v.__N,v.__N=void 0,_!==v.__[0]&&(p=!0)}}),i){
-var h=i.call(this,l,a,c);return d?h||p:h}return!d||p};Re.__f=!0;var i=Re.shouldComponentUpdate,s=Re.componentWillUpdate;Re.componentWillUpdate=function(l,a,c){if(this.
-__e){var d=i;i=void 0,r(l,a,c),i=d}s&&s.call(this,l,a,c)},Re.shouldComponentUpdate=r}return o.__N||o.__}function Qe(e,t){var n=Ei(To++,3);!Ne.__s&&Ml(n.__H,t)&&
-(n.__=e,n.u=t,Re.__H.__h.push(n))}function eo(e){return mr=5,Yc(function(){return{current:e}},[])}function Yc(e,t){var n=Ei(To++,7);return Ml(n.__H,t)&&(n.__=e(),n.__H=t,n.__h=e),n.__}function Kc(){for(var e;e=Sl.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(pr),t.__h.some(Ti),t.__h=[]}catch(n){t.__h=[],Ne.__e(n,e.__v)}}}Ne.__b=function(e){
-Re=null,bl&&bl(e)},Ne.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),xl&&xl(e,t)},Ne.__r=function(e){vl&&vl(e),To=0;var t=(Re=e.__c).__H;t&&(Ci===Re?(t.
-__h=[],Re.__h=[],t.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(t.__h.some(pr),t.__h.some(Ti),t.__h=[],To=0)),Ci=Re},Ne.diffed=function(e){_l&&_l(
-e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&(Sl.push(t)!==1&&gl===Ne.requestAnimationFrame||((gl=Ne.requestAnimationFrame)||Jc)(Kc)),t.__H.__.some(function(n){n.
-u&&(n.__H=n.u,n.u=void 0)})),Ci=Re=null},Ne.__c=function(e,t){t.some(function(n){try{n.__h.some(pr),n.__h=n.__h.filter(function(o){return!o.__||Ti(o)})}catch(o){
-t.some(function(r){r.__h&&(r.__h=[])}),t=[],Ne.__e(o,n.__v)}}),yl&&yl(e,t)},Ne.unmount=function(e){wl&&wl(e);var t,n=e.__c;n&&n.__H&&(n.__H.__.some(function(o){
-try{pr(o)}catch(r){t=r}}),n.__H=void 0,t&&Ne.__e(t,n.__v))};var kl=typeof requestAnimationFrame=="function";function Jc(e){var t,n=function(){clearTimeout(o),kl&&
-cancelAnimationFrame(t),setTimeout(e)},o=setTimeout(n,35);kl&&(t=requestAnimationFrame(n))}function pr(e){var t=Re,n=e.__c;typeof n=="function"&&(e.__c=void 0,n()),
-Re=t}function Ti(e){var t=Re;e.__c=e.__(),Re=t}function Ml(e,t){return!e||e.length!==t.length||t.some(function(n,o){return n!==e[o]})}function Cl(e,t){return typeof t==
-"function"?t(e):t}function we(e,...t){let[,n]=Pi(r=>r+1,0),o=e.state;return Qe(()=>(e.state!==o&&n(0),e.subscribe(r=>t.some(i=>r.has(i))&&n(0))),[e]),e.state}function Eo(e,t,n){let[
-o,r]=pe({result:null,error:""});return Qe(()=>{let i=!0;if(!n)return;let s=setTimeout(()=>{se("command",{recording:e,event:t,line:n}).then(l=>i&&r({result:l,error:""}),
-l=>i&&r({result:null,error:l.message}))},80);return()=>{i=!1,clearTimeout(s)}},[e,t,n]),n?o:{result:null,error:""}}function gr(e,t){let{recording:n,event:o,playing:r}=we(
-e,"recording","event","playing"),[i,s]=pe(o);return!r&&i!==o&&s(o),Eo(n,r?i:o,t)}function br(e,t,n){let{recording:o,event:r,playing:i}=we(e,"recording","event",
-"playing","pinned"),[s,l]=pe({response:null,error:""});return Qe(()=>{if(i)return;let a=!0,c=setTimeout(()=>{n(e.state,r).then(d=>a&&l({response:d,error:""}),d=>a&&
-l({response:null,error:d.message}))},80);return()=>{a=!1,clearTimeout(c)}},[o,r,i,t]),s}function vr(e,t){document.cookie=`caps_${e}=${t}; max-age=31536000; samesite=strict`}function Po(e){let t=`caps_${e}=`;return document.cookie.split("; ").find(n=>n.
-startsWith(t))?.slice(t.length)}function kn(e,t){let n=0;for(let o=0;o<t;++o)Tl.has(e.kinds[o]??"")||++n;return Tl.has(e.kinds[t]??"")?-1:n%6}var Tl=new Set(["start","stop","gradient_ready","t\
-imer","crash","down","proposal","view"]),Ai,El=[];function Qc(){let e=getComputedStyle(document.documentElement),t=n=>e.getPropertyValue(`--${n}`).trim();return{
-text:t("text"),muted:t("muted"),faint:t("faint"),line:t("line"),edge:t("edge"),background:t("background"),accent:t("accent"),computing:t("computing"),waiting:t(
-"waiting"),idle:t("idle"),down:t("down"),kinds:[1,2,3,4,5,6].map(n=>t(`kind-${n}`)),font:e.fontFamily}}function Ce(){return Ai??=Qc(),Ai}function to(e){El.push(
-e)}function Pl(){Ai=void 0;for(let e of El)e()}matchMedia("(prefers-color-scheme: dark)").addEventListener("change",Pl);function yr(){let e=document.documentElement,
-t=getComputedStyle(e).colorScheme==="dark";e.dataset.theme=t?"light":"dark",vr("theme",e.dataset.theme),Pl()}function Al(){let e=Po("theme");e&&(document.documentElement.
-dataset.theme=e)}var wr=matchMedia("(prefers-reduced-motion: reduce)"),_r=[[0,34,78],[50,65,109],[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,
-105],[225,204,85],[254,232,56]];function Ao(e){let t=Math.min(Math.max(e,0),1)*(_r.length-1),n=Math.min(Math.floor(t),_r.length-2),o=_r[n],r=_r[n+1];return`rgb(${o.
-map((s,l)=>Math.round(s+(r[l]-s)*(t-n))).join(",")})`}function xr(e){let t=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let o of e)o!==null&&(t=Math.
-min(t,o),n=Math.max(n,o));return[t,n]}var Zc=0;function m(e,t,n,o,r,i){t||(t={});var s,l,a=t;if("ref"in a)for(l in a={},t)l=="ref"?s=t[l]:a[l]=t[l];var c={type:e,props:a,key:n,ref:s,__k:null,__:null,__b:0,__e:null,
-__c:null,constructor:void 0,__v:--Zc,__i:-1,__u:0,__source:r,__self:i};if(typeof e=="function"&&(s=e.defaultProps))for(l in s)a[l]===void 0&&(a[l]=s[l]);return fe.
-vnode&&fe.vnode(c),c}function ln({label:e,close:t,children:n}){return m("div",{class:"backdrop",onClick:t,children:m("div",{role:"dialog","aria-modal":"true","aria-label":e,onClick:o=>o.
-stopPropagation(),onKeyDown:o=>{o.key==="Escape"&&(o.stopPropagation(),t())},children:n})})}function Rl({ended:e}){let[t,n]=pe(!1);if(!e?.status)return null;let{status:o,text:r,warnings:i=[]}=e,s=i.length;if(o==="ok"&&s===0)return null;let l=()=>n(!1);
-return m(Ae,{children:[m("button",{type:"button",class:"run-status",onClick:()=>n(!0),children:[o,s>0&&`, ${s} ${s===1?"warning":"warnings"}`]}),t&&m(ln,{label:"\
-Run status",close:l,children:[m("h2",{children:["Status: ",o]}),m("ul",{class:"run-warnings",children:[r&&m("li",{children:r}),i.map(a=>m("li",{children:a}))]}),
-m("button",{type:"button",ref:a=>a?.focus(),onClick:l,children:"Close"})]})]})}var Xc=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function ue(e,t=0){let n=Math.abs(e),[o,r]=Xc.find(([,a])=>n>=a)??["ns",1],i=t>0?Math.min(6,Math.max(0,Math.
-ceil(Math.log10(r/t)))):-1,s=e/r,l=i<0?String(Number(s.toPrecision(4))):s.toFixed(i);return e===0?"0":`${l} ${o}`}function $e(e){if(e==null)return"\u2013";if(Number.
-isInteger(e)&&Math.abs(e)<1e6)return String(e);let t=Math.abs(e);return t>=1e6||t<.001&&t>0?e.toExponential(2):String(Number(e.toPrecision(4)))}function no(e){for(let[
-t,n]of[["TB",1e12],["GB",1e9],["MB",1e6],["kB",1e3]])if(e>=n)return`${(e/n).toPrecision(3)} ${t}`;return`${e} B`}function De(e){return e.replaceAll("_"," ")}function kr(e){
-if(e.kind==="gradient_ready")return"computed a gradient";if(e.kind==="start")return"started";if(e.kind==="stop")return"stopped";if(e.kind==="crash"||e.kind==="d\
-own")return"went down";if(e.kind==="timer")return"handled a timer";let t=e.kind.endsWith("s")?De(e.kind):`a ${De(e.kind)}`,n=e.source>=0&&e.source!==e.destination;
-return`received ${t}${n?` from node ${e.source}`:""}`}function Ll(e){let{protocol:t,model:n,data:o}=e.scenario,r=new Map;for(let l of e.nodes)r.set(l.role,(r.get(
-l.role)??0)+1);let i=[...r].map(([l,a])=>`${a} ${De(l)}${a===1?"":"s"}`).join(", "),s=[t&&De(t),n&&`${De(n)}${o?` on ${De(o)}`:""}`];return[i,...s,`${e.clock} c\
-lock`,ue(e.end)].filter(Boolean).join(" \xB7 ")}function Sn(e,t){let n=e[t];return n?e.filter(r=>r.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.
-file:""}function ef(e){return e.problem?e.problem:e.state===0?`Loading: ${e.events} events so far\u2026`:e.state===1?"":e.ended?e.ended.text:"Incomplete recording: the \
-run did not finish."}function Dl({store:e,open:t,tour:n}){let{run:o,recordings:r,recording:i,error:s,tour:l}=we(e,"run","revision","recording","recordings","err\
-or","help","tour"),a=s||ef(o);return m("header",{children:[r.length>1?m("select",{"aria-label":"Recording",value:i,onChange:c=>t(Number(c.currentTarget.value)),
-children:r.map((c,d)=>m("option",{value:d,title:c.file,children:Sn(r,d)}))}):m("h1",{title:o.file,children:o.name}),m("p",{class:"muted",children:Ll(o)}),o.scenario.
-target_note&&m("p",{class:"muted",title:o.scenario.target_note,children:o.scenario.target_note}),a&&m("p",{class:"status",role:"status",title:a,children:a}),m(Rl,
-{ended:o.ended}),n&&l===null&&m("button",{type:"button",onClick:n,children:"Take a one-minute tour"}),m("button",{type:"button",title:"Time per node and bottlen\
-eck link (b)",onClick:()=>e.set({breakdown:!0}),children:"Time breakdown"}),m("button",{type:"button",class:"plain","aria-label":"Toggle dark mode",title:"Toggl\
-e dark mode",onClick:yr,children:"\u25D0"}),m("button",{type:"button",class:"plain","aria-label":"Help",title:"Help (?)",onClick:()=>e.set({help:!e.state.help}),
-children:"?"})]})}var tf=1.5;function Ro(e,t){let{speed:n,run:o}=e.state,r=n*tf**t;e.set({speed:Math.min(Math.max(r,o.pace/1e3),Math.max(o.end,1))})}function $l({
-store:e,cursor:t,player:n}){let{playing:o,speed:r,run:i,following:s}=we(e,"playing","speed","run","revision","following"),l=(a,c,d,p="plain")=>m("button",{type:"\
-button",class:p,"aria-label":a,title:a,onClick:d,children:c});return m("div",{class:"playback",role:"toolbar","aria-label":"Playback",children:[l("Previous roun\
-d (shift \u2190)","\xAB",()=>void t.go("back round")),l("Previous event (\u2190)","\u2039",()=>void t.go("back")),m("button",{type:"button",class:"play",title:"\
-space",disabled:i.events===0,onClick:()=>n.toggle(),children:o?"Pause":"Play"}),l("Next event (\u2192)","\u203A",()=>void t.go("step")),l("Next round (shift \u2192)",
-"\xBB",()=>void t.go("step round")),m("span",{class:"speed",children:[l("Slower (,)","\u2212",()=>Ro(e,-1)),m("output",{"aria-label":"Speed",children:[ue(Number(
-r.toPrecision(2))),"/s"]}),l("Faster (.)","+",()=>Ro(e,1))]}),m("span",{class:"space"}),i.state===1&&m("button",{type:"button",class:"live","aria-pressed":s,title:"\
-Follow the live run (l)",onClick:()=>hr(e),children:"live"}),m(nf,{store:e})]})}function nf({store:e}){let{time:t,run:n}=we(e,"time","run","revision");return m(
-"output",{class:"clock","aria-label":"Run time",children:[ue(t,n.pace/10)," ",m("span",{class:"muted",children:["/ ",ue(n.end)]})]})}var Nl=16;function zl({store:e}){
-let{colorMetric:t,run:n,moment:o,edges:r,grouped:i}=we(e,"colorMetric","run","revision","moment","edges","grouped"),[s,l]=xr(o?.values??[]),a=n.kinds.map((d,p)=>[
-d,kn(n,p)]).filter(([,d])=>d>=0).slice(0,6),c=d=>{let p=n.nodes.findIndex(h=>h.id===d);p>=0&&e.set({node:p})};return m("div",{class:"legend",children:[m("select",
-{"aria-label":"Node color",value:t,onChange:d=>e.set({colorMetric:d.currentTarget.value}),children:[m("option",{value:"",children:"activity"}),n.metrics.map(d=>m(
-"option",{value:d,children:De(d)}))]}),t?m("span",{class:"scale",children:[Number.isFinite(s)?$e(s):"no value yet"," ",m("i",{class:"ramp"})," ",Number.isFinite(
-l)?$e(l):""]}):["computing","waiting","idle","down"].map(d=>m("span",{children:[m("i",{class:d})," ",d]})),a.map(([d,p])=>m("span",{children:[m("i",{class:`mess\
-age kind-${p+1}`})," ",De(d)]})),m("select",{"aria-label":"Edge width",value:r,onChange:d=>e.set({edges:d.currentTarget.value}),children:[m("option",{value:"byt\
-es",children:"edges by bytes"}),m("option",{value:"latency",children:"edges by latency"})]}),n.nodes.length>Nl&&m("label",{children:[m("input",{type:"checkbox",
-checked:i,onChange:d=>e.set({grouped:d.currentTarget.checked})})," ","group nodes"]}),n.nodes.length>Nl&&m("input",{type:"number","aria-label":"Find a node",placeholder:"\
-find node",onInput:d=>c(d.currentTarget.valueAsNumber)})]})}var Il=["compute","transfer","latency","waiting","offline"],of=6,Ri=e=>`${(100*e).toFixed(1)}%`;function rf({overview:e,nodes:t}){let n=Math.max(...e.map(o=>o.total));
-return m(Ae,{children:[m("p",{class:"presets",children:Il.map(o=>m("span",{children:[m("i",{class:`part-${o}`})," ",o]}))}),m("table",{"aria-label":"Time per no\
-de",children:e.map(o=>m("tr",{children:[m("td",{children:o.name}),m("td",{class:"stack",children:Il.filter(r=>o[r]>0).map(r=>m("span",{class:`part-${r}`,style:{
-width:`${100*o[r]/n}%`},title:`${r}: ${ue(1e9*o[r])} (${Ri(o[r]/o.total)})`}))}),m("td",{class:"number",children:ue(1e9*o.total)})]}))}),e.length<=t.length&&m("\
-p",{class:"muted",children:"Shows only the busiest and the most idle nodes."})]})}function sf({links:e}){return m("table",{"aria-label":"Busiest links",children:[
-m("tr",{children:[m("th",{children:"link"}),["Mbit/s","traffic","utilization","while transferring"].map(t=>m("th",{class:"number",children:t}))]}),e.slice(0,of).
-map(t=>m("tr",{children:[m("td",{children:t.name}),m("td",{class:"number",children:$e(8*t.capacity/1e6)}),m("td",{class:"number",children:no(Math.round(t.bytes))}),
-m("td",{class:"number",children:Ri(t.utilization)}),m("td",{class:"number",children:Ri(t.active_utilization)})]}))]})}function lf({recording:e}){let[t,n]=pe(null);
-return Qe(()=>{se("breakdown",{recording:e}).then(n,n)},[]),t===null?m("p",{class:"muted",children:"Analyzing\u2026"}):t instanceof Error?m("p",{class:"error",children:t.
-message}):m(Ae,{children:[t.findings.map(o=>m("p",{children:o})),t.overview.length>0&&m(rf,{...t}),t.links.length>0&&m(sf,{...t}),t.notes.map(o=>m("p",{class:"m\
-uted",children:o}))]})}function Fl({store:e}){let{breakdown:t,recording:n}=we(e,"breakdown","recording");if(!t)return null;let o=()=>e.set({breakdown:!1});return m(
-ln,{label:"Time breakdown",close:o,children:m("div",{class:"breakdown",children:[m("h2",{children:"Time breakdown"}),m(lf,{recording:n},n),m("button",{type:"but\
-ton",autofocus:!0,onClick:o,children:"Close"})]})})}var af="uplot",uf="u-hz",cf="u-vt",ff="u-title",df="u-wrap",hf="u-under",pf="u-over",mf="u-axis",Tn="u-off",gf="u-select",bf="u-cursor-x",vf="u-cursor-y",_f="u-\
-cursor-pt",yf="u-legend",wf="u-live",xf="u-inline",kf="u-series",Sf="u-marker",Hl="u-label",Mf="u-value",No="width",Do="height";var Vl="bottom",oo="left",Li="right",Ki="#000",Ol=Ki+"0",Ni="mousemove",Wl="mousedown",Di="mouseup",Bl="mouseenter",Gl="mouseleave",Ul="dblclick",Cf="resize",Tf="\
-scroll",jl="change",Er="dppxchange",Ji="--",co=typeof window<"u",Hi=co?document:null,io=co?window:null,Ef=co?navigator:null,le,Sr;function Vi(){let e=devicePixelRatio;
-le!=e&&(le=e,Sr&&Wi(jl,Sr,Vi),Sr=matchMedia(`(min-resolution: ${le-.001}dppx) and (max-resolution: ${le+.001}dppx)`),En(jl,Sr,Vi),io.dispatchEvent(new CustomEvent(
-Er)))}function gt(e,t){if(t!=null){let n=e.classList;!n.contains(t)&&n.add(t)}}function Oi(e,t){let n=e.classList;n.contains(t)&&n.remove(t)}function xe(e,t,n){
-e.style[t]=n+"px"}function Dt(e,t,n,o){let r=Hi.createElement(e);return t!=null&&gt(r,t),n?.insertBefore(r,o),r}function Tt(e,t){return Dt("div",e,t)}var ql=new WeakMap;
-function Ut(e,t,n,o,r){let i="translate("+t+"px,"+n+"px)",s=ql.get(e);i!=s&&(e.style.transform=i,ql.set(e,i),t<0||n<0||t>o||n>r?gt(e,Tn):Oi(e,Tn))}var Yl=new WeakMap;
-function Kl(e,t,n){let o=t+n,r=Yl.get(e);o!=r&&(Yl.set(e,o),e.style.background=t,e.style.borderColor=n)}var Jl=new WeakMap;function Ql(e,t,n,o){let r=t+""+n,i=Jl.
-get(e);r!=i&&(Jl.set(e,r),e.style.height=n+"px",e.style.width=t+"px",e.style.marginLeft=o?-t/2+"px":0,e.style.marginTop=o?-n/2+"px":0)}var Qi={passive:!0},Pf={...Qi,
-capture:!0};function En(e,t,n,o){t.addEventListener(e,n,o?Pf:Qi)}function Wi(e,t,n,o){t.removeEventListener(e,n,Qi)}co&&Vi();function $t(e,t,n,o){let r;n=n||0,o=
-o||t.length-1;let i=o<=2147483647;for(;o-n>1;)r=i?n+o>>1:bt((n+o)/2),t[r]<e?n=r:o=r;return e-t[n]<=t[o]-e?n:o}function Ma(e){return(n,o,r)=>{let i=-1,s=-1;for(let l=o;l<=
-r;l++)if(e(n[l])){i=l;break}for(let l=r;l>=o;l--)if(e(n[l])){s=l;break}return[i,s]}}var Ca=e=>e!=null,Ta=e=>e!=null&&e>0,Rr=Ma(Ca),Af=Ma(Ta);function Rf(e,t,n,o=0,r=!1){
-let i=r?Af:Rr,s=r?Ta:Ca;[t,n]=i(e,t,n);let l=e[t],a=e[t];if(t>-1)if(o==1)l=e[t],a=e[n];else if(o==-1)l=e[n],a=e[t];else for(let c=t;c<=n;c++){let d=e[c];s(d)&&(d<
-l?l=d:d>a&&(a=d))}return[l??me,a??-me]}function Lr(e,t,n,o){let r=ea(e),i=ea(t);e==t&&(r==-1?(e*=n,t/=n):(e/=n,t*=n));let s=n==10?Qt:Ea,l=r==1?bt:Et,a=i==1?Et:bt,
-c=l(s(Ve(e))),d=a(s(Ve(t))),p=so(n,c),h=so(n,d);return n==10&&(c<0&&(p=ge(p,-c)),d<0&&(h=ge(h,-d))),o||n==2?(e=p*r,t=h*i):(e=La(e,p),t=Nr(t,h)),[e,t]}function Zi(e,t,n,o){
-let r=Lr(e,t,n,o);return e==0&&(r[0]=0),t==0&&(r[1]=0),r}var Xi=.1,Zl={mode:3,pad:Xi},zo={pad:0,soft:null,mode:0},Lf={min:zo,max:zo};function Pr(e,t,n,o){return Dr(
-n)?Xl(e,t,n):(zo.pad=n,zo.soft=o?0:null,zo.mode=o?3:0,Xl(e,t,Lf))}function re(e,t){return e??t}function Nf(e,t,n){for(t=re(t,0),n=re(n,e.length-1);t<=n;){if(e[t]!=
-null)return!0;t++}return!1}function Xl(e,t,n){let o=n.min,r=n.max,i=re(o.pad,0),s=re(r.pad,0),l=re(o.hard,-me),a=re(r.hard,me),c=re(o.soft,me),d=re(r.soft,-me),
-p=re(o.mode,0),h=re(r.mode,0),v=t-e,_=Qt(v),w=ot(Ve(e),Ve(t)),x=Qt(w),S=Ve(x-_);(v<1e-24||S>10)&&(v=0,(e==0||t==0)&&(v=1e-24,p==2&&c!=me&&(i=0),h==2&&d!=-me&&(s=
-0)));let k=v||w||1e3,T=Qt(k),C=so(10,bt(T)),D=k*(v==0?e==0?.1:1:i),A=ge(La(e-D,C/10),24),W=e>=c&&(p==1||p==3&&A<=c||p==2&&A>=c)?c:me,N=ot(l,A<W&&e>=W?W:zt(W,A)),
-V=k*(v==0?t==0?.1:1:s),O=ge(Nr(t+V,C/10),24),L=t<=d&&(h==1||h==3&&O>=d||h==2&&O<=d)?d:-me,J=zt(a,O>L&&t<=L?L:ot(L,O));return N==J&&N==0&&(J=100),[N,J]}var Df=new Intl.
-NumberFormat(co?Ef.language:"en-US"),es=e=>Df.format(e),vt=Math,Tr=vt.PI,Ve=vt.abs,bt=vt.floor,He=vt.round,Et=vt.ceil,zt=vt.min,ot=vt.max,so=vt.pow,ea=vt.sign,Qt=vt.
-log10,Ea=vt.log2,$f=(e,t=1)=>vt.sinh(e)*t,$i=(e,t=1)=>vt.asinh(e/t),me=1/0;function ta(e){return(Qt((e^e>>31)-(e>>31))|0)+1}function Bi(e,t,n){return zt(ot(e,t),
-n)}function Pa(e){return typeof e=="function"}function ee(e){return Pa(e)?e:()=>e}var zf=()=>{},Aa=e=>e,Ra=(e,t)=>t,If=e=>null,na=e=>!0,oa=(e,t)=>e==t,Ff=/\.\d*?(?=9{6,}|0{6,})/gm,
-Pn=e=>{if(Da(e)||un.has(e))return e;let t=`${e}`,n=t.match(Ff);if(n==null)return e;let o=n[0].length-1;if(t.indexOf("e-")!=-1){let[r,i]=t.split("e");return+`${Pn(
-r)}e${i}`}return ge(e,o)};function Mn(e,t){return Pn(ge(Pn(e/t))*t)}function Nr(e,t){return Pn(Et(Pn(e/t))*t)}function La(e,t){return Pn(bt(Pn(e/t))*t)}function ge(e,t=0){
-if(Da(e))return e;let n=10**t,o=e*n*(1+Number.EPSILON);return He(o)/n}var un=new Map;function Na(e){return((""+e).split(".")[1]||"").length}function Fo(e,t,n,o){
-let r=[],i=o.map(Na);for(let s=t;s<n;s++){let l=Ve(s),a=ge(so(e,s),l);for(let c=0;c<o.length;c++){let d=e==10?+`${o[c]}e${s}`:o[c]*a,p=(s>=0?0:l)+(s>=i[c]?0:i[c]),
-h=e==10?d:ge(d,p);r.push(h),un.set(h,p)}}return r}var Io={},ts=[],lo=[null,null],an=Array.isArray,Da=Number.isInteger,Hf=e=>e===void 0;function ra(e){return typeof e==
-"string"}function Dr(e){let t=!1;if(e!=null){let n=e.constructor;t=n==null||n==Object}return t}function Vf(e){return e!=null&&typeof e=="object"}var Of=Object.getPrototypeOf(
-Uint8Array),$a="__proto__";function ao(e,t=Dr){let n;if(an(e)){let o=e.find(r=>r!=null);if(an(o)||t(o)){n=Array(e.length);for(let r=0;r<e.length;r++)n[r]=ao(e[r],
-t)}else n=e.slice()}else if(e instanceof Of)n=e.slice();else if(t(e)){n={};for(let o in e)o!=$a&&(n[o]=ao(e[o],t))}else n=e;return n}function ze(e){let t=arguments;
-for(let n=1;n<t.length;n++){let o=t[n];for(let r in o)r!=$a&&(Dr(e[r])?ze(e[r],ao(o[r])):e[r]=ao(o[r]))}return e}var Wf=0,Bf=1,Gf=2;function Uf(e,t,n){for(let o=0,
-r,i=-1;o<t.length;o++){let s=t[o];if(s>i){for(r=s-1;r>=0&&e[r]==null;)e[r--]=null;for(r=s+1;r<n&&e[r]==null;)e[i=r++]=null}}}function jf(e,t){if(Kf(e)){let s=e[0].
-slice();for(let l=1;l<e.length;l++)s.push(...e[l].slice(1));return Jf(s[0])||(s=Yf(s)),s}let n=new Set;for(let s=0;s<e.length;s++){let a=e[s][0],c=a.length;for(let d=0;d<
-c;d++)n.add(a[d])}let o=[Array.from(n).sort((s,l)=>s-l)],r=o[0].length,i=new Map;for(let s=0;s<r;s++)i.set(o[0][s],s);for(let s=0;s<e.length;s++){let l=e[s],a=l[0];
-for(let c=1;c<l.length;c++){let d=l[c],p=Array(r).fill(void 0),h=t?t[s][c]:Bf,v=[];for(let _=0;_<d.length;_++){let w=d[_],x=i.get(a[_]);w===null?h!=Wf&&(p[x]=w,
-h==Gf&&v.push(x)):p[x]=w}Uf(p,v,r),o.push(p)}}return o}var qf=typeof queueMicrotask>"u"?e=>Promise.resolve().then(e):queueMicrotask;function Yf(e){let t=e[0],n=t.
-length,o=Array(n);for(let i=0;i<o.length;i++)o[i]=i;o.sort((i,s)=>t[i]-t[s]);let r=[];for(let i=0;i<e.length;i++){let s=e[i],l=Array(n);for(let a=0;a<n;a++)l[a]=
-s[o[a]];r.push(l)}return r}function Kf(e){let t=e[0][0],n=t.length;for(let o=1;o<e.length;o++){let r=e[o][0];if(r.length!=n)return!1;if(r!=t){for(let i=0;i<n;i++)
-if(r[i]!=t[i])return!1}}return!0}function Jf(e,t=100){let n=e.length;if(n<=1)return!0;let o=0,r=n-1;for(;o<=r&&e[o]==null;)o++;for(;r>=o&&e[r]==null;)r--;if(r<=
-o)return!0;let i=ot(1,bt((r-o+1)/t));for(let s=e[o],l=o+i;l<=r;l+=i){let a=e[l];if(a!=null){if(a<=s)return!1;s=a}}return!0}var za=["January","February","March",
-"April","May","June","July","August","September","October","November","December"],Ia=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function Fa(e){
-return e.slice(0,3)}var Qf=Ia.map(Fa),Zf=za.map(Fa),Xf={MMMM:za,MMM:Zf,WWWW:Ia,WWW:Qf};function Lo(e){return(e<10?"0":"")+e}function ed(e){return(e<10?"00":e<100?
-"0":"")+e}var td={YYYY:e=>e.getFullYear(),YY:e=>(e.getFullYear()+"").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:e=>Lo(e.getMonth()+
-1),M:e=>e.getMonth()+1,DD:e=>Lo(e.getDate()),D:e=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:e=>Lo(e.getHours()),H:e=>e.getHours(),
-h:e=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:e=>e.getHours()>=12?"PM":"AM",aa:e=>e.getHours()>=12?"pm":"am",a:e=>e.getHours()>=12?"p":"a",mm:e=>Lo(e.
-getMinutes()),m:e=>e.getMinutes(),ss:e=>Lo(e.getSeconds()),s:e=>e.getSeconds(),fff:e=>ed(e.getMilliseconds())};function ns(e,t){t=t||Xf;let n=[],o=/\{([a-z]+)\}|[^{]+/gi,
-r;for(;r=o.exec(e);)n.push(r[0][0]=="{"?td[r[1]]:r[0]);return i=>{let s="";for(let l=0;l<n.length;l++)s+=typeof n[l]=="string"?n[l]:n[l](i,t);return s}}var nd=new Intl.
-DateTimeFormat().resolvedOptions().timeZone;function od(e,t){let n;return t=="UTC"||t=="Etc/UTC"?n=new Date(+e+e.getTimezoneOffset()*6e4):t==nd?n=e:(n=new Date(
-e.toLocaleString("en-US",{timeZone:t})),n.setMilliseconds(e.getMilliseconds())),n}var Ha=e=>e%1==0,Ar=[1,2,2.5,5],rd=Fo(10,-32,0,Ar),Va=Fo(10,0,32,Ar),id=Va.filter(
-Ha),Cn=rd.concat(Va),os=`
-`,Oa="{YYYY}",ia=os+Oa,Wa="{M}/{D}",$o=os+Wa,Mr=$o+"/{YY}",Ba="{aa}",sd="{h}:{mm}",ro=sd+Ba,sa=os+ro,la=":{ss}",ce=null;function Ga(e){let t=e*1e3,n=t*60,o=n*60,
-r=o*24,i=r*30,s=r*365,a=(e==1?Fo(10,0,3,Ar).filter(Ha):Fo(10,-3,0,Ar)).concat([t,t*5,t*10,t*15,t*30,n,n*5,n*10,n*15,n*30,o,o*2,o*3,o*4,o*6,o*8,o*12,r,r*2,r*3,r*
-4,r*5,r*6,r*7,r*8,r*9,r*10,r*15,i,i*2,i*3,i*4,i*6,s,s*2,s*5,s*10,s*25,s*50,s*100]),c=[[s,Oa,ce,ce,ce,ce,ce,ce,1],[r*28,"{MMM}",ia,ce,ce,ce,ce,ce,1],[r,Wa,ia,ce,
-ce,ce,ce,ce,1],[o,"{h}"+Ba,Mr,ce,$o,ce,ce,ce,1],[n,ro,Mr,ce,$o,ce,ce,ce,1],[t,la,Mr+" "+ro,ce,$o+" "+ro,ce,sa,ce,1],[e,la+".{fff}",Mr+" "+ro,ce,$o+" "+ro,ce,sa,
-ce,1]];function d(p){return(h,v,_,w,x,S)=>{let k=[],T=x>=s,C=x>=i&&x<s,D=p(_),A=ge(D*e,3),W=zi(D.getFullYear(),T?0:D.getMonth(),C||T?1:D.getDate()),N=ge(W*e,3);
-if(C||T){let V=C?x/i:0,O=T?x/s:0,L=A==N?A:ge(zi(W.getFullYear()+O,W.getMonth()+V,1)*e,3),J=new Date(He(L/e)),I=J.getFullYear(),q=J.getMonth();for(let B=0;L<=w;B++){
-let te=zi(I+O*B,q+V*B,1),j=te-p(ge(te*e,3));L=ge((+te+j)*e,3),L<=w&&k.push(L)}}else{let V=x>=r?r:x,O=bt(_)-bt(A),L=N+O+Nr(A-N,V);k.push(L);let J=p(L),I=J.getHours()+
-J.getMinutes()/n+J.getSeconds()/o,q=x/o,B=h.axes[v]._space,te=S/B;for(;L=ge(L+x,e==1?0:3),!(L>w);)if(q>1){let j=bt(ge(I+q,6))%24,ne=p(L).getHours()-j;ne>1&&(ne=
--1),L-=ne*o,I=(I+q)%24;let de=k[k.length-1];ge((L-de)/x,3)*te>=.7&&k.push(L)}else k.push(L)}return k}}return[a,c,d]}var[ld,ad,ud]=Ga(1),[cd,fd,dd]=Ga(.001);Fo(2,
--53,53,[1]);function aa(e,t){return e.map(n=>n.map((o,r)=>r==0||r==8||o==null?o:t(r==1||n[8]==0?o:n[1]+o)))}function ua(e,t){return(n,o,r,i,s)=>{let l=t.find(_=>s>=
-_[0])||t[t.length-1],a,c,d,p,h,v;return o.map(_=>{let w=e(_),x=w.getFullYear(),S=w.getMonth(),k=w.getDate(),T=w.getHours(),C=w.getMinutes(),D=w.getSeconds(),A=x!=
-a&&l[2]||S!=c&&l[3]||k!=d&&l[4]||T!=p&&l[5]||C!=h&&l[6]||D!=v&&l[7]||l[1];return a=x,c=S,d=k,p=T,h=C,v=D,A(w)})}}function hd(e,t){let n=ns(t);return(o,r,i,s,l)=>r.
-map(a=>n(e(a)))}function zi(e,t,n){return new Date(e,t,n)}function ca(e,t){return t(e)}var pd="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function fa(e,t){return(n,o,r,i)=>i==
-null?Ji:t(e(o))}function md(e,t){let n=e.series[t];return n.width?n.stroke(e,t):n.points.width?n.points.stroke(e,t):null}function gd(e,t){return e.series[t].fill(
-e,t)}var bd={show:!0,live:!0,isolate:!1,mount:zf,markers:{show:!0,width:2,stroke:md,fill:gd,dash:"solid"},idx:null,idxs:null,values:[]};function vd(e,t){let n=e.
-cursor.points,o=Tt(),r=n.size(e,t);xe(o,No,r),xe(o,Do,r);let i=r/-2;xe(o,"marginLeft",i),xe(o,"marginTop",i);let s=n.width(e,t,r);return s&&xe(o,"borderWidth",s),
-o}function _d(e,t){let n=e.series[t].points;return n._fill||n._stroke}function yd(e,t){let n=e.series[t].points;return n._stroke||n._fill}function wd(e,t){return e.
-series[t].points.size}var Ii=[0,0];function xd(e,t,n){return Ii[0]=t,Ii[1]=n,Ii}function Cr(e,t,n,o=!0){return r=>{r.button==0&&(!o||r.target==t)&&n(r)}}function Fi(e,t,n,o=!0){
-return r=>{(!o||r.target==t)&&n(r)}}var kd={show:!0,x:!0,y:!0,lock:!1,move:xd,points:{one:!1,show:vd,size:wd,width:0,stroke:yd,fill:_d},bind:{mousedown:Cr,mouseup:Cr,
-click:Cr,dblclick:Cr,mousemove:Fi,mouseleave:Fi,mouseenter:Fi},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},
-_x:!1,_y:!1},focus:{dist:(e,t,n,o,r)=>o-r,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Ua={
-show:!0,stroke:"rgba(0,0,0,0.07)",width:2},rs=ze({},Ua,{filter:Ra}),ja=ze({},rs,{size:10}),qa=ze({},Ua,{show:!1}),is='12px system-ui, -apple-system, "Segoe UI",\
- Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Ya="bold "+is,Ka=1.5,da={
-show:!0,scale:"x",stroke:Ki,space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ya,side:2,grid:rs,ticks:ja,border:qa,font:is,lineGap:Ka,rotate:0},
-Sd="Value",Md="Time",ha={show:!0,scale:"x",auto:!1,sorted:1,min:me,max:-me,idxs:[]};function Cd(e,t,n,o,r){return t.map(i=>i==null?"":es(i))}function Td(e,t,n,o,r,i,s){
-let l=[],a=un.get(r)||0;n=s?n:ge(Nr(n,r),a);for(let c=n;c<=o;c=ge(c+r,a))l.push(Object.is(c,-0)?0:c);return l}function Gi(e,t,n,o,r,i,s){let l=[],a=e.scales[e.axes[t].
-scale].log,c=a==10?Qt:Ea,d=bt(c(n));r=so(a,d),a==10&&(r=Cn[$t(r,Cn)]);let p=n,h=r*a;a==10&&(h=Cn[$t(h,Cn)]);do l.push(p),p=p+r,a==10&&!un.has(p)&&(p=ge(p,un.get(
-r))),p>=h&&(r=p,h=r*a,a==10&&(h=Cn[$t(h,Cn)]));while(p<=o);return l}function Ed(e,t,n,o,r,i,s){let a=e.scales[e.axes[t].scale].asinh,c=o>a?Gi(e,t,ot(a,n),o,r):[
-a],d=o>=0&&n<=0?[0]:[];return(n<-a?Gi(e,t,ot(a,-o),-n,r):[a]).reverse().map(h=>-h).concat(d,c)}var Ja=/./,Pd=/[12357]/,Ad=/[125]/,pa=/1/,Ui=(e,t,n,o)=>e.map((r,i)=>t==
-4&&r==0||i%o==0&&n.test(r.toExponential()[r<0?1:0])?r:null);function Rd(e,t,n,o,r){let i=e.axes[n],s=i.scale,l=e.scales[s],a=e.valToPos,c=i._space,d=a(10,s),p=a(
-9,s)-d>=c?Ja:a(7,s)-d>=c?Pd:a(5,s)-d>=c?Ad:pa;if(p==pa){let h=Ve(a(1,s)-d);if(h<c)return Ui(t.slice().reverse(),l.distr,p,Et(c/h)).reverse()}return Ui(t,l.distr,
-p,1)}function Ld(e,t,n,o,r){let i=e.axes[n],s=i.scale,l=i._space,a=e.valToPos,c=Ve(a(1,s)-a(2,s));return c<l?Ui(t.slice().reverse(),3,Ja,Et(l/c)).reverse():t}function Nd(e,t,n,o){
-return o==null?Ji:t==null?"":es(t)}var ma={show:!0,scale:"y",stroke:Ki,space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ya,side:3,grid:rs,ticks:ja,
-border:qa,font:is,lineGap:Ka,rotate:0};function Dd(e,t){let n=3+(e||1)*2;return ge(n*t,3)}function $d(e,t){let{scale:n,idxs:o}=e.series[0],r=e._data[0],i=e.valToPos(
-r[o[0]],n,!0),s=e.valToPos(r[o[1]],n,!0),l=Ve(s-i),a=e.series[t],c=l/(a.points.space*le);return o[1]-o[0]<=c}var ga={scale:null,auto:!0,sorted:0,min:me,max:-me},
-Qa=(e,t,n,o,r)=>r,ba={show:!0,auto:!0,sorted:0,gaps:Qa,alpha:1,facets:[ze({},ga,{scale:"x"}),ze({},ga,{scale:"y"})]},va={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,
-gaps:Qa,alpha:1,points:{show:$d,filter:null},values:null,min:me,max:-me,idxs:[],path:null,clip:null};function zd(e,t,n,o,r){return n/10}var Za={time:!0,auto:!0,
-distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Id=ze({},Za,{time:!1,ori:1}),_a={};function Xa(e,t){let n=_a[e];return n||(n={key:e,plots:[],sub(o){n.plots.
-push(o)},unsub(o){n.plots=n.plots.filter(r=>r!=o)},pub(o,r,i,s,l,a,c){for(let d=0;d<n.plots.length;d++)n.plots[d]!=r&&n.plots[d].pub(o,r,i,s,l,a,c)}},e!=null&&(_a[e]=
-n)),n}var uo=1,ji=2;function An(e,t,n){let o=e.mode,r=e.series[t],i=o==2?e._data[t]:e._data,s=e.scales,l=e.bbox,a=i[0],c=o==2?i[1]:i[t],d=o==2?s[r.facets[0].scale]:
-s[e.series[0].scale],p=o==2?s[r.facets[1].scale]:s[r.scale],h=l.left,v=l.top,_=l.width,w=l.height,x=e.valToPosH,S=e.valToPosV;return d.ori==0?n(r,a,c,d,p,x,S,h,
-v,_,w,zr,fo,Fr,tu,ou):n(r,a,c,d,p,S,x,v,h,w,_,Ir,ho,as,nu,ru)}function ss(e,t){let n=0,o=0,r=re(e.bands,ts);for(let i=0;i<r.length;i++){let s=r[i];s.series[0]==
-t?n=s.dir:s.series[1]==t&&(s.dir==1?o|=1:o|=2)}return[n,o==1?-1:o==2?1:o==3?2:0]}function Fd(e,t,n,o,r){let i=e.mode,s=e.series[t],l=i==2?s.facets[1].scale:s.scale,
-a=e.scales[l];return r==-1?a.min:r==1?a.max:a.distr==3?a.dir==1?a.min:a.max:0}function Zt(e,t,n,o,r,i){return An(e,t,(s,l,a,c,d,p,h,v,_,w,x)=>{let S=s.pxRound,k=c.
-dir*(c.ori==0?1:-1),T=c.ori==0?fo:ho,C,D;k==1?(C=n,D=o):(C=o,D=n);let A=S(p(l[C],c,w,v)),W=S(h(a[C],d,x,_)),N=S(p(l[D],c,w,v)),V=S(h(i==1?d.max:d.min,d,x,_)),O=new Path2D(
-r);return T(O,N,V),T(O,A,V),T(O,A,W),O})}function $r(e,t,n,o,r,i){let s=null;if(e.length>0){s=new Path2D;let l=t==0?Fr:as,a=n;for(let p=0;p<e.length;p++){let h=e[p];
-if(h[1]>h[0]){let v=h[0]-a;v>0&&l(s,a,o,v,o+i),a=h[1]}}let c=n+r-a,d=10;c>0&&l(s,a,o-d/2,c,o+i+d)}return s}function Hd(e,t,n){let o=e[e.length-1];o&&o[0]==t?o[1]=
-n:e.push([t,n])}function ls(e,t,n,o,r,i,s){let l=[],a=e.length;for(let c=r==1?n:o;c>=n&&c<=o;c+=r)if(t[c]===null){let p=c,h=c;if(r==1)for(;++c<=o&&t[c]===null;)
-h=c;else for(;--c>=n&&t[c]===null;)h=c;let v=i(e[p]),_=h==p?v:i(e[h]),w=p-r;v=s<=0&&w>=0&&w<a?i(e[w]):v;let S=h+r;_=s>=0&&S>=0&&S<a?i(e[S]):_,_>=v&&l.push([v,_])}
-return l}function ya(e){return e==0?Aa:e==1?He:t=>Mn(t,e)}function eu(e){let t=e==0?zr:Ir,n=e==0?(r,i,s,l,a,c)=>{r.arcTo(i,s,l,a,c)}:(r,i,s,l,a,c)=>{r.arcTo(s,i,
-a,l,c)},o=e==0?(r,i,s,l,a)=>{r.rect(i,s,l,a)}:(r,i,s,l,a)=>{r.rect(s,i,a,l)};return(r,i,s,l,a,c=0,d=0)=>{c==0&&d==0?o(r,i,s,l,a):(c=zt(c,l/2,a/2),d=zt(d,l/2,a/2),
-t(r,i+c,s),n(r,i+l,s,i+l,s+a,c),n(r,i+l,s+a,i,s+a,d),n(r,i,s+a,i,s,d),n(r,i,s,i+l,s,c),r.closePath())}}var zr=(e,t,n)=>{e.moveTo(t,n)},Ir=(e,t,n)=>{e.moveTo(n,t)},
-fo=(e,t,n)=>{e.lineTo(t,n)},ho=(e,t,n)=>{e.lineTo(n,t)},Fr=eu(0),as=eu(1),tu=(e,t,n,o,r,i)=>{e.arc(t,n,o,r,i)},nu=(e,t,n,o,r,i)=>{e.arc(n,t,o,r,i)},ou=(e,t,n,o,r,i,s)=>{
-e.bezierCurveTo(t,n,o,r,i,s)},ru=(e,t,n,o,r,i,s)=>{e.bezierCurveTo(n,t,r,o,s,i)};function iu(e){return(t,n,o,r,i)=>An(t,n,(s,l,a,c,d,p,h,v,_,w,x)=>{let{pxRound:S,
-points:k}=s,T,C;c.ori==0?(T=zr,C=tu):(T=Ir,C=nu);let D=ge(k.width*le,3),A=(k.size-k.width)/2*le,W=ge(A*2,3),N=new Path2D,V=new Path2D,{left:O,top:L,width:J,height:I}=t.
-bbox;Fr(V,O-W,L-W,J+W*2,I+W*2);let q=B=>{if(a[B]!=null){let te=S(p(l[B],c,w,v)),j=S(h(a[B],d,x,_));T(N,te+A,j),C(N,te,j,A,0,Tr*2)}};if(i)i.forEach(q);else for(let B=o;B<=
-r;B++)q(B);return{stroke:D>0?N:null,fill:N,clip:V,flags:uo|ji}})}function su(e){return(t,n,o,r,i,s)=>{o!=r&&(i!=o&&s!=o&&e(t,n,o),i!=r&&s!=r&&e(t,n,r),e(t,n,s))}}
-var Vd=su(fo),Od=su(ho);function lu(e){let t=re(e?.alignGaps,0);return(n,o,r,i)=>An(n,o,(s,l,a,c,d,p,h,v,_,w,x)=>{[r,i]=Rr(a,r,i);let S=s.pxRound,k=I=>S(p(I,c,w,
-v)),T=I=>S(h(I,d,x,_)),C,D;c.ori==0?(C=fo,D=Vd):(C=ho,D=Od);let A=c.dir*(c.ori==0?1:-1),W={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:uo},N=W.
-stroke,V=!1;if(i-r>=w*4){let I=G=>n.posToVal(G,c.key,!0),q=null,B=null,te,j,lt,ke=k(l[A==1?r:i]),ne=k(l[r]),de=k(l[i]),Z=I(A==1?ne+1:de-1);for(let G=A==1?r:i;G>=
-r&&G<=i;G+=A){let Ie=l[G],Se=(A==1?Ie<Z:Ie>Z)?ke:k(Ie),ae=a[G];Se==ke?ae!=null?(j=ae,q==null?(C(N,Se,T(j)),te=q=B=j):j<q?q=j:j>B&&(B=j)):ae===null&&(V=!0):(q!=null&&
-D(N,ke,T(q),T(B),T(te),T(j)),ae!=null?(j=ae,C(N,Se,T(j)),q=B=te=j):(q=B=null,ae===null&&(V=!0)),ke=Se,Z=I(ke+A))}q!=null&&q!=B&&lt!=ke&&D(N,ke,T(q),T(B),T(te),T(
-j))}else for(let I=A==1?r:i;I>=r&&I<=i;I+=A){let q=a[I];q===null?V=!0:q!=null&&C(N,k(l[I]),T(q))}let[L,J]=ss(n,o);if(s.fill!=null||L!=0){let I=W.fill=new Path2D(
-N),q=s.fillTo(n,o,s.min,s.max,L),B=T(q),te=k(l[r]),j=k(l[i]);A==-1&&([j,te]=[te,j]),C(I,j,B),C(I,te,B)}if(!s.spanGaps){let I=[];V&&I.push(...ls(l,a,r,i,A,k,t)),
-W.gaps=I=s.gaps(n,o,r,i,I),W.clip=$r(I,c.ori,v,_,w,x)}return J!=0&&(W.band=J==2?[Zt(n,o,r,i,N,-1),Zt(n,o,r,i,N,1)]:Zt(n,o,r,i,N,J)),W})}function Wd(e){let t=re(
-e.align,1),n=re(e.ascDesc,!1),o=re(e.alignGaps,0),r=re(e.extend,!1);return(i,s,l,a)=>An(i,s,(c,d,p,h,v,_,w,x,S,k,T)=>{[l,a]=Rr(p,l,a);let C=c.pxRound,{left:D,width:A}=i.
-bbox,W=ne=>C(_(ne,h,k,x)),N=ne=>C(w(ne,v,T,S)),V=h.ori==0?fo:ho,O={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:uo},L=O.stroke,J=h.dir*(h.ori==
-0?1:-1),I=N(p[J==1?l:a]),q=W(d[J==1?l:a]),B=q,te=q;r&&t==-1&&(te=D,V(L,te,I)),V(L,q,I);for(let ne=J==1?l:a;ne>=l&&ne<=a;ne+=J){let de=p[ne];if(de==null)continue;
-let Z=W(d[ne]),G=N(de);t==1?V(L,Z,I):V(L,B,G),V(L,Z,G),I=G,B=Z}let j=B;r&&t==1&&(j=D+A,V(L,j,I));let[lt,ke]=ss(i,s);if(c.fill!=null||lt!=0){let ne=O.fill=new Path2D(
-L),de=c.fillTo(i,s,c.min,c.max,lt),Z=N(de);V(ne,j,Z),V(ne,te,Z)}if(!c.spanGaps){let ne=[];ne.push(...ls(d,p,l,a,J,W,o));let de=c.width*le/2,Z=n||t==1?de:-de,G=n||
-t==-1?-de:de;ne.forEach(Ie=>{Ie[0]+=Z,Ie[1]+=G}),O.gaps=ne=c.gaps(i,s,l,a,ne),O.clip=$r(ne,h.ori,x,S,k,T)}return ke!=0&&(O.band=ke==2?[Zt(i,s,l,a,L,-1),Zt(i,s,l,
-a,L,1)]:Zt(i,s,l,a,L,ke)),O})}function wa(e,t,n,o,r,i,s=me){if(e.length>1){let l=null;for(let a=0,c=1/0;a<e.length;a++)if(t[a]!==void 0){if(l!=null){let d=Ve(e[a]-
-e[l]);d<c&&(c=d,s=Ve(n(e[a],o,r,i)-n(e[l],o,r,i)))}l=a}}return s}function Bd(e){e=e||Io;let t=re(e.size,[.6,me,1]),n=e.align||0,o=e.gap||0,r=e.radius;r=r==null?
-[0,0]:typeof r=="number"?[r,0]:r;let i=ee(r),s=1-t[0],l=re(t[1],me),a=re(t[2],1),c=re(e.disp,Io),d=re(e.each,v=>{}),{fill:p,stroke:h}=c;return(v,_,w,x)=>An(v,_,
-(S,k,T,C,D,A,W,N,V,O,L)=>{let J=S.pxRound,I=n,q=o*le,B=l*le,te=a*le,j,lt;C.ori==0?[j,lt]=i(v,_):[lt,j]=i(v,_);let ke=C.dir*(C.ori==0?1:-1),ne=C.ori==0?Fr:as,de=C.
-ori==0?d:(F,be,Fe,In,hn,Ht,pn)=>{d(F,be,Fe,hn,In,pn,Ht)},Z=re(v.bands,ts).find(F=>F.series[0]==_),G=Z!=null?Z.dir:0,Ie=S.fillTo(v,_,S.min,S.max,G),Ze=J(W(Ie,D,L,
-V)),Se,ae,Pt,ft=O,Te=J(S.width*le),Ft=!1,qt=null,wt=null,Xt=null,Dn=null;p!=null&&(Te==0||h!=null)&&(Ft=!0,qt=p.values(v,_,w,x),wt=new Map,new Set(qt).forEach(F=>{
-F!=null&&wt.set(F,new Path2D)}),Te>0&&(Xt=h.values(v,_,w,x),Dn=new Map,new Set(Xt).forEach(F=>{F!=null&&Dn.set(F,new Path2D)})));let{x0:$n,size:vo}=c;if($n!=null&&
-vo!=null){I=1,k=$n.values(v,_,w,x),$n.unit==2&&(k=k.map(Fe=>v.posToVal(N+Fe*O,C.key,!0)));let F=vo.values(v,_,w,x);vo.unit==2?ae=F[0]*O:ae=A(F[0],C,O,N)-A(0,C,O,
-N),ft=wa(k,T,A,C,O,N,ft),Pt=ft-ae+q}else ft=wa(k,T,A,C,O,N,ft),Pt=ft*s+q,ae=ft-Pt;Pt<1&&(Pt=0),Te>=ae/2&&(Te=0),Pt<5&&(J=Aa);let Go=Pt>0,fn=ft-Pt-(Go?Te:0);ae=J(
-Bi(fn,te,B)),Se=(I==0?ae/2:I==ke?0:ae)-I*ke*((I==0?q/2:0)+(Go?Te/2:0));let Xe={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},zn=Ft?null:new Path2D,
-Yt=null;if(Z!=null)Yt=v.data[Z.series[1]];else{let{y0:F,y1:be}=c;F!=null&&be!=null&&(T=be.values(v,_,w,x),Yt=F.values(v,_,w,x))}let dn=j*ae,Q=lt*ae;for(let F=ke==
-1?w:x;F>=w&&F<=x;F+=ke){let be=T[F];if(be==null)continue;if(Yt!=null){let at=Yt[F]??0;if(be-at==0)continue;Ze=W(at,D,L,V)}let Fe=C.distr!=2||c!=null?k[F]:F,In=A(
-Fe,C,O,N),hn=W(re(be,Ie),D,L,V),Ht=J(In-Se),pn=J(ot(hn,Ze)),dt=J(zt(hn,Ze)),xt=pn-dt;if(be!=null){let at=be<0?Q:dn,At=be<0?dn:Q;Ft?(Te>0&&Xt[F]!=null&&ne(Dn.get(
-Xt[F]),Ht,dt+bt(Te/2),ae,ot(0,xt-Te),at,At),qt[F]!=null&&ne(wt.get(qt[F]),Ht,dt+bt(Te/2),ae,ot(0,xt-Te),at,At)):ne(zn,Ht,dt+bt(Te/2),ae,ot(0,xt-Te),at,At),de(v,
-_,F,Ht-Te/2,dt,ae+Te,xt)}}return Te>0?Xe.stroke=Ft?Dn:zn:Ft||(Xe._fill=S.width==0?S._fill:S._stroke??S._fill,Xe.width=0),Xe.fill=Ft?wt:zn,Xe})}function Gd(e,t){
-let n=re(t?.alignGaps,0);return(o,r,i,s)=>An(o,r,(l,a,c,d,p,h,v,_,w,x,S)=>{[i,s]=Rr(c,i,s);let k=l.pxRound,T=j=>k(h(j,d,x,_)),C=j=>k(v(j,p,S,w)),D,A,W;d.ori==0?
-(D=zr,W=fo,A=ou):(D=Ir,W=ho,A=ru);let N=d.dir*(d.ori==0?1:-1),V=T(a[N==1?i:s]),O=V,L=[],J=[];for(let j=N==1?i:s;j>=i&&j<=s;j+=N)if(c[j]!=null){let ke=a[j],ne=T(
-ke);L.push(O=ne),J.push(C(c[j]))}let I={stroke:e(L,J,D,W,A,k),fill:null,clip:null,band:null,gaps:null,flags:uo},q=I.stroke,[B,te]=ss(o,r);if(l.fill!=null||B!=0){
-let j=I.fill=new Path2D(q),lt=l.fillTo(o,r,l.min,l.max,B),ke=C(lt);W(j,O,ke),W(j,V,ke)}if(!l.spanGaps){let j=[];j.push(...ls(a,c,i,s,N,T,n)),I.gaps=j=l.gaps(o,r,
-i,s,j),I.clip=$r(j,d.ori,_,w,x,S)}return te!=0&&(I.band=te==2?[Zt(o,r,i,s,q,-1),Zt(o,r,i,s,q,1)]:Zt(o,r,i,s,q,te)),I})}function Ud(e){return Gd(jd,e)}function jd(e,t,n,o,r,i){
-let s=e.length;if(s<2)return null;let l=new Path2D;if(n(l,e[0],t[0]),s==2)o(l,e[1],t[1]);else{let a=Array(s),c=Array(s-1),d=Array(s-1),p=Array(s-1);for(let h=0;h<
-s-1;h++)d[h]=t[h+1]-t[h],p[h]=e[h+1]-e[h],c[h]=d[h]/p[h];a[0]=c[0];for(let h=1;h<s-1;h++)c[h]===0||c[h-1]===0||c[h-1]>0!=c[h]>0?a[h]=0:(a[h]=3*(p[h-1]+p[h])/((2*
-p[h]+p[h-1])/c[h-1]+(p[h]+2*p[h-1])/c[h]),isFinite(a[h])||(a[h]=0));a[s-1]=c[s-2];for(let h=0;h<s-1;h++)r(l,e[h]+p[h]/3,t[h]+a[h]*p[h]/3,e[h+1]-p[h]/3,t[h+1]-a[h+
-1]*p[h]/3,e[h+1],t[h+1])}return l}var qi=new Set;function xa(){for(let e of qi)e.syncRect(!0)}co&&(En(Cf,io,xa),En(Tf,io,xa,!0),En(Er,io,()=>{qe.pxRatio=le}));var qd=lu(),
-Yd=iu();function ka(e,t,n,o){return(o?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((i,s)=>Yi(i,s,t,n))}function Kd(e,t){return e.map((n,o)=>o==
-0?{}:ze({},t,n))}function Yi(e,t,n,o){return ze({},t==0?n:o,e)}function au(e,t,n){return t==null?lo:[t,n]}var Jd=au;function Qd(e,t,n){return t==null?lo:Pr(t,n,
-Xi,!0)}function uu(e,t,n,o){return t==null?lo:Lr(t,n,e.scales[o].log,!1)}var Zd=uu;function cu(e,t,n,o){return t==null?lo:Zi(t,n,e.scales[o].log,!1)}var Xd=cu;function eh(e,t,n,o,r){
-let i=ot(ta(e),ta(t)),s=t-e,l=$t(r/o*s,n);do{let a=n[l],c=o*a/s;if(c>=r&&i+(a<5?un.get(a):0)<=17)return[a,c]}while(++l<n.length);return[0,0]}function Sa(e){let t,
-n;return e=e.replace(/(\d+)px/,(o,r)=>(t=He((n=+r)*le))+"px"),[e,t,n]}function th(e){e.show&&[e.font,e.labelFont].forEach(t=>{let n=ge(t[2]*le,1);t[0]=t[0].replace(
-/[0-9.]+px/,n+"px"),t[1]=n})}function qe(e,t,n){let o={mode:re(e.mode,1)},r=o.mode;function i(u,f,g,b){let y=f.valToPct(u);return b+g*(f.dir==-1?1-y:y)}function s(u,f,g,b){
-let y=f.valToPct(u);return b+g*(f.dir==-1?y:1-y)}function l(u,f,g,b){return f.ori==0?i(u,f,g,b):s(u,f,g,b)}o.valToPosH=i,o.valToPosV=s;let a=!1;o.status=0;let c=o.
-root=Tt(af);if(e.id!=null&&(c.id=e.id),gt(c,e.class),e.title){let u=Tt(ff,c);u.textContent=e.title}let d=Dt("canvas"),p=o.ctx=d.getContext("2d"),h=Tt(df,c);En("\
-click",h,u=>{u.target===_&&(ve!=Yn||Me!=Kn)&&Ke.click(o,u)},!0);let v=o.under=Tt(hf,h);h.appendChild(d);let _=o.over=Tt(pf,h);e=ao(e);let w=+re(e.pxAlign,1),x=ya(
-w);(e.plugins||[]).forEach(u=>{u.opts&&(e=u.opts(o,e)||e)});let S=e.ms||.001,k=o.series=r==1?ka(e.series||[],ha,va,!1):Kd(e.series||[null],ba),T=o.axes=ka(e.axes||
-[],da,ma,!0),C=o.scales={},D=o.bands=e.bands||[];D.forEach(u=>{u.fill=ee(u.fill||null),u.dir=re(u.dir,-1)});let A=r==2?k[1].facets[0].scale:k[0].scale,W={axes:wc,
-series:gc},N=(e.drawOrder||["axes","series"]).map(u=>W[u]);function V(u){let f=u.distr==3?g=>Qt(g>0?g:u.clamp(o,g,u.min,u.max,u.key)):u.distr==4?g=>$i(g,u.asinh):
-u.distr==100?g=>u.fwd(g):g=>g;return g=>{let b=f(g),{_min:y,_max:M}=u,E=M-y;return(b-y)/E}}function O(u){let f=C[u];if(f==null){let g=(e.scales||Io)[u]||Io;if(g.
-from!=null){O(g.from);let b=ze({},C[g.from],g,{key:u});b.valToPct=V(b),C[u]=b}else{f=C[u]=ze({},u==A?Za:Id,g),f.key=u;let b=f.time,y=f.range,M=an(y);if((u!=A||r==
-2&&!b)&&(M&&(y[0]==null||y[1]==null)&&(y={min:y[0]==null?Zl:{mode:1,hard:y[0],soft:y[0]},max:y[1]==null?Zl:{mode:1,hard:y[1],soft:y[1]}},M=!1),!M&&Dr(y))){let E=y;
-y=(P,R,$)=>R==null?lo:Pr(R,$,E)}f.range=ee(y||(b?Jd:u==A?f.distr==3?Zd:f.distr==4?Xd:au:f.distr==3?uu:f.distr==4?cu:Qd)),f.auto=ee(M?!1:f.auto),f.clamp=ee(f.clamp||
-zd),f._min=f._max=null,f.valToPct=V(f)}}}O("x"),O("y"),r==1&&k.forEach(u=>{O(u.scale)}),T.forEach(u=>{O(u.scale)});for(let u in e.scales)O(u);let L=C[A],J=L.distr,
-I,q;L.ori==0?(gt(c,uf),I=i,q=s):(gt(c,cf),I=s,q=i);let B={};for(let u in C){let f=C[u];(f.min!=null||f.max!=null)&&(B[u]={min:f.min,max:f.max},f.min=f.max=null)}
-let te=e.tzDate||(u=>new Date(He(u/S))),j=e.fmtDate||ns,lt=S==1?ud(te):dd(te),ke=ua(te,aa(S==1?ad:fd,j)),ne=fa(te,ca(pd,j)),de=[],Z=o.legend=ze({},bd,e.legend),
-G=o.cursor=ze({},kd,{drag:{y:r==2}},e.cursor),Ie=Z.show,Ze=G.show,Se=Z.markers;Z.idxs=de,Se.width=ee(Se.width),Se.dash=ee(Se.dash),Se.stroke=ee(Se.stroke),Se.fill=
-ee(Se.fill);let ae,Pt,ft,Te=[],Ft=[],qt,wt=!1,Xt={};if(Z.live){let u=k[1]?k[1].values:null;wt=u!=null,qt=wt?u(o,1,0):{_:0};for(let f in qt)Xt[f]=Ji}if(Ie)if(ae=
-Dt("table",yf,c),ft=Dt("tbody",null,ae),Z.mount(o,ae),wt){Pt=Dt("thead",null,ae,ft);let u=Dt("tr",null,Pt);Dt("th",null,u);for(var Dn in qt)Dt("th",Hl,u).textContent=
-Dn}else gt(ae,xf),Z.live&&gt(ae,wf);let $n={show:!0},vo={show:!1};function Go(u,f){if(f==0&&(wt||!Z.live||r==2))return lo;let g=[],b=Dt("tr",kf,ft,ft.childNodes[f]);
-gt(b,u.class),u.show||gt(b,Tn);let y=Dt("th",null,b);if(Se.show){let P=Tt(Sf,y);if(f>0){let R=Se.width(o,f);R&&(P.style.border=R+"px "+Se.dash(o,f)+" "+Se.stroke(
-o,f)),P.style.background=Se.fill(o,f)}}let M=Tt(Hl,y);u.label instanceof HTMLElement?M.appendChild(u.label):M.textContent=u.label,f>0&&(Se.show||(M.style.color=
-u.width>0?Se.stroke(o,f):Se.fill(o,f)),Xe("click",y,P=>{if(G._lock)return;gn(P);let R=k.indexOf(u);if((P.ctrlKey||P.metaKey)!=Z.isolate){let $=k.some((z,H)=>H>0&&
-H!=R&&z.show);k.forEach((z,H)=>{H>0&&Ot(H,$?H==R?$n:vo:$n,!0,Le.setSeries)})}else Ot(R,{show:!u.show},!0,Le.setSeries)},!1),Hn&&Xe(Bl,y,P=>{G._lock||(gn(P),Ot(k.
-indexOf(u),Qn,!0,Le.setSeries))},!1));for(var E in qt){let P=Dt("td",Mf,b);P.textContent="--",g.push(P)}return[b,g]}let fn=new Map;function Xe(u,f,g,b=!0){let y=fn.
-get(f)||{},M=G.bind[u](o,f,g,b);M&&(En(u,f,y[u]=M),fn.set(f,y))}function zn(u,f,g){let b=fn.get(f)||{};for(let y in b)(u==null||y==u)&&(Wi(y,f,b[y]),delete b[y]);
-u==null&&fn.delete(f)}let Yt=0,dn=0,Q=0,F=0,be=0,Fe=0,In=be,hn=Fe,Ht=Q,pn=F,dt=0,xt=0,at=0,At=0;o.bbox={};let Kr=!1,Uo=!1,Fn=!1,mn=!1,jo=!1,kt=!1;function Jr(u,f,g){
-(g||u!=o.width||f!=o.height)&&Ss(u,f),Gn(!1),Fn=!0,Uo=!0,Un()}function Ss(u,f){o.width=Yt=Q=u,o.height=dn=F=f,be=Fe=0,uc(),cc();let g=o.bbox;dt=g.left=Mn(be*le,
-.5),xt=g.top=Mn(Fe*le,.5),at=g.width=Mn(Q*le,.5),At=g.height=Mn(F*le,.5)}let sc=3;function lc(){let u=!1,f=0;for(;!u;){f++;let g=_c(f),b=yc(f);u=f==sc||g&&b,u||
-(Ss(o.width,o.height),Uo=!0)}}function ac({width:u,height:f}){Jr(u,f)}o.setSize=ac;function uc(){let u=!1,f=!1,g=!1,b=!1;T.forEach((y,M)=>{if(y.show&&y._show){let{
-side:E,_size:P}=y,R=E%2,$=y.label!=null?y.labelSize:0,z=P+$;z>0&&(R?(Q-=z,E==3?(be+=z,b=!0):g=!0):(F-=z,E==0?(Fe+=z,u=!0):f=!0))}}),bn[0]=u,bn[1]=g,bn[2]=f,bn[3]=
-b,Q-=en[1]+en[3],be+=en[3],F-=en[2]+en[0],Fe+=en[0]}function cc(){let u=be+Q,f=Fe+F,g=be,b=Fe;function y(M,E){switch(M){case 1:return u+=E,u-E;case 2:return f+=
-E,f-E;case 3:return g-=E,g+E;case 0:return b-=E,b+E}}T.forEach((M,E)=>{if(M.show&&M._show){let P=M.side;M._pos=y(P,M._size),M.label!=null&&(M._lpos=y(P,M.labelSize))}})}
-if(G.dataIdx==null){let u=G.hover,f=u.skip=new Set(u.skip??[]);f.add(void 0);let g=u.prox=ee(u.prox),b=u.bias??=0;G.dataIdx=(y,M,E,P)=>{if(M==0)return E;let R=E,
-$=g(y,M,E,P)??me,z=$>=0&&$<me,H=L.ori==0?Q:F,K=G.left,ie=t[0],oe=t[M];if(f.has(oe[E])){R=null;let X=null,Y=null,U;if(b==0||b==-1)for(U=E;X==null&&U-- >0;)f.has(
-oe[U])||(X=U);if(b==0||b==1)for(U=E;Y==null&&U++<oe.length;)f.has(oe[U])||(Y=U);if(X!=null||Y!=null)if(z){let ye=X==null?-1/0:I(ie[X],L,H,0),Ee=Y==null?1/0:I(ie[Y],
-L,H,0),je=K-ye,he=Ee-K;je<=he?je<=$&&(R=X):he<=$&&(R=Y)}else R=Y==null?X:X==null?Y:E-X<=Y-E?X:Y}else z&&Ve(K-I(ie[E],L,H,0))>$&&(R=null);return R}}let gn=u=>{G.
-event=u};G.idxs=de,G._lock=!1;let Je=G.points;Je.show=ee(Je.show),Je.size=ee(Je.size),Je.stroke=ee(Je.stroke),Je.width=ee(Je.width),Je.fill=ee(Je.fill);let Vt=o.
-focus=ze({},e.focus||{alpha:.3},G.focus),Hn=Vt.prox>=0,Vn=Hn&&Je.one,St=[],On=[],Wn=[];function Ms(u,f){let g=Je.show(o,f);if(g instanceof HTMLElement)return gt(
-g,_f),gt(g,u.class),Ut(g,-10,-10,Q,F),_.insertBefore(g,St[f]),g}function Cs(u,f){if(r==1||f>0){let g=r==1&&C[u.scale].time,b=u.value;u.value=g?ra(b)?fa(te,ca(b,
-j)):b||ne:b||Nd,u.label=u.label||(g?Md:Sd)}if(Vn||f>0){u.width=u.width==null?1:u.width,u.paths=u.paths||qd||If,u.fillTo=ee(u.fillTo||Fd),u.pxAlign=+re(u.pxAlign,
-w),u.pxRound=ya(u.pxAlign),u.stroke=ee(u.stroke||null),u.fill=ee(u.fill||null),u._stroke=u._fill=u._paths=u._focus=null;let g=Dd(ot(1,u.width),1),b=u.points=ze(
-{},{size:g,width:ot(1,g*.2),stroke:u.stroke,space:g*2,paths:Yd,_stroke:null,_fill:null},u.points);b.show=ee(b.show),b.filter=ee(b.filter),b.fill=ee(b.fill),b.stroke=
-ee(b.stroke),b.paths=ee(b.paths),b.pxAlign=u.pxAlign}if(Ie){let g=Go(u,f);Te.splice(f,0,g[0]),Ft.splice(f,0,g[1]),Z.values.push(null)}if(Ze){de.splice(f,0,null);
-let g=null;Vn?f==0&&(g=Ms(u,f)):f>0&&(g=Ms(u,f)),St.splice(f,0,g),On.splice(f,0,0),Wn.splice(f,0,0)}Ue("addSeries",f)}function fc(u,f){f=f??k.length,u=r==1?Yi(u,
-f,ha,va):Yi(u,f,{},ba),k.splice(f,0,u),Cs(k[f],f)}o.addSeries=fc;function dc(u){if(k.splice(u,1),Ie){Z.values.splice(u,1),Ft.splice(u,1);let f=Te.splice(u,1)[0];
-zn(null,f.firstChild),f.remove()}Ze&&(de.splice(u,1),St.splice(u,1)[0].remove(),On.splice(u,1),Wn.splice(u,1)),Ue("delSeries",u)}o.delSeries=dc;let bn=[!1,!1,!1,
-!1];function hc(u,f){if(u._show=u.show,u.show){let g=u.side%2,b=C[u.scale];b==null&&(u.scale=g?k[1].scale:A,b=C[u.scale]);let y=b.time;u.size=ee(u.size),u.space=
-ee(u.space),u.rotate=ee(u.rotate),an(u.incrs)&&u.incrs.forEach(E=>{!un.has(E)&&un.set(E,Na(E))}),u.incrs=ee(u.incrs||(b.distr==2?id:y?S==1?ld:cd:Cn)),u.splits=ee(
-u.splits||(y&&b.distr==1?lt:b.distr==3?Gi:b.distr==4?Ed:Td)),u.stroke=ee(u.stroke),u.grid.stroke=ee(u.grid.stroke),u.ticks.stroke=ee(u.ticks.stroke),u.border.stroke=
-ee(u.border.stroke);let M=u.values;u.values=an(M)&&!an(M[0])?ee(M):y?an(M)?ua(te,aa(M,j)):ra(M)?hd(te,M):M||ke:M||Cd,u.filter=ee(u.filter||(b.distr>=3&&b.log==10?
-Rd:b.distr==3&&b.log==2?Ld:Ra)),u.font=Sa(u.font),u.labelFont=Sa(u.labelFont),u._size=u.size(o,null,f,0),u._space=u._rotate=u._incrs=u._found=u._splits=u._values=
-null,u._size>0&&(bn[f]=!0,u._el=Tt(mf,h))}}function _o(u,f,g,b){let[y,M,E,P]=g,R=f%2,$=0;return R==0&&(P||M)&&($=f==0&&!y||f==2&&!E?He(da.size/3):0),R==1&&(y||E)&&
-($=f==1&&!M||f==3&&!P?He(ma.size/2):0),$}let Ts=o.padding=(e.padding||[_o,_o,_o,_o]).map(u=>ee(re(u,_o))),en=o._padding=Ts.map((u,f)=>u(o,f,bn,0)),Ye,Oe=null,We=null,
-qo=r==1?k[0].idxs:null,Rt=null,yo=!1;function Es(u,f){if(t=u??[],o.data=o._data=t,r==2){Ye=0;for(let g=1;g<k.length;g++)Ye+=t[g][0].length}else{t.length==0&&(o.
-data=o._data=t=[[]]),Rt=t[0],Ye=Rt.length;let g=t;if(J==2){g=t.slice();let b=g[0]=Array(Ye);for(let y=0;y<Ye;y++)b[y]=y}o._data=t=g}if(Gn(!0),Ue("setData"),J==2&&
-(Fn=!0),f!==!1){let g=L;g.auto(o,yo)?Qr():nn(A,g.min,g.max),mn=mn||G.left>=0,kt=!0,Un()}}o.setData=Es;function Qr(){yo=!0;let u,f;r==1&&(Ye>0?(Oe=qo[0]=0,We=qo[1]=
-Ye-1,u=t[0][Oe],f=t[0][We],J==2?(u=Oe,f=We):u==f&&(J==3?[u,f]=Lr(u,u,L.log,!1):J==4?[u,f]=Zi(u,u,L.log,!1):L.time?f=u+He(86400/S):[u,f]=Pr(u,f,Xi,!0))):(Oe=qo[0]=
-u=null,We=qo[1]=f=null)),nn(A,u,f)}let Yo,Bn,Zr,Xr,ei,ti,ni,oi,ri,ut;function Ps(u,f,g,b,y,M){u??=Ol,g??=ts,b??="butt",y??=Ol,M??="round",u!=Yo&&(p.strokeStyle=
-Yo=u),y!=Bn&&(p.fillStyle=Bn=y),f!=Zr&&(p.lineWidth=Zr=f),M!=ei&&(p.lineJoin=ei=M),b!=ti&&(p.lineCap=ti=b),g!=Xr&&p.setLineDash(Xr=g)}function As(u,f,g,b){f!=Bn&&
-(p.fillStyle=Bn=f),u!=ni&&(p.font=ni=u),g!=oi&&(p.textAlign=oi=g),b!=ri&&(p.textBaseline=ri=b)}function ii(u,f,g,b,y=0){if(b.length>0&&u.auto(o,yo)&&(f==null||f.
-min==null)){let M=re(Oe,0),E=re(We,b.length-1),P=g.min==null?Rf(b,M,E,y,u.distr==3):[g.min,g.max];u.min=zt(u.min,g.min=P[0]),u.max=ot(u.max,g.max=P[1])}}let Rs={
-min:null,max:null};function pc(){for(let b in C){let y=C[b];B[b]==null&&(y.min==null||B[A]!=null&&y.auto(o,yo))&&(B[b]=Rs)}for(let b in C){let y=C[b];B[b]==null&&
-y.from!=null&&B[y.from]!=null&&(B[b]=Rs)}B[A]!=null&&Gn(!0);let u={};for(let b in B){let y=B[b];if(y!=null){let M=u[b]=ao(C[b],Vf);if(y.min!=null)ze(M,y);else if(b!=
-A||r==2)if(Ye==0&&M.from==null){let E=M.range(o,null,null,b);M.min=E[0],M.max=E[1]}else M.min=me,M.max=-me}}if(Ye>0){k.forEach((b,y)=>{if(r==1){let M=b.scale,E=B[M];
-if(E==null)return;let P=u[M];if(y==0){let R=P.range(o,P.min,P.max,M);P.min=R[0],P.max=R[1],Oe=$t(P.min,t[0]),We=$t(P.max,t[0]),We-Oe>1&&(t[0][Oe]<P.min&&Oe++,t[0][We]>
-P.max&&We--),b.min=Rt[Oe],b.max=Rt[We]}else b.show&&b.auto&&ii(P,E,b,t[y],b.sorted);b.idxs[0]=Oe,b.idxs[1]=We}else if(y>0&&b.show&&b.auto){let[M,E]=b.facets,P=M.
-scale,R=E.scale,[$,z]=t[y],H=u[P],K=u[R];H!=null&&ii(H,B[P],M,$,M.sorted),K!=null&&ii(K,B[R],E,z,E.sorted),b.min=E.min,b.max=E.max}});for(let b in u){let y=u[b],
-M=B[b];if(y.from==null&&(M==null||M.min==null)){let E=y.range(o,y.min==me?null:y.min,y.max==-me?null:y.max,b);y.min=E[0],y.max=E[1]}}}for(let b in u){let y=u[b];
-if(y.from!=null){let M=u[y.from];if(M.min==null)y.min=y.max=null;else{let E=y.range(o,M.min,M.max,b);y.min=E[0],y.max=E[1]}}}let f={},g=!1;for(let b in u){let y=u[b],
-M=C[b];if(M.min!=y.min||M.max!=y.max){M.min=y.min,M.max=y.max;let E=M.distr;M._min=E==3?Qt(M.min):E==4?$i(M.min,M.asinh):E==100?M.fwd(M.min):M.min,M._max=E==3?Qt(
-M.max):E==4?$i(M.max,M.asinh):E==100?M.fwd(M.max):M.max,f[b]=g=!0}}if(g){k.forEach((b,y)=>{r==2?y>0&&f.y&&(b._paths=null):f[b.scale]&&(b._paths=null)});for(let b in f)
-Fn=!0,Ue("setScale",b);Ze&&G.left>=0&&(mn=kt=!0)}for(let b in B)B[b]=null}function mc(u){let f=Bi(Oe-1,0,Ye-1),g=Bi(We+1,0,Ye-1);for(;u[f]==null&&f>0;)f--;for(;u[g]==
-null&&g<Ye-1;)g++;return[f,g]}function gc(){if(Ye>0){let u=k.some(f=>f._focus)&&ut!=Vt.alpha;u&&(p.globalAlpha=ut=Vt.alpha),k.forEach((f,g)=>{if(g>0&&f.show&&(Ls(
-g,!1),Ls(g,!0),f._paths==null)){let b=ut;ut!=f.alpha&&(p.globalAlpha=ut=f.alpha);let y=r==2?[0,t[g][0].length-1]:mc(t[g]);f._paths=f.paths(o,g,y[0],y[1]),ut!=b&&
-(p.globalAlpha=ut=b)}}),k.forEach((f,g)=>{if(g>0&&f.show){let b=ut;ut!=f.alpha&&(p.globalAlpha=ut=f.alpha),f._paths!=null&&Ns(g,!1);{let y=f._paths!=null?f._paths.
-gaps:null,M=f.points.show(o,g,Oe,We,y),E=f.points.filter(o,g,M,y);(M||E)&&(f.points._paths=f.points.paths(o,g,Oe,We,E),Ns(g,!0))}ut!=b&&(p.globalAlpha=ut=b),Ue(
-"drawSeries",g)}}),u&&(p.globalAlpha=ut=1)}}function Ls(u,f){let g=f?k[u].points:k[u];g._stroke=g.stroke(o,u),g._fill=g.fill(o,u)}function Ns(u,f){let g=f?k[u].
-points:k[u],{stroke:b,fill:y,clip:M,flags:E,_stroke:P=g._stroke,_fill:R=g._fill,_width:$=g.width}=g._paths;$=ge($*le,3);let z=null,H=$%2/2;f&&R==null&&(R=$>0?"#\
-fff":P);let K=g.pxAlign==1&&H>0;if(K&&p.translate(H,H),!f){let ie=dt-$/2,oe=xt-$/2,X=at+$,Y=At+$;z=new Path2D,z.rect(ie,oe,X,Y)}f?si(P,$,g.dash,g.cap,R,b,y,E,M):
-bc(u,P,$,g.dash,g.cap,R,b,y,E,z,M),K&&p.translate(-H,-H)}function bc(u,f,g,b,y,M,E,P,R,$,z){let H=!1;R!=0&&D.forEach((K,ie)=>{if(K.series[0]==u){let oe=k[K.series[1]],
-X=t[K.series[1]],Y=(oe._paths||Io).band;an(Y)&&(Y=K.dir==1?Y[0]:Y[1]);let U,ye=null;oe.show&&Y&&Nf(X,Oe,We)?(ye=K.fill(o,ie)||M,U=oe._paths.clip):Y=null,si(f,g,
-b,y,ye,E,P,R,$,z,U,Y),H=!0}}),H||si(f,g,b,y,M,E,P,R,$,z)}let Ds=uo|ji;function si(u,f,g,b,y,M,E,P,R,$,z,H){Ps(u,f,g,b,y),(R||$||H)&&(p.save(),R&&p.clip(R),$&&p.
-clip($)),H?(P&Ds)==Ds?(p.clip(H),z&&p.clip(z),Jo(y,E),Ko(u,M,f)):P&ji?(Jo(y,E),p.clip(H),Ko(u,M,f)):P&uo&&(p.save(),p.clip(H),z&&p.clip(z),Jo(y,E),p.restore(),Ko(
-u,M,f)):(Jo(y,E),Ko(u,M,f)),(R||$||H)&&p.restore()}function Ko(u,f,g){g>0&&(f instanceof Map?f.forEach((b,y)=>{p.strokeStyle=Yo=y,p.stroke(b)}):f!=null&&u&&p.stroke(
-f))}function Jo(u,f){f instanceof Map?f.forEach((g,b)=>{p.fillStyle=Bn=b,p.fill(g)}):f!=null&&u&&p.fill(f)}function vc(u,f,g,b){let y=T[u],M;if(b<=0)M=[0,0];else{
-let E=y._space=y.space(o,u,f,g,b),P=y._incrs=y.incrs(o,u,f,g,b,E);M=eh(f,g,P,b,E)}return y._found=M}function li(u,f,g,b,y,M,E,P,R,$){let z=E%2/2;w==1&&p.translate(
-z,z),Ps(P,E,R,$,P),p.beginPath();let H,K,ie,oe,X=y+(b==0||b==3?-M:M);g==0?(K=y,oe=X):(H=y,ie=X);for(let Y=0;Y<u.length;Y++)f[Y]!=null&&(g==0?H=ie=u[Y]:K=oe=u[Y],
-p.moveTo(H,K),p.lineTo(ie,oe));p.stroke(),w==1&&p.translate(-z,-z)}function _c(u){let f=!0;return T.forEach((g,b)=>{if(!g.show)return;let y=C[g.scale];if(y.min==
-null){g._show&&(f=!1,g._show=!1,Gn(!1));return}else g._show||(f=!1,g._show=!0,Gn(!1));let M=g.side,E=M%2,{min:P,max:R}=y,[$,z]=vc(b,P,R,E==0?Q:F);if(z==0)return;
-let H=y.distr==2,K=g._splits=g.splits(o,b,P,R,$,z,H),ie=y.distr==2?K.map(U=>Rt[U]):K,oe=y.distr==2?Rt[K[1]]-Rt[K[0]]:$,X=g._values=g.values(o,g.filter(o,ie,b,z,
-oe),b,z,oe);g._rotate=M==2?g.rotate(o,X,b,z):0;let Y=g._size;g._size=Et(g.size(o,X,b,u)),Y!=null&&g._size!=Y&&(f=!1)}),f}function yc(u){let f=!0;return Ts.forEach(
-(g,b)=>{let y=g(o,b,bn,u);y!=en[b]&&(f=!1),en[b]=y}),f}function wc(){for(let u=0;u<T.length;u++){let f=T[u];if(!f.show||!f._show)continue;let g=f.side,b=g%2,y,M,
-E=f.stroke(o,u),P=g==0||g==3?-1:1,[R,$]=f._found;if(f.label!=null){let tt=f.labelGap*P,mt=He((f._lpos+tt)*le);As(f.labelFont[0],E,"center",g==2?"top":Vl),p.save(),
-b==1?(y=M=0,p.translate(mt,He(xt+At/2)),p.rotate((g==3?-Tr:Tr)/2)):(y=He(dt+at/2),M=mt);let yn=Pa(f.label)?f.label(o,u,R,$):f.label;p.fillText(yn,y,M),p.restore()}
-if($==0)continue;let z=C[f.scale],H=b==0?at:At,K=b==0?dt:xt,ie=f._splits,oe=z.distr==2?ie.map(tt=>Rt[tt]):ie,X=z.distr==2?Rt[ie[1]]-Rt[ie[0]]:R,Y=f.ticks,U=f.border,
-ye=Y.show?Y.size:0,Ee=He(ye*le),je=He((f.alignTo==2?f._size-ye-f.gap:f.gap)*le),he=f._rotate*-Tr/180,Pe=x(f._pos*le),ht=(Ee+je)*P,et=Pe+ht;M=b==0?et:0,y=b==1?et:
-0;let Mt=f.font[0],Lt=f.align==1?oo:f.align==2?Li:he>0?oo:he<0?Li:b==0?"center":g==3?Li:oo,Bt=he||b==1?"middle":g==2?"top":Vl;As(Mt,E,Lt,Bt);let pt=f.font[1]*f.
-lineGap,Ct=ie.map(tt=>x(l(tt,z,H,K))),Nt=f._values;for(let tt=0;tt<Nt.length;tt++){let mt=Nt[tt];if(mt!=null){b==0?y=Ct[tt]:M=Ct[tt],mt=""+mt;let yn=mt.indexOf(
-`
-`)==-1?[mt]:mt.split(/\n/gm);for(let nt=0;nt<yn.length;nt++){let Xs=yn[nt];he?(p.save(),p.translate(y,M+nt*pt),p.rotate(he),p.fillText(Xs,0,0),p.restore()):p.fillText(
-Xs,y,M+nt*pt)}}}Y.show&&li(Ct,Y.filter(o,oe,u,$,X),b,g,Pe,Ee,ge(Y.width*le,3),Y.stroke(o,u),Y.dash,Y.cap);let Gt=f.grid;Gt.show&&li(Ct,Gt.filter(o,oe,u,$,X),b,b==
-0?2:1,b==0?xt:dt,b==0?At:at,ge(Gt.width*le,3),Gt.stroke(o,u),Gt.dash,Gt.cap),U.show&&li([Pe],[1],b==0?1:0,b==0?1:2,b==1?xt:dt,b==1?At:at,ge(U.width*le,3),U.stroke(
-o,u),U.dash,U.cap)}Ue("drawAxes")}function Gn(u){k.forEach((f,g)=>{g>0&&(f._paths=null,u&&(r==1?(f.min=null,f.max=null):f.facets.forEach(b=>{b.min=null,b.max=null})))})}
-let Qo=!1,ai=!1,wo=[];function xc(){ai=!1;for(let u=0;u<wo.length;u++)Ue(...wo[u]);wo.length=0}function Un(){Qo||(qf($s),Qo=!0)}function kc(u,f=!1){Qo=!0,ai=f,u(
-o),$s(),f&&wo.length>0&&queueMicrotask(xc)}o.batch=kc;function $s(){if(Kr&&(pc(),Kr=!1),Fn&&(lc(),Fn=!1),Uo){if(xe(v,oo,be),xe(v,"top",Fe),xe(v,No,Q),xe(v,Do,F),
-xe(_,oo,be),xe(_,"top",Fe),xe(_,No,Q),xe(_,Do,F),xe(h,No,Yt),xe(h,Do,dn),d.width=He(Yt*le),d.height=He(dn*le),T.forEach(({_el:u,_show:f,_size:g,_pos:b,side:y})=>{
-if(u!=null)if(f){let M=y===3||y===0?g:0,E=y%2==1;xe(u,E?"left":"top",b-M),xe(u,E?"width":"height",g),xe(u,E?"top":"left",E?Fe:be),xe(u,E?"height":"width",E?F:Q),
-Oi(u,Tn)}else gt(u,Tn)}),Yo=Bn=Zr=ei=ti=ni=oi=ri=Xr=null,ut=1,So(!0),be!=In||Fe!=hn||Q!=Ht||F!=pn){Gn(!1);let u=Q/Ht,f=F/pn;if(Ze&&!mn&&G.left>=0){G.left*=u,G.top*=
-f,jn&&Ut(jn,He(G.left),0,Q,F),qn&&Ut(qn,0,He(G.top),Q,F);for(let g=0;g<St.length;g++){let b=St[g];b!=null&&(On[g]*=u,Wn[g]*=f,Ut(b,Et(On[g]),Et(Wn[g]),Q,F))}}if(_e.
-show&&!jo&&_e.left>=0&&_e.width>0){_e.left*=u,_e.width*=u,_e.top*=f,_e.height*=f;for(let g in pi)xe(Jn,g,_e[g])}In=be,hn=Fe,Ht=Q,pn=F}Ue("setSize"),Uo=!1}Yt>0&&
-dn>0&&(p.clearRect(0,0,d.width,d.height),Ue("drawClear"),N.forEach(u=>u()),Ue("draw")),_e.show&&jo&&(Zo(_e),jo=!1),Ze&&mn&&(_n(null,!0,!1),mn=!1),Z.show&&Z.live&&
-kt&&(di(),kt=!1),a||(a=!0,o.status=1,Ue("ready")),yo=!1,Qo=!1}o.redraw=(u,f)=>{Fn=f||!1,u!==!1?nn(A,L.min,L.max):Un()};function ui(u,f){let g=C[u];if(g.from==null){
-if(Ye==0){let b=g.range(o,f.min,f.max,u);f.min=b[0],f.max=b[1]}if(f.min>f.max){let b=f.min;f.min=f.max,f.max=b}if(Ye>1&&f.min!=null&&f.max!=null&&f.max-f.min<1e-16)
-return;u==A&&g.distr==2&&Ye>0&&(f.min=$t(f.min,t[0]),f.max=$t(f.max,t[0]),f.min==f.max&&f.max++),B[u]=f,Kr=!0,Un()}}o.setScale=ui;let ci,fi,jn,qn,zs,Is,Yn,Kn,Fs,
-Hs,ve,Me,tn=!1,Ke=G.drag,Be=Ke.x,Ge=Ke.y;Ze&&(G.x&&(ci=Tt(bf,_)),G.y&&(fi=Tt(vf,_)),L.ori==0?(jn=ci,qn=fi):(jn=fi,qn=ci),ve=G.left,Me=G.top);let _e=o.select=ze(
-{show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Jn=_e.show?Tt(gf,_e.over?_:v):null;function Zo(u,f){if(_e.show){for(let g in u)_e[g]=u[g],g in pi&&xe(
-Jn,g,u[g]);f!==!1&&Ue("setSelect")}}o.setSelect=Zo;function Sc(u){if(k[u].show)Ie&&Oi(Te[u],Tn);else if(Ie&&gt(Te[u],Tn),Ze){let g=Vn?St[0]:St[u];g!=null&&Ut(g,
--10,-10,Q,F)}}function nn(u,f,g){ui(u,{min:f,max:g})}function Ot(u,f,g,b){f.focus!=null&&Pc(u),f.show!=null&&k.forEach((y,M)=>{M>0&&(u==M||u==null)&&(y.show=f.show,
-Sc(M),r==2?(nn(y.facets[0].scale,null,null),nn(y.facets[1].scale,null,null)):nn(y.scale,null,null),Un())}),g!==!1&&Ue("setSeries",u,f),b&&Mo("setSeries",o,u,f)}
-o.setSeries=Ot;function Mc(u,f){ze(D[u],f)}function Cc(u,f){u.fill=ee(u.fill||null),u.dir=re(u.dir,-1),f=f??D.length,D.splice(f,0,u)}function Tc(u){u==null?D.length=
-0:D.splice(u,1)}o.addBand=Cc,o.setBand=Mc,o.delBand=Tc;function Ec(u,f){k[u].alpha=f,Ze&&St[u]!=null&&(St[u].style.opacity=f),Ie&&Te[u]&&(Te[u].style.opacity=f)}
-let Kt,on,vn,Qn={focus:!0};function Pc(u){if(u!=vn){let f=u==null,g=Vt.alpha!=1;k.forEach((b,y)=>{if(r==1||y>0){let M=f||y==0||y==u;b._focus=f?null:M,g&&Ec(y,M?
-1:Vt.alpha)}}),vn=u,g&&Un()}}Ie&&Hn&&Xe(Gl,ae,u=>{G._lock||(gn(u),vn!=null&&Ot(null,Qn,!0,Le.setSeries))});function Wt(u,f,g){let b=C[f];g&&(u=u/le-(b.ori==1?Fe:
-be));let y=Q;b.ori==1&&(y=F,u=y-u),b.dir==-1&&(u=y-u);let M=b._min,E=b._max,P=u/y,R=M+(E-M)*P,$=b.distr;return $==3?so(10,R):$==4?$f(R,b.asinh):$==100?b.bwd(R):
-R}function Ac(u,f){let g=Wt(u,A,f);return $t(g,t[0],Oe,We)}o.valToIdx=u=>$t(u,t[0]),o.posToIdx=Ac,o.posToVal=Wt,o.valToPos=(u,f,g)=>C[f].ori==0?i(u,C[f],g?at:Q,
-g?dt:0):s(u,C[f],g?At:F,g?xt:0),o.setCursor=(u,f,g)=>{ve=u.left,Me=u.top,_n(null,f,g)};function Vs(u,f){xe(Jn,oo,_e.left=u),xe(Jn,No,_e.width=f)}function Os(u,f){
-xe(Jn,"top",_e.top=u),xe(Jn,Do,_e.height=f)}let xo=L.ori==0?Vs:Os,ko=L.ori==1?Vs:Os;function Rc(){if(Ie&&Z.live)for(let u=r==2?1:0;u<k.length;u++){if(u==0&&wt)continue;
-let f=Z.values[u],g=0;for(let b in f)Ft[u][g++].firstChild.nodeValue=f[b]}}function di(u,f){if(u!=null&&(u.idxs?u.idxs.forEach((g,b)=>{de[b]=g}):Hf(u.idx)||de.fill(
-u.idx),Z.idx=de[0]),Ie&&Z.live){for(let g=0;g<k.length;g++)(g>0||r==1&&!wt)&&Lc(g,de[g]);Rc()}kt=!1,f!==!1&&Ue("setLegend")}o.setLegend=di;function Lc(u,f){let g=k[u],
-b=u==0&&J==2?Rt:t[u],y;wt?y=g.values(o,u,f)??Xt:(y=g.value(o,f==null?null:b[f],u,f),y=y==null?Xt:{_:y}),Z.values[u]=y}function _n(u,f,g){Fs=ve,Hs=Me,[ve,Me]=G.move(
-o,ve,Me),G.left=ve,G.top=Me,Ze&&(jn&&Ut(jn,He(ve),0,Q,F),qn&&Ut(qn,0,He(Me),Q,F));let b,y=Oe>We;Kt=me,on=null;let M=L.ori==0?Q:F,E=L.ori==1?Q:F;if(ve<0||Ye==0||
-y){b=G.idx=null;for(let P=0;P<k.length;P++){let R=St[P];R!=null&&Ut(R,-10,-10,Q,F)}Hn&&Ot(null,Qn,!0,u==null&&Le.setSeries),Z.live&&(de.fill(b),kt=!0)}else{let P,
-R,$;r==1&&(P=L.ori==0?ve:Me,R=Wt(P,A),b=G.idx=$t(R,t[0],Oe,We),$=I(t[0][b],L,M,0));let z=-10,H=-10,K=0,ie=0,oe=!0,X="",Y="";for(let U=r==2?1:0;U<k.length;U++){let ye=k[U],
-Ee=de[U],je=Ee==null?null:r==1?t[U][Ee]:t[U][1][Ee],he=G.dataIdx(o,U,b,R),Pe=he==null?null:r==1?t[U][he]:t[U][1][he];if(kt=kt||Pe!=je||he!=Ee,de[U]=he,U>0&&ye.show){
-let ht=he==null?-10:he==b?$:I(r==1?t[0][he]:t[U][0][he],L,M,0),et=Pe==null?-10:q(Pe,r==1?C[ye.scale]:C[ye.facets[1].scale],E,0);if(Hn&&Pe!=null){let Mt=L.ori==1?
-ve:Me,Lt=Ve(Vt.dist(o,U,he,et,Mt));if(Lt<Kt){let Bt=Vt.bias;if(Bt!=0){let pt=Wt(Mt,ye.scale),Ct=Pe>=0?1:-1,Nt=pt>=0?1:-1;Nt==Ct&&(Nt==1?Bt==1?Pe>=pt:Pe<=pt:Bt==
-1?Pe<=pt:Pe>=pt)&&(Kt=Lt,on=U)}else Kt=Lt,on=U}}if(kt||Vn){let Mt,Lt;L.ori==0?(Mt=ht,Lt=et):(Mt=et,Lt=ht);let Bt,pt,Ct,Nt,Gt,tt,mt=!0,yn=Je.bbox;if(yn!=null){mt=
-!1;let nt=yn(o,U);Ct=nt.left,Nt=nt.top,Bt=nt.width,pt=nt.height}else Ct=Mt,Nt=Lt,Bt=pt=Je.size(o,U);if(tt=Je.fill(o,U),Gt=Je.stroke(o,U),Vn)U==on&&Kt<=Vt.prox&&
-(z=Ct,H=Nt,K=Bt,ie=pt,oe=mt,X=tt,Y=Gt);else{let nt=St[U];nt!=null&&(On[U]=Ct,Wn[U]=Nt,Ql(nt,Bt,pt,mt),Kl(nt,tt,Gt),Ut(nt,Et(Ct),Et(Nt),Q,F))}}}}if(Vn){let U=Vt.
-prox,ye=vn==null?Kt<=U:Kt>U||on!=vn;if(kt||ye){let Ee=St[0];Ee!=null&&(On[0]=z,Wn[0]=H,Ql(Ee,K,ie,oe),Kl(Ee,X,Y),Ut(Ee,Et(z),Et(H),Q,F))}}}if(_e.show&&tn)if(u!=
-null){let[P,R]=Le.scales,[$,z]=Le.match,[H,K]=u.cursor.sync.scales,ie=u.cursor.drag;if(Be=ie._x,Ge=ie._y,Be||Ge){let{left:oe,top:X,width:Y,height:U}=u.select,ye=u.
-scales[H].ori,Ee=u.posToVal,je,he,Pe,ht,et,Mt=P!=null&&$(P,H),Lt=R!=null&&z(R,K);Mt&&Be?(ye==0?(je=oe,he=Y):(je=X,he=U),Pe=C[P],ht=I(Ee(je,H),Pe,M,0),et=I(Ee(je+
-he,H),Pe,M,0),xo(zt(ht,et),Ve(et-ht))):xo(0,M),Lt&&Ge?(ye==1?(je=oe,he=Y):(je=X,he=U),Pe=C[R],ht=q(Ee(je,K),Pe,E,0),et=q(Ee(je+he,K),Pe,E,0),ko(zt(ht,et),Ve(et-
-ht))):ko(0,E)}else mi()}else{let P=Ve(Fs-zs),R=Ve(Hs-Is);if(L.ori==1){let K=P;P=R,R=K}Be=Ke.x&&P>=Ke.dist,Ge=Ke.y&&R>=Ke.dist;let $=Ke.uni;$!=null?Be&&Ge&&(Be=P>=
-$,Ge=R>=$,!Be&&!Ge&&(R>P?Ge=!0:Be=!0)):Ke.x&&Ke.y&&(Be||Ge)&&(Be=Ge=!0);let z,H;Be&&(L.ori==0?(z=Yn,H=ve):(z=Kn,H=Me),xo(zt(z,H),Ve(H-z)),Ge||ko(0,E)),Ge&&(L.ori==
-1?(z=Yn,H=ve):(z=Kn,H=Me),ko(zt(z,H),Ve(H-z)),Be||xo(0,M)),!Be&&!Ge&&(xo(0,0),ko(0,0))}if(Ke._x=Be,Ke._y=Ge,u==null){if(g){if(Zs!=null){let[P,R]=Le.scales;Le.values[0]=
-P!=null?Wt(L.ori==0?ve:Me,P):null,Le.values[1]=R!=null?Wt(L.ori==1?ve:Me,R):null}Mo(Ni,o,ve,Me,Q,F,b)}if(Hn){let P=g&&Le.setSeries,R=Vt.prox;vn==null?Kt<=R&&Ot(
-on,Qn,!0,P):Kt>R?Ot(null,Qn,!0,P):on!=vn&&Ot(on,Qn,!0,P)}}kt&&(Z.idx=b,di()),f!==!1&&Ue("setCursor")}let rn=null;Object.defineProperty(o,"rect",{get(){return rn==
-null&&So(!1),rn}});function So(u=!1){u?rn=null:(rn=_.getBoundingClientRect(),Ue("syncRect",rn))}function Ws(u,f,g,b,y,M,E){G._lock||tn&&u!=null&&u.movementX==0&&
-u.movementY==0||(hi(u,f,g,b,y,M,E,!1,u!=null),u!=null?_n(null,!0,!0):_n(f,!0,!1))}function hi(u,f,g,b,y,M,E,P,R){if(rn==null&&So(!1),gn(u),u!=null)g=u.clientX-rn.
-left,b=u.clientY-rn.top;else{if(g<0||b<0){ve=-10,Me=-10;return}let[$,z]=Le.scales,H=f.cursor.sync,[K,ie]=H.values,[oe,X]=H.scales,[Y,U]=Le.match,ye=f.axes[0].side%
-2==1,Ee=L.ori==0?Q:F,je=L.ori==1?Q:F,he=ye?M:y,Pe=ye?y:M,ht=ye?b:g,et=ye?g:b;if(oe!=null?g=Y($,oe)?l(K,C[$],Ee,0):-10:g=Ee*(ht/he),X!=null?b=U(z,X)?l(ie,C[z],je,
-0):-10:b=je*(et/Pe),L.ori==1){let Mt=g;g=b,b=Mt}}R&&(f==null||f.cursor.event.type==Ni)&&((g<=1||g>=Q-1)&&(g=Mn(g,Q)),(b<=1||b>=F-1)&&(b=Mn(b,F))),P?(zs=g,Is=b,[
-Yn,Kn]=G.move(o,g,b)):(ve=g,Me=b)}let pi={width:0,height:0,left:0,top:0};function mi(){Zo(pi,!1)}let Bs,Gs,Us,js;function qs(u,f,g,b,y,M,E){tn=!0,Be=Ge=Ke._x=Ke.
-_y=!1,hi(u,f,g,b,y,M,E,!0,!1),u!=null&&(Xe(Di,Hi,Ys,!1),Mo(Wl,o,Yn,Kn,Q,F,null));let{left:P,top:R,width:$,height:z}=_e;Bs=P,Gs=R,Us=$,js=z}function Ys(u,f,g,b,y,M,E){
-tn=Ke._x=Ke._y=!1,hi(u,f,g,b,y,M,E,!1,!0);let{left:P,top:R,width:$,height:z}=_e,H=$>0||z>0,K=Bs!=P||Gs!=R||Us!=$||js!=z;if(H&&K&&Zo(_e),Ke.setScale&&H&&K){let ie=P,
-oe=$,X=R,Y=z;if(L.ori==1&&(ie=R,oe=z,X=P,Y=$),Be&&nn(A,Wt(ie,A),Wt(ie+oe,A)),Ge)for(let U in C){let ye=C[U];U!=A&&ye.from==null&&ye.min!=me&&nn(U,Wt(X+Y,U),Wt(X,
-U))}mi()}else G.lock&&(G._lock=!G._lock,_n(f,!0,u!=null));u!=null&&(zn(Di,Hi),Mo(Di,o,ve,Me,Q,F,null))}function Nc(u,f,g,b,y,M,E){if(G._lock)return;gn(u);let P=tn;
-if(tn){let R=!0,$=!0,z=10,H,K;L.ori==0?(H=Be,K=Ge):(H=Ge,K=Be),H&&K&&(R=ve<=z||ve>=Q-z,$=Me<=z||Me>=F-z),H&&R&&(ve=ve<Yn?0:Q),K&&$&&(Me=Me<Kn?0:F),_n(null,!0,!0),
-tn=!1}ve=-10,Me=-10,de.fill(null),_n(null,!0,!0),P&&(tn=P)}function Ks(u,f,g,b,y,M,E){G._lock||(gn(u),Qr(),mi(),u!=null&&Mo(Ul,o,ve,Me,Q,F,null))}function Js(){
-T.forEach(th),Jr(o.width,o.height,!0)}En(Er,io,Js);let Zn={};Zn.mousedown=qs,Zn.mousemove=Ws,Zn.mouseup=Ys,Zn.dblclick=Ks,Zn.setSeries=(u,f,g,b)=>{let y=Le.match[2];
-g=y(o,f,g),g!=-1&&Ot(g,b,!0,!1)},Ze&&(Xe(Wl,_,qs),Xe(Ni,_,Ws),Xe(Bl,_,u=>{gn(u),So(!1)}),Xe(Gl,_,Nc),Xe(Ul,_,Ks),qi.add(o),o.syncRect=So);let Xo=o.hooks=e.hooks||
-{};function Ue(u,f,g){ai?wo.push([u,f,g]):u in Xo&&Xo[u].forEach(b=>{b.call(null,o,f,g)})}(e.plugins||[]).forEach(u=>{for(let f in u.hooks)Xo[f]=(Xo[f]||[]).concat(
-u.hooks[f])});let Qs=(u,f,g)=>g,Le=ze({key:null,setSeries:!1,filters:{pub:na,sub:na},scales:[A,k[1]?k[1].scale:null],match:[oa,oa,Qs],values:[null,null]},G.sync);
-Le.match.length==2&&Le.match.push(Qs),G.sync=Le;let Zs=Le.key,gi=Xa(Zs);function Mo(u,f,g,b,y,M,E){Le.filters.pub(u,f,g,b,y,M,E)&&gi.pub(u,f,g,b,y,M,E)}gi.sub(o);
-function Dc(u,f,g,b,y,M,E){Le.filters.sub(u,f,g,b,y,M,E)&&Zn[u](null,f,g,b,y,M,E)}o.pub=Dc;function $c(){gi.unsub(o),qi.delete(o),fn.clear(),Wi(Er,io,Js),c.remove(),
-ae?.remove(),Ue("destroy")}o.destroy=$c;function bi(){Ue("init",e,t),Es(t||e.data,!1),B[A]?ui(A,B[A]):Qr(),jo=_e.show&&(_e.width>0||_e.height>0),mn=kt=!0,Jr(e.width,
-e.height)}return k.forEach(Cs),T.forEach(hc),n?n instanceof HTMLElement?(n.appendChild(c),bi()):n(o,bi):bi(),o}qe.assign=ze;qe.fmtNum=es;qe.rangeNum=Pr;qe.rangeLog=
-Lr;qe.rangeAsinh=Zi;qe.orient=An;qe.pxRatio=le;qe.join=jf;qe.fmtDate=ns,qe.tzDate=od;qe.sync=Xa;{qe.addGap=Hd,qe.clipGaps=$r;let e=qe.paths={points:iu};e.linear=
-lu,e.stepped=Wd,e.bars=Bd,e.spline=Ud}function Ho(e,t,n){let o=(t-e)/Math.max(n,1),r=10**Math.floor(Math.log10(o)),i=([1,2,5].find(l=>l*r>=o)??10)*r,s=[];for(let l=Math.ceil(e/i);l*i<=t;++l)s.push(l*
-i);return{at:s,resolution:i}}function du(e,t){return t.curves.map(n=>n.node===null?"all":`node ${e.nodes[n.node]?.id}`)}function hu(e,t){let n=t.times.map((o,r)=>[o/1e9,...t.curves.map(i=>i.
-values[r]??"")].join(","));return[["seconds",...du(e,t)].join(","),...n,""].join(`
-`)}var fu=["#0072b2","#d55e00","#009e73","#cc79a7","#e69f00","#56b4e9","#000000"],Rn={width:720,height:360},jt={left:64,right:16,top:16,bottom:44};function pu(e,t,n,o){
-let r=T=>o?Math.log10(T):T,i=t.curves.flatMap(T=>T.values).filter(T=>T!==null&&(!o||T>0)).map(r),s=i.reduce((T,C)=>Math.min(T,C),Number.POSITIVE_INFINITY),l=i.reduce(
-(T,C)=>Math.max(T,C),Number.NEGATIVE_INFINITY),a=l-s||1,c=Math.max(e.end,1),d=Rn.width-jt.left-jt.right,p=Rn.height-jt.top-jt.bottom,h=T=>(jt.left+T/c*d).toFixed(
-1),v=T=>(jt.top+(1-(T-s)/a)*p).toFixed(1),_=Rn.height-jt.bottom,w=[],x=Ho(s,l,5);for(let T of x.at)w.push(`<path d="M${jt.left} ${v(T)}h${d}" stroke="#ddd"/>`,`\
-<text x="${jt.left-8}" y="${v(T)}" text-anchor="end" dominant-baseline="middle">${$e(Number(o?(10**T).toPrecision(3):T.toPrecision(6)))}</text>`);let S=Ho(0,c,6);
-for(let T of S.at)w.push(`<text x="${h(T)}" y="${_+18}" text-anchor="middle">${ue(T,S.resolution)}</text>`);t.curves.forEach(({values:T},C)=>{let D=t.times.map(
-(A,W)=>[A,T[W]]).filter(([,A])=>A!=null&&(!o||A>0)).map(([A,W])=>`${h(A)} ${v(r(W))}`);D.length>0&&w.push(`<path d="M${D.join("L")}" fill="none" stroke="${fu[C%
-fu.length]}" stroke-width="1.5"><title>${du(e,t)[C]}</title></path>`)});let k=T=>T.replaceAll("&","&amp;").replaceAll("<","&lt;");return w.push(`<path d="M${jt.
-left} ${_}h${d}" stroke="#333"/>`,`<text x="${Rn.width/2}" y="${Rn.height-6}" text-anchor="middle">${k(De(n))}, ${k(e.name)}</text>`),`<svg xmlns="http://www.w3\
-.org/2000/svg" viewBox="0 0 ${Rn.width} ${Rn.height}" font-family="sans-serif" font-size="12">
-<rect width="100%" height="100%" fill="#fff"/>
-${w.join(`
-`)}
-</svg>
-`}function us(e){let t=null;return e.map(n=>n===null?null:(t=t===null?n:.9*t+.1*n,t))}function cs(e,t,n){let o=document.createElement("a");o.href=URL.createObjectURL(
-new Blob([e],{type:t})),o.download=n,o.click(),setTimeout(()=>URL.revokeObjectURL(o.href),1e3)}var Hr=class{constructor(t){this.store=t;this.#e=new ct("moment",(n,o)=>{let{playing:r,event:i,time:s}=this.store.state,l="time"in o;this.store.set({moment:n}),
-l&&(r||s===o.time)?this.store.set({event:n.event??this.start}):!l&&i!==(n.event??this.start)&&this.refresh()},this.onError),t.subscribe(n=>{n.has("colorMetric")&&
-this.refresh()})}#e;#n=!1;#t=Promise.resolve();get start(){return this.store.state.run.first-1}onError=t=>{this.store.set({error:t instanceof Error?t.message:String(
-t),playing:!1})};refresh(){let{recording:t,event:n,colorMetric:o}=this.store.state;this.#e.request({recording:t,event:n>=this.store.state.run.first?n:-1,metric:o})}scrub(t){
-let{recording:n,run:o,colorMetric:r}=this.store.state,i=Math.round(Math.min(Math.max(t,0),o.end));this.store.set({time:i,following:!1}),this.#e.request({recording:n,
-time:i,metric:r})}follow(t){let{recording:n,colorMetric:o}=this.store.state;this.store.set({time:t}),this.#e.request({recording:n,time:Math.floor(t),metric:o})}async visit(t){
-await this.command(t<=this.start?"goto start":`goto ${t}`)}command(t){let n=this.#t.then(()=>this.#r(t));return this.#t=n.then(()=>{},()=>{}),n}async#r(t){let{recording:n,
-event:o,run:r}=this.store.state;this.#n=!0;try{let i=await se("command",{recording:n,event:o,line:t}),s=i.answer.event;return(i.position!==o||s?.sequence===o)&&
-this.#i(i,r),i}finally{this.#n=!1}}async go(t){if(!this.#n)try{let n=await this.command(t);n.answer.note?this.store.set({error:n.answer.note}):this.store.set({error:""})}catch(n){
-this.onError(n)}}#i(t,n){let o=t.answer.event?.time??0;this.store.set({event:t.position,time:o,playing:!1,following:!1}),this.show(t.position<n.first?0:o),this.
-refresh()}show(t){let[n,o]=this.store.state.window;if(t>=n&&t<=o)return;let r=o-n;this.window([t-r/4,t+r*3/4])}window([t,n]){let{end:o}=this.store.state.run,r=o/
-50,i=Math.min(Math.max(n-t,1e3),o+2*r),s=Math.min(Math.max(t,-r),o+r-i);this.store.set({window:[Math.floor(s),Math.ceil(s+i)]})}zoom(t,n=this.store.state.time){
-let[o,r]=this.store.state.window;this.window([n-(n-o)*t,n+(r-n)*t])}async why(t=this.store.state.event){let{recording:n,run:o}=this.store.state;if(t===null||t<o.
-first)return this.store.set({chain:[]});try{let r=await se("command",{recording:n,event:t,line:`why ${t} 200`}),i=r.answer.chain.map(s=>s.sequence);this.store.set(
-{chain:i}),cn.set(t,r.answer.chain)}catch(r){this.onError(r)}}},cn=new Map;var rt=76,It=22,nh=400;function mu(e,t,n){let o=Ce(),{run:r,window:i}=n,[s,l]=i;e.font=`11px ${o.font}`,e.textBaseline="middle",e.textAlign="center";let{at:a,resolution:c}=Ho(
-s,l,t.width/110);for(let d of a){if(d<0||d>r.end)continue;let p=t.x(d);e.strokeStyle=o.line,e.lineWidth=1,e.beginPath(),e.moveTo(p,It-4),e.lineTo(p,t.height),e.
-stroke(),!(p<rt+22||p>t.width-22)&&(e.fillStyle=o.muted,e.fillText(ue(d,c),p,It/2))}}function gu(e,t,n){let o=Ce(),{node:r,run:i}=n;e.textAlign="right",e.textBaseline=
-"middle";for(let s=t.first;s<i.nodes.length&&t.y(s)<t.height+10;++s){e.font=`${s===r?600:400} 12px ${o.font}`,e.fillStyle=s===r?o.accent:o.muted;let l=i.nodes[s];
-e.fillText(`${l?.role==="parameter_server"?"server":"node"} ${l?.id}`,rt-10,t.y(s))}}function bu(e,t,n){let o=Ce(),r=[o.idle,o.computing,o.waiting,o.down],i=Math.
-max(6,t.laneHeight-6),{from:s,to:l,lanes:a}=n;for(let{node:c,spans:d,shades:p}of a){let h=t.y(c)-i/2;for(let[_,w,x]of d??[]){let S=t.x(_);e.fillStyle=r[x]??"";let k=x===
-0||x===2,T=Math.max(t.x(w)-S-(x===1?1:0),.75);e.fillRect(S,k?h+i*.35:h,T,k?i*.3:i)}if(!p)continue;let v=(l-s)/p.length;for(let _=0;_<p.length;++_){let w=p[_],x=t.
-x(s+_*v),S=t.x(s+(_+1)*v)-x+.5,k=w==="-"||w==="!"?0:(w.charCodeAt(0)-65)/25;if(w==="-"){e.fillStyle=o.idle,e.fillRect(x,h+i*.35,S,i*.3);continue}e.fillStyle=w===
-"!"?o.down:o.waiting,e.fillRect(x,h,S,i),e.fillStyle=o.computing,e.fillRect(x,h+i*(1-k),S,i*k)}}}function vu(e,t,n,o){let{whole:r,messages:i,events:s}=n,{arrows:l,
-node:a,run:c}=o,{kinds:d,text:p}=Ce(),h=l&&i<=nh;for(let[,v,_,w,x,S]of s){let k=t.x(S);h&&_>=0&&(e.globalAlpha=a===null||a===_||a===w?.55:.12,e.strokeStyle=d[kn(
-c,v)]??"",e.lineWidth=1,e.beginPath(),e.moveTo(t.x(x),t.y(_)),e.lineTo(k,t.y(w)),e.stroke()),r&&(e.globalAlpha=.8,e.fillStyle=_>=0?d[kn(c,v)]??"":p,e.beginPath(),
-e.arc(k,t.y(w),_>=0?2.5:1.5,0,2*Math.PI),e.fill())}e.globalAlpha=1}function _u(e,t,n){let{chain:o,run:r}=n,i=o.at(-1);if(i===void 0)return;let s=new Map(r.nodes.
-map((d,p)=>[d.id,p])),l=d=>[t.x(d.time),t.y(s.get(d.destination)??0)],{accent:a,background:c}=Ce();e.strokeStyle=a,e.lineWidth=2.5,e.lineJoin="round",e.beginPath();
-for(let d of cn.get(i)??[])e.lineTo(...l(d));e.stroke(),e.lineWidth=1;for(let d of(cn.get(i)??[]).slice(-60))e.beginPath(),e.arc(...l(d),4,0,2*Math.PI),e.fillStyle=
-a,e.fill(),e.strokeStyle=c,e.stroke()}var oh=8,rh=6,Vr=class{constructor(t,n,o){this.container=t;this.store=n;this.cursor=o;this.#s.className="window",this.#l.className="playhead",this.#f.className=
-"hover",this.#i=new ct("curves",r=>{this.#t=r,this.#d()},r=>{this.#t=null,this.#d(),o.onError(r)}),new ResizeObserver(()=>this.#d()).observe(t),to(()=>this.#d()),
-n.subscribe(r=>{r.has("run")||r.has("metric")?this.#a():r.has("revision")&&this.#h(),r.has("node")&&this.#d()}),n.redraw(["time","window","hover","run"],()=>this.#m()),
-this.#a()}#e=null;#n="";#t=null;#r=[];#i;#s=document.createElement("div");#l=document.createElement("div");#f=document.createElement("div");#u={log:!1,smooth:!1};set options(t){
-this.#u=t,this.#d()}get#c(){let t={low:[],middle:[],high:[]};return this.#t??{times:[],curves:[],spread:t}}csv(){return hu(this.store.state.run,this.#c)}svg(){let{
-run:t,metric:n}=this.store.state,{log:o,smooth:r}=this.#u,i=this.#c,s=i.curves.map(l=>r?{...l,values:us(l.values)}:l);return pu(t,{...i,curves:s},n,o)}get#o(){let{
-run:t,metric:n}=this.store.state;return{metric:n,from:0,to:Math.max(t.end,1),columns:700}}#h(){let{recording:t,metric:n}=this.store.state;n&&this.#i.request({recording:t,
-...this.#o})}#a(){this.#h(),this.store.state.metric&&this.#v(this.#o)}async#v(t){let{recording:n,recordings:o,metric:r}=this.store.state;this.#r=[];for(let i=0;i<
-Math.min(o.length,rh);++i){if(i===n)continue;let s=await se("curves",{recording:i,...t}).catch(()=>null),{state:l}=this.store;if(l.recording!==n||l.metric!==r)return;
-s&&s.times.length>0&&this.#r.push(s)}this.#r.length>0&&this.#d()}#g(){let{curves:t,spread:n}=this.#t,{node:o,run:r}=this.store.state,i=Ce(),s=(d,p,h,v)=>[this.#u.
-smooth?us(v):v,{label:d,stroke:p,width:h,spanGaps:!0,points:{show:v.filter(_=>_!==null).length<25,size:5}}],l=t.filter(d=>o!==null&&d.node===o),a=[],c=[];if(t.length>
-oh){for(let[d,p]of[["highest",n.high],["lowest",n.low]])a.push([p,{label:d,stroke:i.line,width:1,spanGaps:!0,points:{show:!1}}]);c.push({series:[1,2],fill:i.line}),
-a.push(s("median",i.muted,1.5,n.middle))}else for(let d of t.filter(p=>!l.includes(p)))a.push(s(d.node===null?"all":`node ${r.nodes[d.node]?.id}`,l.length?i.faint:
-i.computing,1.25,d.values));for(let d of l)a.push(s(`node ${r.nodes[d.node]?.id}`,i.accent,2,d.values));return{data:a.map(d=>d[0]),series:a.map(d=>d[1]),bands:c}}#b(){
-this.#e?.destroy(),this.#e=null}#d(){if(!this.#t||this.#t.times.length===0||this.container.clientWidth===0)return this.container.dataset.empty=this.store.state.
-metric?"No data for this metric.":"",this.#b();delete this.container.dataset.empty;let t=Ce(),{data:n,series:o,bands:r}=this.#g(),i=[this.#t.times,...n],s=this.#r.
-map(({times:h,spread:v})=>[h,v.middle]);for(let h of s)o.push({stroke:t.muted,width:1.25,dash:[5,4],spanGaps:!0,points:{show:!1}});let l=s.length>0?qe.join([i,...s]):
-i,{clientWidth:a,clientHeight:c}=this.container,d=JSON.stringify([a,c,t,this.#u,o]);if(this.#e&&d===this.#n)return this.#e.setData(l),this.#m();this.#n=d,this.#b();
-let p={stroke:t.muted,font:`11px ${t.font}`,grid:{stroke:t.line,width:1},ticks:{show:!1}};this.#e=new qe({width:a,height:c,padding:[8,0,0,0],legend:{show:!1},cursor:{
-y:!1,x:!1,points:{show:!1},drag:{setScale:!1,x:!0,y:!1}},scales:{x:{time:!1,range:()=>[0,this.store.state.run.end]},y:{distr:this.#u.log?3:1}},axes:[{...p,size:20,
-gap:2,grid:{show:!1},values:(h,v,_,w,x)=>v.map(S=>S>.97*this.store.state.run.end?"":ue(S,x))},{...p,size:rt,gap:10,space:24,values:(h,v)=>v.map(_=>_===null?"":$e(
-_))}],series:[{},...o],bands:r,hooks:{ready:[()=>this.#m()],setSelect:[h=>this.#_(h)],setCursor:[h=>this.#p(h)]}},l,this.container),this.#e.over.append(this.#s,
-this.#f,this.#l),this.#e.over.addEventListener("click",h=>{let v=this.#e?.posToVal(h.offsetX,"x");v===void 0||h.target!==this.#e?.over||(this.store.set({playing:!1}),
-this.cursor.scrub(v),this.cursor.show(v))}),this.#m()}#_(t){let{left:n,width:o}=t.select;o<4||(this.cursor.window([t.posToVal(n,"x"),t.posToVal(n+o,"x")]),t.setSelect(
-{left:0,width:0,top:0,height:0},!1))}#p(t){let n=t.cursor.left??-1;(n>=0||t.over.matches(":hover"))&&this.store.set({hover:n<0?null:t.posToVal(n,"x")})}#m(){if(!this.#e)
-return;let{time:t,window:n,hover:o,run:r}=this.store.state,i=this.#e.over.clientWidth,s=l=>Math.min(Math.max(l,0),r.end)/r.end*i;this.#s.style.left=`${s(n[0])}p\
-x`,this.#s.style.width=`${Math.max(2,s(n[1])-s(n[0]))}px`,this.#l.style.left=`${s(t)}px`,this.#f.style.left=`${s(o??0)}px`,this.#f.hidden=o===null}};function ih({store:e,cursor:t}){let{recording:n,recordings:o,run:r}=we(e,"run","recordings"),[i,s]=pe(null),l=n===0?1:0,a=r.state===2;Qe(()=>{let p=!0;return s(
-null),o.length>1&&a&&se("apart",{recording:n,other:l}).then(h=>p&&s(h)).catch(()=>{}),()=>{p=!1}},[n,o.length,a,r]);let c=r.first+2*r.nodes.length;if(!i||i.event!==
-null&&i.event<c)return null;let d=Sn(o,l);return i.event===null?m("span",{children:["identical to ",d]}):m("button",{type:"button",class:"plain",title:`Go to th\
-e first event that differs from ${d}`,onClick:()=>void t.go(`goto ${i.event}`),children:["diverges from ",d," at ",ue(i.time)]})}function yu({store:e,cursor:t,chart:n}){
-let{run:o,metric:r,recordings:i,recording:s}=we(e,"run","revision","metric","recordings"),[{log:l,smooth:a},c]=pe({log:!1,smooth:!1}),d=i.map((v,_)=>Sn(i,_)).filter(
-(v,_)=>_!==s),p=v=>{let _={log:l,smooth:a,[v]:v==="log"?!l:!a};c(_),n().options=_},h=`${o.name}-${r}`;return m(Ae,{children:[m(ih,{store:e,cursor:t}),d.length>0&&
-m("span",{title:d.join(", "),children:["dashed: ",d.join(", ")]}),m("select",{"aria-label":"Metric",value:r,onChange:v=>e.set({metric:v.currentTarget.value}),children:o.
-metrics.map(v=>m("option",{value:v,children:De(v)}))}),m("button",{type:"button",class:"plain","aria-pressed":l,onClick:()=>p("log"),children:"log"}),m("button",
-{type:"button",class:"plain","aria-pressed":a,onClick:()=>p("smooth"),children:"smooth"}),m("button",{type:"button",class:"plain",title:"Export the data as CSV",
-onClick:()=>cs(n().csv(),"text/csv",`${h}.csv`),children:"CSV"}),m("button",{type:"button",class:"plain",title:"Export the chart as SVG",onClick:()=>cs(n().svg(),
-"image/svg+xml",`${h}.svg`),children:"SVG"})]})}function wu({store:e,cursor:t}){let{recording:n,event:o,run:r,playing:i,chain:s,capabilities:l,pinned:a}=we(e,"recording","event","run","playing","chain","revis\
-ion","pinned"),{result:c,error:d}=Eo(n,o,i||r.events===0?"":"where");if(r.events===0)return m("section",{children:m("p",{class:"muted",children:r.state===2?`Thi\
-s recording contains only metrics (recording.level = "${r.level}").`:"No events yet. Events of a multi-process run appear when it finishes."})});if(i)return m(sh,
-{store:e});let p=c?.answer.event;if(o<r.first||c&&!p)return m("section",{children:[m("h2",{children:"Start"}),m("p",{class:"muted",children:["Press ",m("kbd",{children:"\
-space"})," to play or ",m("kbd",{children:"\u2192"})," to step to the first event."]})]});if(d)return m("p",{class:"error",children:d});if(!p)return null;let h=c?.
-answer.notes??[],v=s.at(-1)===o,_=a?.recording===n&&a.event===o;return m("section",{"aria-live":"polite",children:[m("h2",{children:["Node ",p.destination," ",kr(
-p)]}),m("p",{class:"muted",children:["event ",p.sequence," of ",r.events," \xB7 ",ue(p.time)]}),m(lh,{event:p}),h.map(w=>m("p",{class:"note",children:w.text})),
-m("button",{type:"button",class:v?"on":"","aria-pressed":v,onClick:()=>void t.why(v?null:o),children:["Causes ",m("kbd",{children:"w"})]})," ",l.fork&&m("button",
-{type:"button",onClick:()=>e.set({forking:!0}),children:["Fork ",m("kbd",{children:"f"})]})," ",m("button",{type:"button","aria-pressed":_,title:"Pin this event\
- as a baseline for comparisons (p)",onClick:()=>hs(e),children:"Pin"}),s.length>0&&m(ah,{store:e,cursor:t})]})}function hs(e){let{pinned:t,recording:n,event:o}=e.
-state,r=t?.recording===n&&t.event===o;e.set({pinned:r?null:{recording:n,event:o}})}function sh({store:e}){let{moment:t,run:n}=we(e,"moment"),o=r=>t?.nodes.filter(
-i=>i[0]===r).length??0;return m("section",{children:[m("h2",{children:ue(t?.time??0,n.pace/10)}),m("p",{class:"muted",children:["event ",t?.event??0," of ",n.events]}),
-m("dl",{children:[m("dt",{children:"computing"}),m("dd",{children:o(1)}),m("dt",{children:"waiting"}),m("dd",{children:o(2)}),m("dt",{children:"idle"}),m("dd",{
-children:o(0)}),m("dt",{children:"down"}),m("dd",{children:o(3)})]})]})}function lh({event:e}){let t=e.source>=0&&e.source!==e.destination,n=[["latency",t&&e.sent!==
-null?ue(e.time-e.sent):null],["compute time",!t&&e.kind==="gradient_ready"&&e.sent!==null?ue(e.time-e.sent):null],["size",t&&e.bytes>0?no(e.bytes):null],["stale\
-ness",e.staleness===null?null:String(e.staleness)],["loss",e.loss===null?null:$e(e.loss)],["gradient norm",e.norm===null?null:$e(e.norm)],["local step",String(e.
-node_step)]];return m("dl",{children:n.map(([o,r])=>r!==null&&[m("dt",{children:o}),m("dd",{children:r})])})}var ds=30;function ah({store:e,cursor:t}){let{chain:n,
-event:o}=e.state,r=n.at(-1),i=cn.get(r)??[];return m("ol",{class:"chain","aria-label":"causes, latest first",children:[i.slice(-ds).reverse().map(s=>m("li",{children:m(
-"button",{type:"button",class:"row","aria-current":s.sequence===o,onClick:()=>void t.go(`goto ${s.sequence}`),children:[m("span",{class:"time",children:ue(s.time)}),
-m("span",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.destination}`:s.destination," ",De(s.kind)]})]})})),i.length>ds&&m("li",{class:"\
-muted",children:["and ",i.length-ds," earlier events"]})]})}function uh({run:e,node:t,time:n}){let o=l=>e.nodes[l??0]?.id??0,r=o(t??0),i=e.edges.find(([l])=>l===(t??0)),s=Math.ceil(n/1e6)+1;return[{name:"20% message loss",
-setting:"link.message_loss=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...i?[{name:"50 ms latency on one link",setting:`edge=[{from=${o(
-i[0])}, to=${o(i[1])}, latency="50ms"}]`}]:[],{name:`node ${r} is four times slower`,setting:`node=[{id=${r}, slowdown=4}]`},{name:`node ${r} crashes`,setting:`\
-fault=[{node=${r}, at="${s}ms"}]`},{name:"different learning rate",setting:"optimizer.lr=0.01"}]}function xu({store:e,open:t}){let{forking:n}=we(e,"forking"),[o,
-r]=pe(""),[i,s]=pe(""),[l,a]=pe(!1);if(!n)return null;let{recording:c,event:d,time:p}=e.state,h=()=>e.set({forking:!1}),v=async()=>{let _=o.split(`
-`).map(w=>w.trim()).filter(Boolean);a(!0),s("");try{let x=await se("fork",{recording:c,event:d,settings:_});h(),await t(x.recording,d)}catch(w){s(w.message)}a(!1)};
-return m(ln,{label:"Fork",close:h,children:[m("h2",{children:"Fork this run"}),m("p",{children:["Start a new run from event ",d,", at ",ue(p),", with these scen\
-ario overrides:"]}),m("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.message_loss=0.2",value:o,onInput:_=>r(
-_.currentTarget.value)}),m("p",{class:"presets",children:uh(e.state).map(({name:_,setting:w})=>m("button",{type:"button",class:"link",title:w,onClick:()=>r(o?`${o}\
+"use strict";(()=>{var Fe,P,sn,ro,Z,tn,an,ln,ht,Re,_e,un,vt,gt,bt,oo,Ae={},Ie=[],io=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,ze=Array.isArray;function Y(t,e){
+for(var n in e)t[n]=e[n];return t}function yt(t){t&&t.parentNode&&t.parentNode.removeChild(t)}function so(t,e,n){var r,o,i,s={};for(i in e)i=="key"?r=e[i]:i=="r\
+ef"?o=e[i]:s[i]=e[i];if(arguments.length>2&&(s.children=arguments.length>3?Fe.call(arguments,2):n),typeof t=="function"&&t.defaultProps!=null)for(i in t.defaultProps)
+s[i]===void 0&&(s[i]=t.defaultProps[i]);return $e(t,s,r,o,null)}function $e(t,e,n,r,o){var i={type:t,props:e,key:n,ref:r,__k:null,__:null,__b:0,__e:null,__c:null,
+constructor:void 0,__v:o??++sn,__i:-1,__u:0};return o==null&&P.vnode!=null&&P.vnode(i),i}function I(t){return t.children}function Le(t,e){this.props=t,this.context=e}function re(t,e){if(e==null)return t.__?re(t.__,t.__i+1):null;for(var n;e<t.__k.length;e++)
+if((n=t.__k[e])!=null&&n.__e!=null)return n.__e;return typeof t.type=="function"?re(t):null}function ao(t){if(t.__P&&t.__d){var e=t.__v,n=e.__e,r=[],o=[],i=Y({},
+e);i.__v=e.__v+1,P.vnode&&P.vnode(i),_t(t.__P,i,e,t.__n,t.__P.namespaceURI,32&e.__u?[n]:null,r,n??re(e),!!(32&e.__u),o),i.__v=e.__v,i.__.__k[i.__i]=i,fn(r,i,o),
+e.__e=e.__=null,i.__e!=n&&cn(i)}}function cn(t){if((t=t.__)!=null&&t.__c!=null)return t.__e=t.__c.base=null,t.__k.some(function(e){if(e!=null&&e.__e!=null)return t.
+__e=t.__c.base=e.__e}),cn(t)}function nn(t){(!t.__d&&(t.__d=!0)&&Z.push(t)&&!De.__r++||tn!=P.debounceRendering)&&((tn=P.debounceRendering)||an)(De)}function De(){
+try{for(var t,e=1;Z.length;)Z.length>e&&Z.sort(ln),t=Z.shift(),e=Z.length,ao(t)}finally{Z.length=De.__r=0}}function dn(t,e,n,r,o,i,s,a,u,c,d){var m,p,f,g,b,h,y=r&&
+r.__k||Ie,v=e.length;for(u=lo(n,e,y,u,v),m=0;m<v;m++)(f=n.__k[m])!=null&&(p=f.__i!=-1&&y[f.__i]||Ae,f.__i=m,h=_t(t,f,p,o,i,s,a,u,c,d),g=f.__e,f.ref&&p.ref!=f.ref&&
+(p.ref&&wt(p.ref,null,f),d.push(f.ref,f.__c||g,f)),b==null&&g!=null&&(b=g),4&f.__u?(u=pn(f,u,t),p.__e&&(p.__e=null)):typeof f.type=="function"&&h!==void 0?u=h:g&&
+(u=g.nextSibling),f.__u&=-7);return n.__e=b,u}function lo(t,e,n,r,o){var i,s,a,u,c,d=n.length,m=d,p=0;for(t.__k=new Array(o),i=0;i<o;i++)(s=e[i])!=null&&typeof s!=
+"boolean"&&typeof s!="function"?(typeof s=="string"||typeof s=="number"||typeof s=="bigint"||s.constructor==String?s=t.__k[i]=$e(null,s,null,null,null):ze(s)?s=
+t.__k[i]=$e(I,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=t.__k[i]=$e(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):t.__k[i]=s,u=i+p,s.__=t,s.
+__b=t.__b+1,a=null,(c=s.__i=uo(s,n,u,m))!=-1&&(m--,(a=n[c])&&(a.__u|=2)),a==null||a.__v==null?(c==-1&&(o>d?p--:o<d&&p++),typeof s.type!="function"&&(s.__u|=4)):
+c!=u&&(c==u-1?p--:c==u+1?p++:(c>u?p--:p++,s.__u|=4))):t.__k[i]=null;if(m)for(i=0;i<d;i++)(a=n[i])!=null&&(2&a.__u)==0&&(a.__e==r&&(r=re(a)),gn(a,a));return r}function pn(t,e,n){
+var r,o;if(typeof t.type=="function"){for(r=t.__k,o=0;r&&o<r.length;o++)r[o]&&(r[o].__=t,e=pn(r[o],e,n));return e}t.__e!=e&&(e&&t.type&&!e.parentNode&&(e=re(t)),
+e=n.insertBefore(t.__e,e||null));do e=e&&e.nextSibling;while(e!=null&&e.nodeType==8);return e}function uo(t,e,n,r){var o,i,s,a=t.key,u=t.type,c=e[n],d=c!=null&&(2&c.__u)==0;if(c===null&&a==null||d&&a==c.key&&u==c.type)return n;if(r>(d?1:0)){for(o=n-1,i=n+
+1;o>=0||i<e.length;)if((c=e[s=o>=0?o--:i++])!=null&&(2&c.__u)==0&&a==c.key&&u==c.type)return s}return-1}function rn(t,e,n){e[0]=="-"?t.setProperty(e,n??""):t[e]=
+n==null?"":typeof n!="number"||io.test(e)?n:n+"px"}function Ne(t,e,n,r,o){var i,s;e:if(e=="style")if(typeof n=="string")t.style.cssText=n;else{if(typeof r=="str\
+ing"&&(t.style.cssText=r=""),r)for(e in r)n&&e in n||rn(t.style,e,"");if(n)for(e in n)r&&n[e]==r[e]||rn(t.style,e,n[e])}else if(e[0]=="o"&&e[1]=="n")i=e!=(e=e.replace(
+un,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?r?n[_e]=r[_e]:(n[_e]=vt,t.addEventListener(
+e,i?bt:gt,i)):t.removeEventListener(e,i?bt:gt,i);else{if(o=="http://www.w3.org/2000/svg")e=e.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(e!="width"&&
+e!="height"&&e!="href"&&e!="list"&&e!="form"&&e!="tabIndex"&&e!="download"&&e!="rowSpan"&&e!="colSpan"&&e!="role"&&e!="popover"&&e in t)try{t[e]=n??"";break e}catch{}
+typeof n=="function"||(n==null||n===!1&&e[4]!="-"?t.removeAttribute(e):t.setAttribute(e,e=="popover"&&n==1?"":n))}}function on(t){return function(e){if(this.l){
+var n=this.l[e.type+t];if(e[Re]==null)e[Re]=vt++;else if(e[Re]<n[_e])return;return n(P.event?P.event(e):e)}}}function _t(t,e,n,r,o,i,s,a,u,c){var d,m,p,f,g,b,h,
+y,v,w,_,x,C,$,k,T,L=e.type;if(e.constructor!==void 0)return null;128&n.__u&&(u=!!(32&n.__u),i=[a=e.__e=n.__e]),(d=P.__b)&&d(e);e:if(typeof L=="function"){m=s.length;
+try{if(v=e.props,w=L.prototype&&L.prototype.render,_=(d=L.contextType)&&r[d.__c],x=d?_?_.props.value:d.__:r,n.__c?y=(p=e.__c=n.__c).__=p.__E:(w?e.__c=p=new L(v,
+x):(e.__c=p=new Le(v,x),p.constructor=L,p.render=po),_&&_.sub(p),p.state||(p.state={}),p.__n=r,f=p.__d=!0,p.__h=[],p._sb=[]),w&&p.__s==null&&(p.__s=p.state),w&&
+L.getDerivedStateFromProps!=null&&(p.__s==p.state&&(p.__s=Y({},p.__s)),Y(p.__s,L.getDerivedStateFromProps(v,p.__s))),g=p.props,b=p.state,p.__v=e,f)w&&L.getDerivedStateFromProps==
+null&&p.componentWillMount!=null&&p.componentWillMount(),w&&p.componentDidMount!=null&&p.__h.push(p.componentDidMount);else{if(w&&L.getDerivedStateFromProps==null&&
+v!==g&&p.componentWillReceiveProps!=null&&p.componentWillReceiveProps(v,x),e.__v==n.__v||!p.__e&&p.shouldComponentUpdate!=null&&p.shouldComponentUpdate(v,p.__s,
+x)===!1){e.__v!=n.__v&&(p.props=v,p.state=p.__s,p.__d=!1),e.__e=n.__e,e.__k=n.__k,e.__k.some(function(A){A&&(A.__=e)}),Ie.push.apply(p.__h,p._sb),p._sb=[],p.__h.
+length&&s.push(p),a=re(n);break e}p.componentWillUpdate!=null&&p.componentWillUpdate(v,p.__s,x),w&&p.componentDidUpdate!=null&&p.__h.push(function(){p.componentDidUpdate(
+g,b,h)})}if(p.context=x,p.props=v,p.__P=t,p.__e=!1,C=P.__r,$=0,w)p.state=p.__s,p.__d=!1,C&&C(e),d=p.render(p.props,p.state,p.context),Ie.push.apply(p.__h,p._sb),
+p._sb=[];else do p.__d=!1,C&&C(e),d=p.render(p.props,p.state,p.context),p.state=p.__s;while(p.__d&&++$<25);p.state=p.__s,p.getChildContext!=null&&(r=Y(Y({},r),p.
+getChildContext())),w&&!f&&p.getSnapshotBeforeUpdate!=null&&(h=p.getSnapshotBeforeUpdate(g,b)),k=d!=null&&d.type===I&&d.key==null?hn(d.props.children):d,a=dn(t,
+ze(k)?k:[k],e,n,r,o,i,s,a,u,c),p.base=e.__e,e.__u&=-161,p.__h.length&&s.push(p),y&&(p.__E=p.__=null)}catch(A){if(s.length=m,e.__v=null,u||i!=null){if(A.then){for(e.
+__u|=u?160:128;a&&a.nodeType==8&&a.nextSibling;)a=a.nextSibling;i!=null&&(i[i.indexOf(a)]=null),e.__e=a}else if(i!=null)for(T=i.length;T--;)yt(i[T])}else e.__e=
+n.__e;e.__k==null&&(e.__k=n.__k||[]),A.then||mn(e),P.__e(A,e,n)}}else i==null&&e.__v==n.__v?(e.__k=n.__k,e.__e=n.__e):a=e.__e=co(n.__e,e,n,r,o,i,s,u,c);return(d=
+P.diffed)&&d(e),128&e.__u?void 0:a}function mn(t){t&&(t.__c&&(t.__c.__e=!0),t.__k&&t.__k.some(mn))}function fn(t,e,n){for(var r=0;r<n.length;r++)wt(n[r],n[++r],
+n[++r]);P.__c&&P.__c(e,t),t.some(function(o){try{t=o.__h,o.__h=[],t.some(function(i){i.call(o)})}catch(i){P.__e(i,o.__v)}})}function hn(t){return typeof t!="obj\
+ect"||t==null||t.__b>0?t:ze(t)?t.map(hn):t.constructor!==void 0?null:Y({},t)}function co(t,e,n,r,o,i,s,a,u){var c,d,m,p,f,g,b,h=n.props||Ae,y=e.props,v=e.type;if(v==
+"svg"?o="http://www.w3.org/2000/svg":v=="math"?o="http://www.w3.org/1998/Math/MathML":o||(o="http://www.w3.org/1999/xhtml"),i!=null){for(c=0;c<i.length;c++)if((f=
+i[c])&&"setAttribute"in f==!!v&&(v?f.localName==v:f.nodeType==3)){t=f,i[c]=null;break}}if(t==null){if(v==null)return document.createTextNode(y);t=document.createElementNS(
+o,v,y.is&&y),a&&(P.__m&&P.__m(e,i),a=!1),i=null}if(v==null)h===y||a&&t.data==y||(t.data=y);else{if(i=v=="textarea"&&y.defaultValue!=null?null:i&&Fe.call(t.childNodes),
+!a&&i!=null)for(h={},c=0;c<t.attributes.length;c++)h[(f=t.attributes[c]).name]=f.value;for(c in h)f=h[c],c=="dangerouslySetInnerHTML"?m=f:c=="children"||c in y||
+c=="value"&&"defaultValue"in y||c=="checked"&&"defaultChecked"in y||Ne(t,c,null,f,o);for(c in y)f=y[c],c=="children"?p=f:c=="dangerouslySetInnerHTML"?d=f:c=="va\
+lue"?g=f:c=="checked"?b=f:a&&typeof f!="function"||h[c]===f||Ne(t,c,f,h[c],o);if(d)a||m&&(d.__html==m.__html||d.__html==t.innerHTML)||(t.innerHTML=d.__html),e.__k=
+[];else if(m&&(t.innerHTML=""),dn(e.type=="template"?t.content:t,ze(p)?p:[p],e,n,r,v=="foreignObject"?"http://www.w3.org/1999/xhtml":o,i,s,i?i[0]:n.__k&&re(n,0),
+a,u),i!=null)for(c=i.length;c--;)yt(i[c]);a&&v!="textarea"||(c="value",v=="progress"&&g==null?t.removeAttribute("value"):g!=null&&(g!==t[c]||v=="progress"&&!g||
+v=="option"&&g!=h[c])&&Ne(t,c,g,h[c],o),c="checked",b!=null&&b!=t[c]&&Ne(t,c,b,h[c],o))}return t}function wt(t,e,n){try{if(typeof t=="function"){var r=typeof t.
+__u=="function";r&&t.__u(),r&&e==null||(t.__u=t(e))}else t.current=e}catch(o){P.__e(o,n)}}function gn(t,e,n){var r,o;if(P.unmount&&P.unmount(t),(r=t.ref)&&(r.current&&
+r.current!=t.__e||wt(r,null,e)),(r=t.__c)!=null){if(r.componentWillUnmount)try{r.componentWillUnmount()}catch(i){P.__e(i,e)}r.base=r.__P=r.__n=null}if(r=t.__k)for(o=
+0;o<r.length;o++)r[o]&&gn(r[o],e,n||typeof t.type!="function");n||yt(t.__e),t.__c=t.__=t.__e=void 0}function po(t,e,n){return this.constructor(t,n)}function oe(t,e,n){
+var r,o,i,s;e==document&&(e=document.documentElement),P.__&&P.__(t,e),o=(r=typeof n=="function")?null:n&&n.__k||e.__k,i=[],s=[],_t(e,t=(!r&&n||e).__k=so(I,null,
+[t]),o||Ae,Ae,e.namespaceURI,!r&&n?[n]:o?null:e.firstChild?Fe.call(e.childNodes):null,i,!r&&n?n:o?o.__e:e.firstChild,r,s),fn(i,t,s),t.props.children=null}Fe=Ie.slice,P={__e:function(t,e,n,r){for(var o,i,s;e=e.__;)if((o=e.__c)&&!o.__)try{if((i=o.constructor)&&i.getDerivedStateFromError!=null&&(o.setState(i.getDerivedStateFromError(
+t)),s=o.__d),o.componentDidCatch!=null&&(o.componentDidCatch(t,r||{}),s=o.__d),s)return o.__E=o}catch(a){t=a}throw t}},sn=0,ro=function(t){return t!=null&&t.constructor===
+void 0},Le.prototype.setState=function(t,e){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Y({},this.state),typeof t=="function"&&(t=t(Y({},n),this.
+props)),t&&Y(n,t),t!=null&&this.__v&&(e&&this._sb.push(e),nn(this))},Le.prototype.forceUpdate=function(t){this.__v&&(this.__e=!0,t&&this.__h.push(t),nn(this))},
+Le.prototype.render=I,Z=[],an=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,ln=function(t,e){return t.__v.__b-e.__v.__b},
+De.__r=0,ht=Math.random().toString(8),Re="__d"+ht,_e="__a"+ht,un=/(PointerCapture)$|Capture$/i,vt=0,gt=on(!1),bt=on(!0),oo=0;var mo=new URLSearchParams(location.search).get("token")??"",xt=class extends Error{};async function M(t,e){let n;try{n=await fetch(`/api/1/${t}`,{method:"POST",
+headers:{authorization:`Bearer ${mo}`},body:JSON.stringify(e)})}catch{throw new xt("Cannot reach the server. Restart caps_runtime view.")}if(n.ok)return await n.
+json();let r=await n.text(),o=r.trim();try{o=JSON.parse(r).error}catch{}throw new Error(o)}var U=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=
+r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await M(this.view,e);this.onResponse(
+n,e)}catch(n){this.onError(n)}}this.#e=!1}};var fo=12,ho=1.5;function Oe(t){let e=t.pace*fo,r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(r),1e3)],speed:t.pace/
+ho}}function we({metrics:t,ended:e}){let n=(...o)=>o.find(i=>t.includes(i))??[],r=[n("loss","train_loss","steps"),e?.status==="diverged"?n("norm","test_loss"):n(
+"test_acc","val_acc","test_loss","val_loss","norm")].flat();return r.length>0?r:t.slice(0,2)}var He=class{constructor(e){this.state=e}#e=new Set;set(e){let n=new Set;
+for(let r of Object.keys(e))this.state[r]!==e[r]&&n.add(r);if(n.size!==0){this.state={...this.state,...e};for(let r of[...this.#e])r(n)}}subscribe(e){return this.#e.
+add(e),()=>this.#e.delete(e)}redraw(e,n){let r=!1,o=()=>{r||(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(i=>{e.some(s=>i.has(s))&&o()}),o(),
+o}};var bn={reading:250,growing:1500};function We(t){let{run:e,following:n}=t.state;t.set({following:!n&&e.state===1,playing:!1})}var Ve=class{constructor(e,n){this.
+store=e;this.cursor=n;e.subscribe(r=>{r.has("run")&&this.#n()}),this.#n(),e.state.following&&this.#i()}#e=!1;async seekWhenAvailable(e){let{recording:n}=this.store.
+state,r=()=>{let{run:o}=this.store.state;return o.first+o.events>e||o.state===2};for(;this.store.state.recording===n&&!r();)await new Promise(o=>setTimeout(o,100));
+this.store.state.recording===n&&await this.cursor.go(`goto ${e}`)}#n(){let{state:e}=this.store.state.run;this.#e||e===2||(this.#e=!0,setTimeout(()=>{this.#t().catch(
+this.cursor.onError).finally(()=>{this.#e=!1,this.#n()})},e===0?bn.reading:bn.growing))}async#t(){let{recording:e,run:n}=this.store.state,r=await M("growth",{recording:e}),
+i=r.state===2||r.edition!==n.edition?await M("run",{recording:e}):null,{state:s}=this.store;if(s.recording!==e||s.run!==n)return;let a=s.metrics.join()===we(n).
+join();if(i)this.store.set({run:i,revision:s.revision+1});else{let c=n.events===0&&r.events>0,d=r.events===n.events&&r.end===n.end;Object.assign(n,r),c&&this.store.
+set(Oe(n)),d||this.store.set({revision:s.revision+1})}let u=we(i??n);a&&u.join()!==s.metrics.join()&&this.store.set({metrics:u}),s.following&&this.#i()}#i(){let{
+run:e,window:n,following:r}=this.store.state,o=n[1]-n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.
+cursor.window([e.end-o*.85,e.end+o*.15])}};var pe,D,kt,vn,Ue=0,Mn=[],F=P,yn=F.__b,_n=F.__r,wn=F.diffed,xn=F.__c,kn=F.unmount,Sn=F.__;function je(t,e){F.__h&&F.__h(D,t,Ue||e),Ue=0;var n=D.__H||(D.__H={__:[],
+__h:[]});return t>=n.__.length&&n.__.push({}),n.__[t]}function S(t){return Ue=1,qe(Pn,t)}function qe(t,e,n){var r=je(pe++,2);if(r.t=t,!r.__c&&(r.__=[n?n(e):Pn(void 0,
+e),function(a){var u=r.__N?r.__N[0]:r.__[0],c=r.t(u,a);u!==c&&(r.__N=[c,r.__[1]],r.__c.setState({}))}],r.__c=D,!D.__f)){var o=function(a,u,c){if(!r.__c.__H)return!0;
+var d=!1,m=r.__c.props!==a;if(r.__c.__H.__.some(function(f){if(f.__N){d=!0;var g=f.__[0];f.__=f.__N,f.__N=void 0,g!==f.__[0]&&(m=!0)}}),i){var p=i.call(this,a,u,
+c);return d?p||m:p}return!d||m};D.__f=!0;var i=D.shouldComponentUpdate,s=D.componentWillUpdate;D.componentWillUpdate=function(a,u,c){if(this.__e){var d=i;i=void 0,
+o(a,u,c),i=d}s&&s.call(this,a,u,c)},D.shouldComponentUpdate=o}return r.__N||r.__}function z(t,e){var n=je(pe++,3);!F.__s&&Mt(n.__H,e)&&(n.__=t,n.u=e,D.__H.__h.push(
+n))}function Tn(t,e){var n=je(pe++,4);!F.__s&&Mt(n.__H,e)&&(n.__=t,n.u=e,D.__h.push(n))}function J(t){return Ue=5,Ct(function(){return{current:t}},[])}function Ct(t,e){var n=je(pe++,7);return Mt(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function go(){for(var t;t=Mn.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(Be),e.__h.some(St),e.__h=[]}catch(n){e.__h=[],F.__e(n,t.__v)}}}F.__b=function(t){D=
+null,yn&&yn(t)},F.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),Sn&&Sn(t,e)},F.__r=function(t){_n&&_n(t),pe=0;var e=(D=t.__c).__H;e&&(kt===D?(e.__h=[],
+D.__h=[],e.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(e.__h.some(Be),e.__h.some(St),e.__h=[],pe=0)),kt=D},F.diffed=function(t){wn&&wn(t);var e=t.
+__c;e&&e.__H&&(e.__H.__h.length&&(Mn.push(e)!==1&&vn===F.requestAnimationFrame||((vn=F.requestAnimationFrame)||bo)(go)),e.__H.__.some(function(n){n.u&&(n.__H=n.
+u,n.u=void 0)})),kt=D=null},F.__c=function(t,e){e.some(function(n){try{n.__h.some(Be),n.__h=n.__h.filter(function(r){return!r.__||St(r)})}catch(r){e.some(function(o){
+o.__h&&(o.__h=[])}),e=[],F.__e(r,n.__v)}}),xn&&xn(t,e)},F.unmount=function(t){kn&&kn(t);var e,n=t.__c;n&&n.__H&&(n.__H.__.some(function(r){try{Be(r)}catch(o){e=
+o}}),n.__H=void 0,e&&F.__e(e,n.__v))};var Cn=typeof requestAnimationFrame=="function";function bo(t){var e,n=function(){clearTimeout(r),Cn&&cancelAnimationFrame(
+e),setTimeout(t)},r=setTimeout(n,35);Cn&&(e=requestAnimationFrame(n))}function Be(t){var e=D,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),D=e}function St(t){
+var e=D;t.__c=t.__(),D=e}function Mt(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function Pn(t,e){return typeof e=="function"?e(t):
+e}function Ge(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function xe(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
+startsWith(e))?.slice(e.length)}function se(t,e){let n=0;for(let r=0;r<e;++r)En.has(t.kinds[r]??"")||++n;return En.has(t.kinds[e]??"")?-1:n%6}var En=new Set(["start","stop","gradient_ready","t\
+imer","crash","down","proposal","view"]),Tt,Nn=[];function vo(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).trim();return{
+text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e("computing"),waiting:e(
+"waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.fontFamily}}function N(){
+return Tt??=vo(),Tt}function me(t){Nn.push(t)}function Rn(){Tt=void 0;for(let t of Nn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener("change",Rn);
+function Xe(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",Ge("theme",t.dataset.theme),Rn()}function $n(){
+let t=xe("theme");t&&(document.documentElement.dataset.theme=t)}var Ln=matchMedia("(prefers-reduced-motion: reduce)"),Ke=[[0,34,78],[50,65,109],[87,93,109],[112,
+113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function ke(t){let e=Math.min(Math.max(t,0),1)*(Ke.length-1),n=Math.min(Math.floor(
+e),Ke.length-2),r=Ke[n],o=Ke[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function R(t,...e){let[,n]=qe(o=>o+1,0),r=t.state;return z(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function An(){let[,t]=qe(
+e=>e+1,0);z(()=>me(()=>t(0)),[])}function In(t){let[e,n]=S({width:0,height:0});return Tn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
+clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function Se(t,e,n){let[r,o]=S({result:null,error:""});return z(()=>{let i=!0;if(!n)return;let s=setTimeout(
+()=>{M("command",{recording:t,event:e,line:n}).then(a=>i&&o({result:a,error:""}),a=>i&&o({result:null,error:a.message}))},80);return()=>{i=!1,clearTimeout(s)}},
+[t,e,n]),n?r:{result:null,error:""}}function Ye(t,e){let{recording:n,event:r,playing:o}=R(t,"recording","event","playing"),[i,s]=S(r);return!o&&i!==r&&s(r),Se(n,
+o?i:r,e)}function Je(t,e,n){let{recording:r,event:o,playing:i}=R(t,"recording","event","playing","pinned"),[s,a]=S({response:null,error:""});return z(()=>{if(i)
+return;let u=!0,c=setTimeout(()=>{let{first:d,nodes:m}=t.state.run;n(t.state,o<d?d+m.length-1:o).then(p=>u&&a({response:p,error:""}),p=>u&&a({response:null,error:p.
+message}))},80);return()=>{u=!1,clearTimeout(c)}},[r,o,i,e]),s}var yo=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function Pt(t){return yo.find(([,e])=>Math.abs(t)>=e)??["ns",1]}function E(t,e=0){let[n,r]=Pt(t),o=e>0?Math.
+min(6,Math.max(0,Math.ceil(Math.log10(r/e)))):-1,i=t/r,s=o<0?String(Number(i.toPrecision(4))):i.toFixed(o);return t===0?"0":`${s} ${n}`}function O(t){if(t==null)
+return"\u2013";if(Number.isInteger(t)&&Math.abs(t)<1e6)return String(t);let e=Math.abs(t);return e>=1e6||e<.001&&e>0?t.toExponential(2).replace("e+","e"):String(
+Number(t.toPrecision(4)))}function fe(t){for(let[e,n]of[["TB",1e12],["GB",1e9],["MB",1e6],["kB",1e3]])if(t>=n)return`${(t/n).toPrecision(3)} ${e}`;return`${t} B`}
+function H(t){return t.replaceAll("_"," ")}function ae({role:t,id:e}){return`${t==="parameter_server"?"server":"node"} ${e}`}function Qe(t){if(t.kind==="gradien\
+t_ready")return"computed a gradient";if(t.kind==="start")return"started";if(t.kind==="stop")return"stopped";if(t.kind==="crash"||t.kind==="down")return"went dow\
+n";if(t.kind==="timer")return"handled a timer";let e=t.kind.endsWith("s")?H(t.kind):`a ${H(t.kind)}`,n=t.source>=0&&t.source!==t.destination;return`received ${e}${n?
+` from node ${t.source}`:""}`}function Dn(t){let{protocol:e,model:n,data:r}=t.scenario,o=new Map;for(let a of t.nodes)o.set(a.role,(o.get(a.role)??0)+1);let i=[
+...o].map(([a,u])=>`${u} ${H(a)}${u===1?"":"s"}`).join(", "),s=[e&&H(e),n&&`${H(n)}${r?` on ${H(r)}`:""}`];return[i,...s,`${t.clock} clock`,E(t.end)].filter(Boolean).
+join(" \xB7 ")}function K(t,e){let n=t[e];return n?t.filter(o=>o.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.file:""}var ee=7;function Ze(t){let e=Math.floor(Math.log10(t));return[1,2,5,10].map(n=>+`${n}e${e}`).find(n=>n>=t*(1-1e-9))}function Et(t,e,n){let r=Math.ceil(t/n-1e-9),
+o=Math.floor(e/n+1e-9)-r+1;return Array.from({length:o},(i,s)=>Number(((r+s)*n).toPrecision(15)))}function Nt(t){return Math.max(0,Math.ceil(-Math.log10(t)-1e-9))}
+function et(t,e,n){let[r,o]=Pt(e),i=c=>Ze(Math.max(1,(e-t)*c/Math.max(n,c))),s=(c,d)=>c===0?"0":`${(c/o).toFixed(Nt(d/o))} ${r}`,a=s(e,i(56)).length*ee,u=i(Math.
+max(56,a+16,n/14));return Et(Math.max(t,0),e,u).map(c=>({value:c,label:s(c,u)}))}function X(t){let e=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let r of t)r!==null&&(e=Math.min(e,r),n=Math.max(n,r));return[e,n]}var Rt=t=>t.filter(
+e=>e!==0).map(Math.abs);function Hn(t){let e=Float64Array.from(Rt(t)).sort(),[n=1,r=1,o=1]=[0,e.length>>2,-1].map(i=>e.at(i));return o>100*r||o>1e6*n}function On(t,e,n){
+let r=Math.max(2,Math.floor(n)),[o,i]=X(t);if(!e||o===0&&i===0)return Fn(t,r);if(o<=0)return _o(t,r);if(i>=10*o)return zn(o,i,r);let s=Fn(t,r).ticks.filter(a=>a.
+value>0);return s.length<2?zn(o,i,r):tt(s,Math.log10,o)}function tt(t,e,n=Number.POSITIVE_INFINITY){let[r,o]=X(t.map(a=>a.value)),i=e(Math.min(r,n)),s=e(o)-i;return{
+ticks:t,position:a=>(e(a)-i)/s}}var Vn=t=>t>=.001&&t<1e6,Wn=t=>t.toExponential().replace("e+","e").replace(/e0$/,"");function Bn(t,e,n){let r=Math.floor(t/n+1e-5),
+o=Math.max(Math.ceil(e/n-1e-5),r+1);return Et(r*n,o*n,n)}function Fn(t,e){let[n,r]=X(t),o=Math.max(-n,r);r-n<=o*1e-6&&([n,r]=o===0?[0,1]:[Math.min(n,0),Math.max(
+r,0)]);let i=t.every(Number.isInteger)?1:0,s=Ze(Math.max(i,(r-n)/e)),a=o===0||Vn(o),u=Bn(n,r,s).map(c=>({value:c,label:a?c.toFixed(Nt(s)):Wn(c)}));return tt(u,c=>c)}
+function Un(t){let e=Rt(t).every(Vn);return t.map(n=>({value:n,label:e?String(n):Wn(n)}))}function jn(t,e,n){let[r,o]=[Math.log10(t),Math.log10(e)];return Bn(r,
+o,Ze(Math.max(1,(o-r)/n)))}function zn(t,e,n){let r=3*Math.log10(e/t)<n?[1,2,5]:[1],o=jn(t,e,n).flatMap(s=>r.map(a=>+`${a}e${s}`)),i=o.filter((s,a)=>(o[a+1]??1/0)>
+t&&(o[a-1]??0)<e);return tt(Un(i.length>1?i:o),Math.log10)}function _o(t,e){let[n,r]=X(t),o=n<0&&r>0?2:1,[i,s]=X(Rt(t)),a=jn(i,s,Math.max(1,e/o-1)),[u=0,c=1]=a,
+d=(m,p)=>a.filter((f,g)=>(g===0?0:10**(a[g-1]??0))<p).map(f=>m*+`1e${f}`);return tt(Un([...d(-1,-n).reverse(),0,...d(1,r)]),m=>m&&Math.sign(m)*(Math.log10(Math.
+abs(m))+c-2*u))}var wo=0;function l(t,e,n,r,o,i){e||(e={});var s,a,u=e;if("ref"in u)for(a in u={},e)a=="ref"?s=e[a]:u[a]=e[a];var c={type:t,props:u,key:n,ref:s,__k:null,__:null,__b:0,__e:null,
+__c:null,constructor:void 0,__v:--wo,__i:-1,__u:0,__source:o,__self:i};if(typeof t=="function"&&(s=t.defaultProps))for(a in s)u[a]===void 0&&(u[a]=s[a]);return P.
+vnode&&P.vnode(c),c}function te({label:t,close:e,children:n}){return l("div",{class:"backdrop",onClick:e,children:l("div",{role:"dialog","aria-modal":"true","aria-label":t,onClick:r=>r.
+stopPropagation(),onKeyDown:r=>{r.key==="Escape"&&(r.stopPropagation(),e())},children:n})})}function qn({ended:t}){let[e,n]=S(!1);if(!t?.status)return null;let{status:r,text:o,warnings:i=[]}=t,s=i.length;if(r==="ok"&&s===0)return null;let a=()=>n(!1);return l(
+I,{children:[l("button",{type:"button",class:"run-status",onClick:()=>n(!0),children:[r,s>0&&`, ${s} ${s===1?"warning":"warnings"}`]}),e&&l(te,{label:"Run statu\
+s",close:a,children:[l("h2",{children:["Status: ",r]}),l("ul",{class:"run-warnings",children:[o&&l("li",{children:o}),i.map(u=>l("li",{children:u}))]}),l("butto\
+n",{type:"button",ref:u=>u?.focus(),onClick:a,children:"Close"})]})]})}function xo(t){return t.problem?t.problem:t.state===0?`Loading: ${t.events} events so far\u2026`:t.state===1?"":t.ended?t.ended.text:"Incomplete recording: the \
+run did not finish."}function Kn({store:t,open:e,tour:n}){let{run:r,recordings:o,recording:i,error:s,tour:a}=R(t,"run","revision","recording","recordings","erro\
+r","help","tour"),u=s||xo(r);return l("header",{children:[o.length>1?l("select",{"aria-label":"Recording",value:i,onChange:c=>e(Number(c.currentTarget.value)),children:o.
+map((c,d)=>l("option",{value:d,title:c.file,children:K(o,d)}))}):l("h1",{title:r.file,children:r.name}),l("p",{class:"muted",children:Dn(r)}),r.scenario.target_note&&
+l("p",{class:"muted",title:r.scenario.target_note,children:r.scenario.target_note}),u&&l("p",{class:"status",role:"status",title:u,children:u}),l(qn,{ended:r.ended}),
+n&&a===null&&l("button",{type:"button",class:"start-tour",onClick:n,children:"Take a one-minute tour"}),l("button",{type:"button",title:"Time per node and bottl\
+eneck link (b)",onClick:()=>t.set({breakdown:!0}),children:"Time breakdown"}),l("button",{type:"button",class:"plain","aria-label":"Toggle dark mode",title:"Tog\
+gle dark mode",onClick:Xe,children:"\u25D0"}),l("button",{type:"button",class:"plain","aria-label":"Help",title:"Help (?)",onClick:()=>t.set({help:!t.state.help}),
+children:"?"})]})}var ko=1.5;function Ce(t,e){let{speed:n,run:r}=t.state,o=n*ko**e;t.set({speed:Math.min(Math.max(o,r.pace/1e3),Math.max(r.end,1))})}function Xn({
+store:t,cursor:e,player:n}){let{playing:r,speed:o,run:i,following:s}=R(t,"playing","speed","run","revision","following"),a=(u,c,d,m="plain")=>l("button",{type:"\
+button",class:m,"aria-label":u,title:u,onClick:d,children:c});return l("div",{class:"playback",role:"toolbar","aria-label":"Playback",children:[a("Previous roun\
+d (shift \u2190)","\xAB",()=>void e.go("back round")),a("Previous event (\u2190)","\u2039",()=>void e.go("back")),l("button",{type:"button",class:"play",title:"\
+space",disabled:i.events===0,onClick:()=>n.toggle(),children:r?"Pause":"Play"}),a("Next event (\u2192)","\u203A",()=>void e.go("step")),a("Next round (shift \u2192)",
+"\xBB",()=>void e.go("step round")),l("span",{class:"speed",children:[a("Slower (,)","\u2212",()=>Ce(t,-1)),l("output",{"aria-label":"Speed",children:[E(Number(
+o.toPrecision(2))),"/s"]}),a("Faster (.)","+",()=>Ce(t,1))]}),l("span",{class:"space"}),i.state===1&&l("button",{type:"button",class:"live","aria-pressed":s,title:"\
+Follow the live run (l)",onClick:()=>We(t),children:"live"}),l(So,{store:t})]})}function So({store:t}){let{time:e,run:n}=R(t,"time","run","revision");return l("\
+output",{class:"clock","aria-label":"Run time",children:[E(e,n.pace/10)," ",l("span",{class:"muted",children:["/ ",E(n.end)]})]})}var Gn=16;function Yn({store:t}){
+let{colorMetric:e,run:n,moment:r,edges:o,grouped:i}=R(t,"colorMetric","run","revision","moment","edges","grouped"),[s,a]=X(r?.values??[]),u=n.kinds.map((d,m)=>[
+d,se(n,m)]).filter(([,d])=>d>=0).slice(0,6),c=d=>{let m=n.nodes.findIndex(p=>p.id===d);m>=0&&t.set({node:m})};return l("div",{class:"legend",children:[l("select",
+{"aria-label":"Node color",value:e,onChange:d=>t.set({colorMetric:d.currentTarget.value}),children:[l("option",{value:"",children:"activity"}),n.metrics.map(d=>l(
+"option",{value:d,children:H(d)}))]}),e?l("span",{class:"scale",children:[Number.isFinite(s)?O(s):"no value yet"," ",l("i",{class:"ramp"})," ",Number.isFinite(a)?
+O(a):""]}):["computing","waiting","idle","down"].map(d=>l("span",{children:[l("i",{class:d})," ",d]})),u.map(([d,m])=>l("span",{children:[l("i",{class:`message \
+kind-${m+1}`})," ",H(d)]})),l("select",{"aria-label":"Edge width",value:o,onChange:d=>t.set({edges:d.currentTarget.value}),children:[l("option",{value:"bytes",children:"\
+edges by bytes"}),l("option",{value:"latency",children:"edges by latency"})]}),n.nodes.length>Gn&&l("label",{children:[l("input",{type:"checkbox",checked:i,onChange:d=>t.
+set({grouped:d.currentTarget.checked})})," ","group nodes"]}),n.nodes.length>Gn&&l("input",{type:"number","aria-label":"Find a node",placeholder:"find node",onInput:d=>c(
+d.currentTarget.valueAsNumber)})]})}var Jn=["compute","transfer","latency","waiting","offline"],Co=6,$t=t=>`${(100*t).toFixed(1)}%`;function Mo({overview:t,nodes:e}){let n=Math.max(...t.map(r=>r.total));
+return l(I,{children:[l("p",{class:"presets",children:Jn.map(r=>l("span",{children:[l("i",{class:`part-${r}`})," ",r]}))}),l("table",{"aria-label":"Time per nod\
+e",children:t.map(r=>l("tr",{children:[l("td",{children:r.name}),l("td",{class:"stack",children:Jn.filter(o=>r[o]>0).map(o=>l("span",{class:`part-${o}`,style:{width:`${100*
+r[o]/n}%`},title:`${o}: ${E(1e9*r[o])} (${$t(r[o]/r.total)})`}))}),l("td",{class:"number",children:E(1e9*r.total)})]}))}),t.length<=e.length&&l("p",{class:"mute\
+d",children:"Shows only the busiest and the most idle nodes."})]})}function To({links:t}){return l("table",{"aria-label":"Busiest links",children:[l("tr",{children:[
+l("th",{children:"link"}),["Mbit/s","traffic","utilization","while transferring"].map(e=>l("th",{class:"number",children:e}))]}),t.slice(0,Co).map(e=>l("tr",{children:[
+l("td",{children:e.name}),l("td",{class:"number",children:O(8*e.capacity/1e6)}),l("td",{class:"number",children:fe(Math.round(e.bytes))}),l("td",{class:"number",
+children:$t(e.utilization)}),l("td",{class:"number",children:$t(e.active_utilization)})]}))]})}function Po({recording:t}){let[e,n]=S(null);return z(()=>{M("brea\
+kdown",{recording:t}).then(n,n)},[]),e===null?l("p",{class:"muted",children:"Analyzing\u2026"}):e instanceof Error?l("p",{class:"error",children:e.message}):l(I,
+{children:[e.findings.map(r=>l("p",{children:r})),e.overview.length>0&&l(Mo,{...e}),e.links.length>0&&l(To,{...e}),e.notes.map(r=>l("p",{class:"muted",children:r}))]})}
+function Qn({store:t}){let{breakdown:e,recording:n}=R(t,"breakdown","recording");if(!e)return null;let r=()=>t.set({breakdown:!1});return l(te,{label:"Time brea\
+kdown",close:r,children:l("div",{class:"breakdown",children:[l("h2",{children:"Time breakdown"}),l(Po,{recording:n},n),l("button",{type:"button",autofocus:!0,onClick:r,
+children:"Close"})]})})}var Eo=8,No=6,Ro=1e3;function nt({recordings:t,recording:e}){let n=o=>t[o]?.name==="tour",r=t[e]?.fork?.parent;return[...t.keys()].filter(o=>o!==e&&n(o)===n(e)).
+sort((o,i)=>+(i===r)-+(o===r)).slice(0,No-1)}function Lt(t,e){return he(nt(t).indexOf(e)+1)}function he(t){let{series:e}=N();return e[t%e.length]??""}function rt({
+run:t},e){return e.recordings.length===1&&t.nodes.length<=Eo}function Zn(t,e){return e.recordings.flatMap(n=>t[n]?.fork?.time??[])}function er(t,e){let n=nt(t).
+filter(i=>!e.includes(i)),[r,o]=S({});return z(()=>{let i=!0,s=async u=>{let c=await M("growth",{recording:u});i&&(o(d=>({...d,[u]:c})),c.state!==2&&setTimeout(
+a,Ro,u))},a=u=>void s(u).catch(()=>{});return n.forEach(a),()=>{i=!1}},[n.join()]),{recordings:[t.recording,...n],end:Math.max(1,t.run.end,...n.map(i=>r[i]?.end??
+0)),revision:[t.revision,...n.map(i=>r[i]?.events)].join()}}function At(t,{end:e}){return{metric:t,from:0,to:e,columns:700}}function tr(t,e,n){let[r,o]=S({}),i=Ct(
+()=>t.recordings.map((a,u)=>{let c=d=>o(m=>({...m,[n]:{...m[n],[u]:d}}));return new U("curves",c,()=>c(null))}),[n,t.recordings.length]),s=rt(t,e)?[]:[t.node??0];
+return z(()=>{for(let a of e.recordings)i[a]?.request({recording:a,nodes:s,...At(n,e)})},[i,JSON.stringify([e,s])]),r[n]??{}}function $o(t){let e=null;return t.
+map(n=>n===null?null:(e=e===null?n:.9*e+.1*n,e))}function nr(t,e,n,r){let{run:o,node:i,recordings:s}=t,a=r?$o:d=>d,u=d=>{let m=o.nodes[d??-1];return m?ae(m):"al\
+l"},c={lines:[],band:null,nonFinite:[]};for(let d of[...e.recordings].reverse()){let m=n[d];if(!m)continue;let{times:p,spread:f}=m,g=Lt(t,d),b=m.curves.find(v=>i!==
+null&&v.node===i),h=v=>c.lines.push({...v,times:p,values:a(v.values)});if(rt(t,e)){for(let v of[...m.curves].reverse())h({label:u(v.node),color:he(v.node??0),emphasis:b?
+v===b?"strong":"faint":"normal",values:v.values});for(let[v,w]of m.non_finite)c.nonFinite.push({time:v,color:he(w??0)});continue}let y=b?u(i):"median";h({label:e.
+recordings.length>1?`${K(s,d)}, ${y}`:y,color:g,emphasis:"strong",values:b?.values??f.middle}),d===t.recording&&(c.band={color:g,times:p,low:a(f.low),high:a(f.high)});
+for(let v of new Set(m.non_finite.map(([w])=>w)))c.nonFinite.push({time:v,color:g})}return c}function rr(t,e){let n=e.curves.map(o=>o.node===null?"all":`node ${t.nodes[o.node]?.id}`),r=e.times.map((o,i)=>[o/1e9,...e.curves.map(s=>s.values[i]??"")].join(
+","));return[["seconds",...n].join(","),...r,""].join(`
+`)}function or(t){let e=t.cloneNode(!0),n=16,r=t.height.baseVal.value;for(let o of t.querySelectorAll("title")){let i=document.createElementNS(e.namespaceURI,"t\
+ext");i.textContent=o.textContent,i.setAttribute("x","16"),i.setAttribute("y",String(r+=n));let s=o.parentElement?.getAttribute("stroke");s&&i.setAttribute("fil\
+l",s),e.append(i)}for(let o of[e,e.querySelector("rect")])o?.setAttribute("height",String(r+n));return new XMLSerializer().serializeToString(e)}function It(t,e,n){
+let r=document.createElement("a");r.href=URL.createObjectURL(new Blob([t],{type:e})),r.download=n,r.click(),setTimeout(()=>URL.revokeObjectURL(r.href),1e3)}function Lo({store:t,cursor:e,other:n}){let{recording:r,recordings:o,run:i}=t.state,[s,a]=S(null);z(()=>{let d=!0;return a(null),i.state===2&&M("apart",{recording:r,
+other:n}).then(m=>d&&a(m)).catch(()=>{}),()=>{d=!1}},[i,n]);let u=i.first+2*i.nodes.length;if(!s||s.event!==null&&s.event<u)return null;let c=K(o,n);return s.event===
+null?l("span",{children:["identical to ",c]}):s.time===null?l("span",{children:["ends before ",c]}):l("button",{type:"button",class:"link",title:`Go to the firs\
+t event that differs from ${c}`,onClick:()=>void e.go(`goto ${s.event}`),children:["first difference at ",E(s.time)]})}function Ao({store:t,cursor:e}){let{recording:n,
+recordings:r}=t.state,o=r[n]?.fork;if(!o)return null;let i=o.settings.join(", ");return l("span",{class:"branch-point",title:i,children:[l("button",{type:"butto\
+n",class:"link",title:`Go to event ${o.event}, the last one shared with the parent`,onClick:()=>void e.go(`goto ${o.event}`),children:["forked at ",E(o.time)]}),
+o.parent===null&&" (parent not found)",i&&`: ${i}`]})}function ir({store:t,cursor:e,overlay:n,hidden:r,setHidden:o}){let{state:i}=t,{run:s,node:a,recording:u,recordings:c}=i,
+d=nt(i),m=g=>l("i",{style:{background:g}}),p=g=>o(r.includes(g)?r.filter(b=>b!==g):[...r,g]),f=a===null?void 0:s.nodes[a];return l("div",{class:"chart-legend",children:[
+n.recordings.length>1&&l("span",{children:[m(he(0))," ",K(c,u)]}),d.map(g=>l("button",{type:"button",class:r.includes(g)?"off":"",title:`Show or hide ${c[g]?.file}`,
+onClick:()=>p(g),children:[m(Lt(i,g))," ",K(c,g),g===c[u]?.fork?.parent&&" (parent)"]})),rt(i,n)?s.nodes.map((g,b)=>l("button",{type:"button","aria-current":b===
+a,onClick:()=>t.set({node:b===a?null:b}),children:[m(he(b))," ",ae(g)]})):l("span",{children:[f?ae(f):"median"," and range of all nodes"]}),l(Ao,{store:t,cursor:e}),
+d[0]!==void 0&&l(Lo,{store:t,cursor:e,other:d[0]})]})}var Io=22,Do=25;function sr({lines:t,band:e}){return[...t.map(n=>n.values),e?.low??[],e?.high??[]].flat().filter(n=>n!==null)}function ar({width:t,height:e},n,r,o){
+let[i,s]=[16,e-22],a=Math.min(8,(s-i)/Io),u=On(n.length>0?n:[0],r,a),d=Math.max(5,...u.ticks.map(m=>m.label.length))*ee+14;return{width:t,height:e,left:d,right:t-
+24,top:i,bottom:s,end:o,scale:u}}function Dt({left:t,right:e,end:n},r){return t+Math.min(Math.max(r,0),n)/n*(e-t)}function lr({frame:t,series:e,branches:n,title:r,
+svg:o}){let{width:i,height:s,left:a,right:u,top:c,bottom:d,end:m,scale:p}=t,f=N(),g=_=>Dt(t,_),b=_=>d-p.position(_)*(d-c),h=(_,x)=>x.flatMap((C,$)=>C===null?[]:
+`${g(_[$]??0).toFixed(1)} ${b(C).toFixed(1)}`),y=({label:_,color:x,emphasis:C,times:$,values:k})=>{let T=h($,k);return l("g",{stroke:x,opacity:C==="faint"?.3:1,
+children:[l("title",{children:_}),l("path",{class:"line",d:T.length>0?`M${T.join("L")}`:"","stroke-width":C==="strong"?1.6:1.2}),T.length<Do&&l("path",{d:T.map(
+L=>`M${L}h0`).join(""),"stroke-width":5})]})},{band:v}=e,w=(_,x)=>!n.slice(0,x).some(C=>Math.abs(g(C)-g(_))<30);return l("svg",{ref:o,width:i,height:s,role:"img",
+"font-family":f.font,"font-size":11,fill:f.muted,children:[l("title",{children:r}),l("rect",{width:i,height:s,fill:f.background}),l("g",{class:"y-axis","text-an\
+chor":"end",children:p.ticks.map(({value:_,label:x})=>[l("path",{d:`M${a} ${b(_)}H${u}`,stroke:f.line}),l("text",{x:a-8,y:b(_)+4,children:x})])}),l("g",{class:"\
+x-axis","text-anchor":"middle",children:et(0,m,u-a).map(({value:_,label:x})=>[l("path",{d:`M${g(_)} ${d}v4`,stroke:f.faint}),l("text",{x:Math.min(g(_),i-x.length*
+ee/2),y:d+17,children:x})])}),v&&v.times.length>0&&l("path",{d:`M${[...h(v.times,v.high),...h(v.times,v.low).reverse()].join("L")}Z`,fill:v.color,opacity:.2}),l(
+"g",{fill:"none","stroke-linejoin":"round","stroke-linecap":"round",children:[e.lines.map(y),e.nonFinite.map(({time:_,color:x})=>l("path",{class:"non-finite",d:`\
+M${g(_)} 3l5 9h-10z`,fill:x}))]}),n.map((_,x)=>l("g",{class:"branch",children:[l("path",{d:`M${g(_)} ${c-3}V${d}`,stroke:f.text,"stroke-dasharray":"4 3"}),w(_,x)&&
+l("text",{x:g(_),y:10,"text-anchor":"middle",fill:f.text,children:"fork"})]}))]})}var Fo=4;function zo({times:t,values:e},n){let r=null,o=Number.POSITIVE_INFINITY;return e.forEach((i,s)=>{let a=Math.abs((t[s]??0)-n);i!==null&&a<o&&([r,o]=[i,a])}),
+r}function ur({store:t,cursor:e,frame:n,lines:r}){let{time:o,window:i,hover:s}=R(t,"time","window","hover"),[a,u]=S(null),[c,d]=S(!1),{left:m,right:p,top:f,bottom:g,
+end:b}=n,h=_=>Dt(n,_)-m,y=_=>Math.min(Math.max(_.offsetX/(p-m),0),1)*b,v=(_,x)=>({left:h(Math.min(_,x)),width:Math.max(2,Math.abs(h(x)-h(_)))}),w=_=>{if(a===null)
+return;let x=y(_);if(u(null),Math.abs(h(x)-h(a))>=Fo)return e.window([Math.min(x,a),Math.max(x,a)]);t.set({playing:!1}),e.scrub(x),e.show(x)};return l("div",{class:"\
+plot-area",style:{left:m,top:f,width:p-m,height:g-f},onPointerDown:_=>{_.button===0&&(_.currentTarget.setPointerCapture(_.pointerId),u(y(_)))},onPointerMove:_=>{
+d(!0),t.set({hover:y(_)})},onPointerUp:w,onPointerCancel:()=>u(null),onPointerLeave:()=>{d(!1),t.set({hover:null})},children:[(i[0]>0||i[1]<b)&&l("div",{class:"\
+window",style:v(...i)}),a!==null&&l("div",{class:"selection",style:v(a,s??a)}),s!==null&&l("div",{class:"hover",style:{left:h(s)}}),l("div",{class:"playhead",style:{
+translate:`${h(o)}px`}}),c&&s!==null&&a===null&&l("div",{class:"readout",style:s>b/2?{left:4}:{right:4},children:[l("span",{children:E(s)}),l("span",{}),[...r].
+reverse().map(_=>[l("span",{children:[l("i",{style:{background:_.color}})," ",_.label]}),l("span",{class:"number",children:O(zo(_,s))})])]})]})}function cr({store:t,cursor:e}){let n=R(t,"run","revision","recordings","metrics","node","expanded");An();let{run:r,metrics:o,expanded:i}=n,[s,a]=S(!1),[u,c]=S(
+[]),d=er(n,u),m=r.metrics.filter(p=>!o.includes(p));return l(I,{children:[l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Add a metric",value:"",
+disabled:m.length===0,onChange:p=>t.set({metrics:[p.currentTarget.value,...o]}),children:[l("option",{value:"",hidden:!0,children:"Add a metric"}),m.map(p=>l("o\
+ption",{value:p,children:H(p)}))]}),l("span",{class:"space"}),l("button",{type:"button",class:"plain","aria-pressed":s,onClick:()=>a(!s),children:"smooth"}),l("\
+button",{type:"button",class:"plain",title:"Give the charts the whole window (c)","aria-pressed":i,onClick:()=>t.set({expanded:!i}),children:"expand"})]}),l(ir,
+{store:t,cursor:e,overlay:d,hidden:u,setHidden:c}),l("div",{class:"chart-list",children:o.map(p=>l(Ho,{store:t,cursor:e,overlay:d,metric:p,smooth:s},p))})]})}function Ho({
+store:t,cursor:e,overlay:n,metric:r,smooth:o}){let{state:i}=t,{run:s,recording:a,recordings:u,metrics:c}=i,d=J(null),m=J(null),p=In(d),[f,g]=S(null),b=tr(i,n,r),
+h=nr(i,n,b,o),y=sr(h),v=f??Hn(y),w=ar(p,y,v,n.end),_=y.length+h.nonFinite.length===0,x=b[a]?.non_finite[0],C=`${s.name}-${r}`,$=(...A)=>t.set({metrics:c.flatMap(
+de=>de===r?A:de)}),k=()=>M("curves",{recording:a,...At(r,n)}).then(A=>It(rr(s,A),"text/csv",`${C}.csv`)).catch(e.onError),T=()=>m.current&&It(or(m.current),"ima\
+ge/svg+xml",`${C}.svg`),L=(A,de,G)=>l("button",{type:"button",class:"plain",title:de,onClick:G,children:A});return l("section",{class:"chart","aria-label":r,children:[
+l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Metric",value:r,onChange:A=>$(A.currentTarget.value),children:[...new Set([...s.metrics,r])].
+filter(A=>A===r||!c.includes(A)).map(A=>l("option",{value:A,children:H(A)}))}),x&&l("button",{type:"button",class:"link error",title:`Go to the first NaN or inf\
+inity, at ${E(x[0])}`,onClick:()=>void e.go(`goto ${x[2]}`),children:"\u25B2 NaN or inf"}),l("span",{class:"space"}),l("button",{type:"button",class:"plain",title:"\
+Logarithmic y axis","aria-pressed":v,onClick:()=>g(!v),children:"log"}),L("CSV","Export the data",k),L("SVG","Export the chart",T),L("\xD7","Remove the chart",()=>$())]}),
+l("div",{class:"plot",ref:d,children:[_&&a in b&&l("p",{children:"No data for this metric."}),!_&&p.width>0&&l(I,{children:[l(lr,{frame:w,series:h,svg:m,branches:Zn(
+u,n),title:`${H(r)}, ${s.name}`}),l(ur,{store:t,cursor:e,frame:w,lines:h.lines})]})]})]})}var ot=class{constructor(e){this.store=e;this.#e=new U("moment",(n,r)=>{let{playing:o,event:i,time:s}=this.store.state,a="time"in r;this.store.set({moment:n}),a&&
+(o||s===r.time)?this.store.set({event:n.event??this.start}):!a&&i!==(n.event??this.start)&&this.refresh()},this.onError),e.subscribe(n=>{n.has("colorMetric")&&this.
+refresh()})}#e;#n=!1;#t=Promise.resolve();get start(){return this.store.state.run.first-1}onError=e=>{this.store.set({error:e instanceof Error?e.message:String(
+e),playing:!1})};refresh(){let{recording:e,event:n,colorMetric:r}=this.store.state;this.#e.request({recording:e,event:n>=this.store.state.run.first?n:-1,metric:r})}scrub(e){
+let{recording:n,run:r,colorMetric:o}=this.store.state,i=Math.round(Math.min(Math.max(e,0),r.end));this.store.set({time:i,following:!1}),this.#e.request({recording:n,
+time:i,metric:o})}follow(e){let{recording:n,colorMetric:r}=this.store.state;this.store.set({time:e}),this.#e.request({recording:n,time:Math.floor(e),metric:r})}async visit(e){
+await this.command(e<=this.start?"goto start":`goto ${e}`)}command(e){let n=this.#t.then(()=>this.#i(e));return this.#t=n.then(()=>{},()=>{}),n}async#i(e){let{recording:n,
+event:r,run:o}=this.store.state;this.#n=!0;try{let i=await M("command",{recording:n,event:r,line:e}),s=i.answer.event;return(i.position!==r||s?.sequence===r)&&this.#r(
+i,o),i}finally{this.#n=!1}}async go(e){if(!this.#n)try{let n=await this.command(e);n.answer.note?this.store.set({error:n.answer.note}):this.store.set({error:""})}catch(n){
+this.onError(n)}}#r(e,n){let r=e.answer.event?.time??0;this.store.set({event:e.position,time:r,playing:!1,following:!1}),this.show(e.position<n.first?0:r),this.
+refresh()}show(e){let[n,r]=this.store.state.window;if(e>=n&&e<=r)return;let o=r-n;this.window([e-o/4,e+o*3/4])}window([e,n]){let{end:r}=this.store.state.run,o=r/
+50,i=Math.min(Math.max(n-e,1e3),r+2*o),s=Math.min(Math.max(e,-o),r+o-i);this.store.set({window:[Math.floor(s),Math.ceil(s+i)]})}zoom(e,n=this.store.state.time){
+let[r,o]=this.store.state.window;this.window([n-(n-r)*e,n+(o-n)*e])}async why(e=this.store.state.event){let{recording:n,run:r}=this.store.state;if(e===null||e<r.
+first)return this.store.set({chain:[]});try{let o=await M("command",{recording:n,event:e,line:`why ${e} 200`}),i=o.answer.chain.map(s=>s.sequence);this.store.set(
+{chain:i}),ne.set(e,o.answer.chain)}catch(o){this.onError(o)}}},ne=new Map;function dr({store:t,cursor:e}){let{recording:n,event:r,run:o,playing:i,chain:s,capabilities:a,pinned:u}=R(t,"recording","event","run","playing","chain","revisi\
+on","pinned"),{result:c,error:d}=Se(n,r,i||o.events===0?"":"where");if(o.events===0)return l("section",{children:l("p",{class:"muted",children:o.state===2?`This\
+ recording contains only metrics (recording.level = "${o.level}").`:"No events yet. Events of a multi-process run appear when it finishes."})});if(i)return l(Oo,
+{store:t});let m=c?.answer.event;if(r<o.first||c&&!m)return l("section",{children:[l("h2",{children:"Start"}),l("p",{class:"muted",children:["Press ",l("kbd",{children:"\
+space"})," to play or ",l("kbd",{children:"\u2192"})," to step to the first event. Press ",l("kbd",{children:"/"})," to search."]}),o.ended?.text&&l("p",{class:"\
+note outcome",children:o.ended.text}),["diverged","degraded"].includes(o.ended?.status??"")&&l("p",{class:"muted",children:["Enter ",l("kbd",{children:"diagnose"}),
+" below to find the cause."]})]});if(d)return l("p",{class:"error",children:d});if(!m)return null;let p=c?.answer.notes??[],f=s.at(-1)===r,g=u?.recording===n&&u.
+event===r;return l("section",{"aria-live":"polite",children:[l("h2",{children:["Node ",m.destination," ",Qe(m)]}),l("p",{class:"muted",children:["event ",m.sequence,
+" of ",o.events," \xB7 ",E(m.time)]}),l(Vo,{event:m}),p.map(b=>l("p",{class:"note",children:b.text})),l("button",{type:"button",class:f?"on":"","aria-pressed":f,
+onClick:()=>void e.why(f?null:r),children:["Causes ",l("kbd",{children:"w"})]})," ",a.fork&&l("button",{type:"button",onClick:()=>t.set({forking:!0}),children:[
+"Fork ",l("kbd",{children:"f"})]})," ",l("button",{type:"button","aria-pressed":g,title:"Pin this event as a baseline for comparisons (p)",onClick:()=>zt(t),children:"\
+Pin"}),s.length>0&&l(Wo,{store:t,cursor:e})]})}function zt(t){let{pinned:e,recording:n,event:r}=t.state,o=e?.recording===n&&e.event===r;t.set({pinned:o?null:{recording:n,
+event:r}})}function Oo({store:t}){let{moment:e,run:n}=R(t,"moment"),r=o=>e?.nodes.filter(i=>i[0]===o).length??0;return l("section",{children:[l("h2",{children:E(
+e?.time??0,n.pace/10)}),l("p",{class:"muted",children:["event ",e?.event??0," of ",n.events]}),l("dl",{children:[l("dt",{children:"computing"}),l("dd",{children:r(
+1)}),l("dt",{children:"waiting"}),l("dd",{children:r(2)}),l("dt",{children:"idle"}),l("dd",{children:r(0)}),l("dt",{children:"down"}),l("dd",{children:r(3)})]})]})}
+function Vo({event:t}){let e=t.source>=0&&t.source!==t.destination,n=[["latency",e&&t.sent!==null?E(t.time-t.sent):null],["compute time",!e&&t.kind==="gradient_\
+ready"&&t.sent!==null?E(t.time-t.sent):null],["size",e&&t.bytes>0?fe(t.bytes):null],["staleness",t.staleness===null?null:String(t.staleness)],["loss",t.loss===null?
+null:O(t.loss)],["gradient norm",t.norm===null?null:O(t.norm)],["local step",String(t.node_step)]];return l("dl",{children:n.map(([r,o])=>o!==null&&[l("dt",{children:r}),
+l("dd",{children:o})])})}var Ft=30;function Wo({store:t,cursor:e}){let{chain:n,event:r}=t.state,o=n.at(-1),i=ne.get(o)??[];return l("ol",{class:"chain","aria-la\
+bel":"causes, latest first",children:[i.slice(-Ft).reverse().map(s=>l("li",{children:l("button",{type:"button",class:"row","aria-current":s.sequence===r,onClick:()=>void e.
+go(`goto ${s.sequence}`),children:[l("span",{class:"time",children:E(s.time)}),l("span",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.
+destination}`:s.destination," ",H(s.kind)]})]})})),i.length>Ft&&l("li",{class:"muted",children:["and ",i.length-Ft," earlier events"]})]})}function Bo({run:t,node:e,time:n}){let r=a=>t.nodes[a??0]?.id??0,o=r(e??0),i=t.edges.find(([a])=>a===(e??0)),s=Math.ceil(n/1e6)+1;return[{name:"20% message loss",
+setting:"link.message_loss=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...i?[{name:"50 ms latency on one link",setting:`edge=[{from=${r(
+i[0])}, to=${r(i[1])}, latency="50ms"}]`}]:[],{name:`node ${o} is four times slower`,setting:`node=[{id=${o}, slowdown=4}]`},{name:`node ${o} crashes`,setting:`\
+fault=[{node=${o}, at="${s}ms"}]`},{name:"different learning rate",setting:"optimizer.lr=0.01"}]}function pr({store:t,open:e}){let{forking:n}=R(t,"forking"),[r,
+o]=S(""),[i,s]=S(""),[a,u]=S(!1);if(!n)return null;let{recording:c,event:d,time:m}=t.state,p=()=>t.set({forking:!1}),f=async()=>{let g=r.split(`
+`).map(b=>b.trim()).filter(Boolean);u(!0),s("");try{let h=await M("fork",{recording:c,event:d,settings:g});p(),await e(h.recording,d)}catch(b){s(b.message)}u(!1)};
+return l(te,{label:"Fork",close:p,children:[l("h2",{children:"Fork this run"}),l("p",{children:["Start a new run from event ",d,", at ",E(m),", with these scena\
+rio overrides:"]}),l("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.message_loss=0.2",value:r,onInput:g=>o(
+g.currentTarget.value)}),l("p",{class:"presets",children:Bo(t.state).map(({name:g,setting:b})=>l("button",{type:"button",class:"link",title:b,onClick:()=>o(r?`${r}\
 
-${w}`:w),children:_}))}),i&&m("p",{class:"error",children:i}),m("button",{type:"button",class:"play",disabled:l||!o.trim(),onClick:()=>void v(),children:l?"Star\
-ting\u2026":"Run"})," ",m("button",{type:"button",onClick:h,children:"Cancel"})]})}var Ln=class{canvas=document.createElement("canvas");width=0;height=0;#e;constructor(t,n){t.append(this.canvas),this.#e=this.canvas.getContext("2d"),new ResizeObserver(
-()=>{this.width=t.clientWidth,this.height=t.clientHeight,n()}).observe(t),to(n)}clear(){let t=devicePixelRatio,n=Math.round(this.width*t),o=Math.round(this.height*
-t);return(this.canvas.width!==n||this.canvas.height!==o)&&(this.canvas.width=n,this.canvas.height=o),this.#e.setTransform(t,0,0,t,0,0),this.#e.clearRect(0,0,this.
-width,this.height),this.#e}};function ch(e){let t=+this._x.call(null,e),n=+this._y.call(null,e);return Su(this.cover(t,n),t,n,e)}function Su(e,t,n,o){if(isNaN(t)||isNaN(n))return e;var r,i=e.
-_root,s={data:o},l=e._x0,a=e._y0,c=e._x1,d=e._y1,p,h,v,_,w,x,S,k;if(!i)return e._root=s,e;for(;i.length;)if((w=t>=(p=(l+c)/2))?l=p:c=p,(x=n>=(h=(a+d)/2))?a=h:d=
-h,r=i,!(i=i[S=x<<1|w]))return r[S]=s,e;if(v=+e._x.call(null,i.data),_=+e._y.call(null,i.data),t===v&&n===_)return s.next=i,r?r[S]=s:e._root=s,e;do r=r?r[S]=new Array(
-4):e._root=new Array(4),(w=t>=(p=(l+c)/2))?l=p:c=p,(x=n>=(h=(a+d)/2))?a=h:d=h;while((S=x<<1|w)===(k=(_>=h)<<1|v>=p));return r[k]=i,r[S]=s,e}function fh(e){Array.
-isArray(e)||(e=Array.from(e));let t=e.length,n=new Float64Array(t),o=new Float64Array(t),r=1/0,i=r,s=-r,l=s;for(let a=0,c,d,p;a<t;++a){if(isNaN(d=+this._x.call(
-null,c=e[a]))||isNaN(p=+this._y.call(null,c))){n[a]=NaN;continue}n[a]=d,o[a]=p,d<r&&(r=d),d>s&&(s=d),p<i&&(i=p),p>l&&(l=p)}if(r>s||i>l)return this;this.cover(r,
-i).cover(s,l);for(let a=0;a<t;++a)Su(this,n[a],o[a],e[a]);return this}function dh(e,t){if(isNaN(e=+e)||isNaN(t=+t))return this;var n=this._x0,o=this._y0,r=this.
-_x1,i=this._y1;if(isNaN(n))r=(n=Math.floor(e))+1,i=(o=Math.floor(t))+1;else{for(var s=r-n||1,l=this._root,a,c;n>e||e>=r||o>t||t>=i;)switch(c=(t<o)<<1|e<n,a=new Array(
-4),a[c]=l,l=a,s*=2,c){case 0:r=n+s,i=o+s;break;case 1:n=r-s,i=o+s;break;case 2:r=n+s,o=i-s;break;case 3:n=r-s,o=i-s;break}this._root&&this._root.length&&(this._root=
-l)}return this._x0=n,this._y0=o,this._x1=r,this._y1=i,this}function hh(){var e=[];return this.visit(function(t){if(!t.length)do e.push(t.data);while(t=t.next)}),
-e}function ph(e){return arguments.length?this.cover(+e[0][0],+e[0][1]).cover(+e[1][0],+e[1][1]):isNaN(this._x0)?void 0:[[this._x0,this._y0],[this._x1,this._y1]]}
-function it(e,t,n,o,r){this.node=e,this.x0=t,this.y0=n,this.x1=o,this.y1=r}function mh(e,t,n){var o,r=this._x0,i=this._y0,s,l,a,c,d=this._x1,p=this._y1,h=[],v=this.
-_root,_,w;for(v&&h.push(new it(v,r,i,d,p)),n==null?n=1/0:(r=e-n,i=t-n,d=e+n,p=t+n,n*=n);_=h.pop();)if(!(!(v=_.node)||(s=_.x0)>d||(l=_.y0)>p||(a=_.x1)<r||(c=_.y1)<
-i))if(v.length){var x=(s+a)/2,S=(l+c)/2;h.push(new it(v[3],x,S,a,c),new it(v[2],s,S,x,c),new it(v[1],x,l,a,S),new it(v[0],s,l,x,S)),(w=(t>=S)<<1|e>=x)&&(_=h[h.length-
-1],h[h.length-1]=h[h.length-1-w],h[h.length-1-w]=_)}else{var k=e-+this._x.call(null,v.data),T=t-+this._y.call(null,v.data),C=k*k+T*T;if(C<n){var D=Math.sqrt(n=C);
-r=e-D,i=t-D,d=e+D,p=t+D,o=v.data}}return o}function gh(e){if(isNaN(d=+this._x.call(null,e))||isNaN(p=+this._y.call(null,e)))return this;var t,n=this._root,o,r,i,
-s=this._x0,l=this._y0,a=this._x1,c=this._y1,d,p,h,v,_,w,x,S;if(!n)return this;if(n.length)for(;;){if((_=d>=(h=(s+a)/2))?s=h:a=h,(w=p>=(v=(l+c)/2))?l=v:c=v,t=n,!(n=
-n[x=w<<1|_]))return this;if(!n.length)break;(t[x+1&3]||t[x+2&3]||t[x+3&3])&&(o=t,S=x)}for(;n.data!==e;)if(r=n,!(n=n.next))return this;return(i=n.next)&&delete n.
-next,r?(i?r.next=i:delete r.next,this):t?(i?t[x]=i:delete t[x],(n=t[0]||t[1]||t[2]||t[3])&&n===(t[3]||t[2]||t[1]||t[0])&&!n.length&&(o?o[S]=n:this._root=n),this):
-(this._root=i,this)}function bh(e){for(var t=0,n=e.length;t<n;++t)this.remove(e[t]);return this}function vh(){return this._root}function _h(){var e=0;return this.
-visit(function(t){if(!t.length)do++e;while(t=t.next)}),e}function yh(e){var t=[],n,o=this._root,r,i,s,l,a;for(o&&t.push(new it(o,this._x0,this._y0,this._x1,this.
-_y1));n=t.pop();)if(!e(o=n.node,i=n.x0,s=n.y0,l=n.x1,a=n.y1)&&o.length){var c=(i+l)/2,d=(s+a)/2;(r=o[3])&&t.push(new it(r,c,d,l,a)),(r=o[2])&&t.push(new it(r,i,
-d,c,a)),(r=o[1])&&t.push(new it(r,c,s,l,d)),(r=o[0])&&t.push(new it(r,i,s,c,d))}return this}function wh(e){var t=[],n=[],o;for(this._root&&t.push(new it(this._root,
-this._x0,this._y0,this._x1,this._y1));o=t.pop();){var r=o.node;if(r.length){var i,s=o.x0,l=o.y0,a=o.x1,c=o.y1,d=(s+a)/2,p=(l+c)/2;(i=r[0])&&t.push(new it(i,s,l,
-d,p)),(i=r[1])&&t.push(new it(i,d,l,a,p)),(i=r[2])&&t.push(new it(i,s,p,d,c)),(i=r[3])&&t.push(new it(i,d,p,a,c))}n.push(o)}for(;o=n.pop();)e(o.node,o.x0,o.y0,o.
-x1,o.y1);return this}function xh(e){return e[0]}function kh(e){return arguments.length?(this._x=e,this):this._x}function Sh(e){return e[1]}function Mh(e){return arguments.
-length?(this._y=e,this):this._y}function ps(e,t,n){var o=new ms(t??xh,n??Sh,NaN,NaN,NaN,NaN);return e==null?o:o.addAll(e)}function ms(e,t,n,o,r,i){this._x=e,this.
-_y=t,this._x0=n,this._y0=o,this._x1=r,this._y1=i,this._root=void 0}function ku(e){for(var t={data:e.data},n=t;e=e.next;)n=n.next={data:e.data};return t}var st=ps.
-prototype=ms.prototype;st.copy=function(){var e=new ms(this._x,this._y,this._x0,this._y0,this._x1,this._y1),t=this._root,n,o;if(!t)return e;if(!t.length)return e.
-_root=ku(t),e;for(n=[{source:t,target:e._root=new Array(4)}];t=n.pop();)for(var r=0;r<4;++r)(o=t.source[r])&&(o.length?n.push({source:o,target:t.target[r]=new Array(
-4)}):t.target[r]=ku(o));return e};st.add=ch;st.addAll=fh;st.cover=dh;st.data=hh;st.extent=ph;st.find=mh;st.remove=gh;st.removeAll=bh;st.root=vh;st.size=_h;st.visit=
-yh;st.visitAfter=wh;st.x=kh;st.y=Mh;var Ch={value:()=>{}};function gs(){for(var e=0,t=arguments.length,n={},o;e<t;++e){if(!(o=arguments[e]+"")||o in n||/[\s.]/.test(o))throw new Error("illegal typ\
-e: "+o);n[o]=[]}return new Or(n)}function Or(e){this._=e}function Th(e,t){return e.trim().split(/^|\s+/).map(function(n){var o="",r=n.indexOf(".");if(r>=0&&(o=n.
-slice(r+1),n=n.slice(0,r)),n&&!t.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:o}})}Or.prototype=gs.prototype={constructor:Or,on:function(e,t){
-var n=this._,o=Th(e+"",n),r,i=-1,s=o.length;if(arguments.length<2){for(;++i<s;)if((r=(e=o[i]).type)&&(r=Eh(n[r],e.name)))return r;return}if(t!=null&&typeof t!="\
-function")throw new Error("invalid callback: "+t);for(;++i<s;)if(r=(e=o[i]).type)n[r]=Mu(n[r],e.name,t);else if(t==null)for(r in n)n[r]=Mu(n[r],e.name,null);return this},
-copy:function(){var e={},t=this._;for(var n in t)e[n]=t[n].slice();return new Or(e)},call:function(e,t){if((r=arguments.length-2)>0)for(var n=new Array(r),o=0,r,
-i;o<r;++o)n[o]=arguments[o+2];if(!this._.hasOwnProperty(e))throw new Error("unknown type: "+e);for(i=this._[e],o=0,r=i.length;o<r;++o)i[o].value.apply(t,n)},apply:function(e,t,n){
-if(!this._.hasOwnProperty(e))throw new Error("unknown type: "+e);for(var o=this._[e],r=0,i=o.length;r<i;++r)o[r].value.apply(t,n)}};function Eh(e,t){for(var n=0,
-o=e.length,r;n<o;++n)if((r=e[n]).name===t)return r.value}function Mu(e,t,n){for(var o=0,r=e.length;o<r;++o)if(e[o].name===t){e[o]=Ch,e=e.slice(0,o).concat(e.slice(
-o+1));break}return n!=null&&e.push({name:t,value:n}),e}var po=0,Oo=0,Vo=0,Tu=1e3,Wr,Wo,Br=0,Nn=0,Gr=0,Bo=typeof performance=="object"&&performance.now?performance:Date,Eu=typeof window=="object"&&window.requestAnimationFrame?
-window.requestAnimationFrame.bind(window):function(e){setTimeout(e,17)};function Pu(){return Nn||(Eu(Ph),Nn=Bo.now()+Gr)}function Ph(){Nn=0}function bs(){this._call=
-this._time=this._next=null}bs.prototype=_s.prototype={constructor:bs,restart:function(e,t,n){if(typeof e!="function")throw new TypeError("callback is not a func\
-tion");n=(n==null?Pu():+n)+(t==null?0:+t),!this._next&&Wo!==this&&(Wo?Wo._next=this:Wr=this,Wo=this),this._call=e,this._time=n,vs()},stop:function(){this._call&&
-(this._call=null,this._time=1/0,vs())}};function _s(e,t,n){var o=new bs;return o.restart(e,t,n),o}function Ah(){Pu(),++po;for(var e=Wr,t;e;)(t=Nn-e._time)>=0&&e.
-_call.call(void 0,t),e=e._next;--po}function Cu(){Nn=(Br=Bo.now())+Gr,po=Oo=0;try{Ah()}finally{po=0,Lh(),Nn=0}}function Rh(){var e=Bo.now(),t=e-Br;t>Tu&&(Gr-=t,
-Br=e)}function Lh(){for(var e,t=Wr,n,o=1/0;t;)t._call?(o>t._time&&(o=t._time),e=t,t=t._next):(n=t._next,t._next=null,t=e?e._next=n:Wr=n);Wo=e,vs(o)}function vs(e){
-if(!po){Oo&&(Oo=clearTimeout(Oo));var t=e-Nn;t>24?(e<1/0&&(Oo=setTimeout(Cu,Math.ceil(e-Bo.now()-Gr)+1)),Vo&&(Vo=clearInterval(Vo))):(Vo||(Br=Bo.now(),Vo=setInterval(
-Rh,Tu)),po=1,Eu(Cu))}}function Lu(e,t){var n,o=1;e==null&&(e=0),t==null&&(t=0);function r(){var i,s=n.length,l,a=0,c=0;for(i=0;i<s;++i)l=n[i],a+=l.x,c+=l.y;for(a=(a/s-e)*o,c=(c/s-t)*
-o,i=0;i<s;++i)l=n[i],l.x-=a,l.y-=c}return r.initialize=function(i){n=i},r.x=function(i){return arguments.length?(e=+i,r):e},r.y=function(i){return arguments.length?
-(t=+i,r):t},r.strength=function(i){return arguments.length?(o=+i,r):o},r}function _t(e){return function(){return e}}function mo(e){return(e()-.5)*1e-6}function Nh(e){return e.index}function Au(e,t){var n=e.get(t);if(!n)throw new Error("node not found: "+t);return n}function Nu(e){var t=Nh,n=p,o,r=_t(30),i,s,l,
-a,c,d=1;e==null&&(e=[]);function p(x){return 1/Math.min(l[x.source.index],l[x.target.index])}function h(x){for(var S=0,k=e.length;S<d;++S)for(var T=0,C,D,A,W,N,
-V,O;T<k;++T)C=e[T],D=C.source,A=C.target,W=A.x+A.vx-D.x-D.vx||mo(c),N=A.y+A.vy-D.y-D.vy||mo(c),V=Math.sqrt(W*W+N*N),V=(V-i[T])/V*x*o[T],W*=V,N*=V,A.vx-=W*(O=a[T]),
-A.vy-=N*O,D.vx+=W*(O=1-O),D.vy+=N*O}function v(){if(s){var x,S=s.length,k=e.length,T=new Map(s.map((D,A)=>[t(D,A,s),D])),C;for(x=0,l=new Array(S);x<k;++x)C=e[x],
-C.index=x,typeof C.source!="object"&&(C.source=Au(T,C.source)),typeof C.target!="object"&&(C.target=Au(T,C.target)),l[C.source.index]=(l[C.source.index]||0)+1,l[C.
-target.index]=(l[C.target.index]||0)+1;for(x=0,a=new Array(k);x<k;++x)C=e[x],a[x]=l[C.source.index]/(l[C.source.index]+l[C.target.index]);o=new Array(k),_(),i=new Array(
-k),w()}}function _(){if(s)for(var x=0,S=e.length;x<S;++x)o[x]=+n(e[x],x,e)}function w(){if(s)for(var x=0,S=e.length;x<S;++x)i[x]=+r(e[x],x,e)}return h.initialize=
-function(x,S){s=x,c=S,v()},h.links=function(x){return arguments.length?(e=x,v(),h):e},h.id=function(x){return arguments.length?(t=x,h):t},h.iterations=function(x){
-return arguments.length?(d=+x,h):d},h.strength=function(x){return arguments.length?(n=typeof x=="function"?x:_t(+x),_(),h):n},h.distance=function(x){return arguments.
-length?(r=typeof x=="function"?x:_t(+x),w(),h):r},h}var Dh=1664525,$h=1013904223,Ru=4294967296;function zh(){let e=1;return()=>(e=(Dh*e+$h)%Ru)/Ru}function Ih(e){
-return e.x}function Fh(e){return e.y}var Hh=10,Vh=Math.PI*(3-Math.sqrt(5));function Du(e){var t,n=1,o=.001,r=1-Math.pow(o,1/300),i=0,s=.6,l=new Map,a=_s(p),c=gs(
-"tick","end"),d=zh();e==null&&(e=[]);function p(){h(),c.call("tick",t),n<o&&(a.stop(),c.call("end",t))}function h(w){var x,S=e.length,k;w===void 0&&(w=1);for(var T=0;T<
-w;++T)for(n+=(i-n)*r,l.forEach(function(C){C(n)}),x=0;x<S;++x)k=e[x],k.fx==null?k.x+=k.vx*=s:(k.x=k.fx,k.vx=0),k.fy==null?k.y+=k.vy*=s:(k.y=k.fy,k.vy=0);return t}
-function v(){for(var w=0,x=e.length,S;w<x;++w){if(S=e[w],S.index=w,S.fx!=null&&(S.x=S.fx),S.fy!=null&&(S.y=S.fy),isNaN(S.x)||isNaN(S.y)){var k=Hh*Math.sqrt(.5+w),
-T=w*Vh;S.x=k*Math.cos(T),S.y=k*Math.sin(T)}(isNaN(S.vx)||isNaN(S.vy))&&(S.vx=S.vy=0)}}function _(w){return w.initialize&&w.initialize(e,d),w}return v(),t={tick:h,
-restart:function(){return a.restart(p),t},stop:function(){return a.stop(),t},nodes:function(w){return arguments.length?(e=w,v(),l.forEach(_),t):e},alpha:function(w){
-return arguments.length?(n=+w,t):n},alphaMin:function(w){return arguments.length?(o=+w,t):o},alphaDecay:function(w){return arguments.length?(r=+w,t):+r},alphaTarget:function(w){
-return arguments.length?(i=+w,t):i},velocityDecay:function(w){return arguments.length?(s=1-w,t):1-s},randomSource:function(w){return arguments.length?(d=w,l.forEach(
-_),t):d},force:function(w,x){return arguments.length>1?(x==null?l.delete(w):l.set(w,_(x)),t):l.get(w)},find:function(w,x,S){var k=0,T=e.length,C,D,A,W,N;for(S==
-null?S=1/0:S*=S,k=0;k<T;++k)W=e[k],C=w-W.x,D=x-W.y,A=C*C+D*D,A<S&&(N=W,S=A);return N},on:function(w,x){return arguments.length>1?(c.on(w,x),t):c.on(w)}}}function $u(){
-var e,t,n,o,r=_t(-30),i,s=1,l=1/0,a=.81;function c(v){var _,w=e.length,x=ps(e,Ih,Fh).visitAfter(p);for(o=v,_=0;_<w;++_)t=e[_],x.visit(h)}function d(){if(e){var v,
-_=e.length,w;for(i=new Array(_),v=0;v<_;++v)w=e[v],i[w.index]=+r(w,v,e)}}function p(v){var _=0,w,x,S=0,k,T,C;if(v.length){for(k=T=C=0;C<4;++C)(w=v[C])&&(x=Math.
-abs(w.value))&&(_+=w.value,S+=x,k+=x*w.x,T+=x*w.y);v.x=k/S,v.y=T/S}else{w=v,w.x=w.data.x,w.y=w.data.y;do _+=i[w.data.index];while(w=w.next)}v.value=_}function h(v,_,w,x){
-if(!v.value)return!0;var S=v.x-t.x,k=v.y-t.y,T=x-_,C=S*S+k*k;if(T*T/a<C)return C<l&&(S===0&&(S=mo(n),C+=S*S),k===0&&(k=mo(n),C+=k*k),C<s&&(C=Math.sqrt(s*C)),t.vx+=
-S*v.value*o/C,t.vy+=k*v.value*o/C),!0;if(v.length||C>=l)return;(v.data!==t||v.next)&&(S===0&&(S=mo(n),C+=S*S),k===0&&(k=mo(n),C+=k*k),C<s&&(C=Math.sqrt(s*C)));do
-v.data!==t&&(T=i[v.data.index]*o/C,t.vx+=S*T,t.vy+=k*T);while(v=v.next)}return c.initialize=function(v,_){e=v,n=_,d()},c.strength=function(v){return arguments.length?
-(r=typeof v=="function"?v:_t(+v),d(),c):r},c.distanceMin=function(v){return arguments.length?(s=v*v,c):Math.sqrt(s)},c.distanceMax=function(v){return arguments.
-length?(l=v*v,c):Math.sqrt(l)},c.theta=function(v){return arguments.length?(a=v*v,c):Math.sqrt(a)},c}function zu(e){var t=_t(.1),n,o,r;typeof e!="function"&&(e=_t(e==null?0:+e));function i(l){for(var a=0,c=n.length,d;a<c;++a)d=n[a],d.vx+=(r[a]-d.x)*o[a]*l}function s(){
-if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+e(n[l],l,n))?0:+t(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
-function(l){return arguments.length?(t=typeof l=="function"?l:_t(+l),s(),i):t},i.x=function(l){return arguments.length?(e=typeof l=="function"?l:_t(+l),s(),i):e},
-i}function Iu(e){var t=_t(.1),n,o,r;typeof e!="function"&&(e=_t(e==null?0:+e));function i(l){for(var a=0,c=n.length,d;a<c;++a)d=n[a],d.vy+=(r[a]-d.y)*o[a]*l}function s(){
-if(n){var l,a=n.length;for(o=new Array(a),r=new Array(a),l=0;l<a;++l)o[l]=isNaN(r[l]=+e(n[l],l,n))?0:+t(n[l],l,n)}}return i.initialize=function(l){n=l,s()},i.strength=
-function(l){return arguments.length?(t=typeof l=="function"?l:_t(+l),s(),i):t},i.y=function(l){return arguments.length?(e=typeof l=="function"?l:_t(+l),s(),i):e},
-i}function ys(e){return Oh(Wh(e))}function Oh(e){let t=i=>{let s=i.reduce((a,c)=>Math.min(a,c),Number.POSITIVE_INFINITY),l=i.reduce((a,c)=>Math.max(a,c),Number.NEGATIVE_INFINITY);
-return{middle:(s+l)/2,half:(l-s)/2}},n=t(e.map(i=>i.x)),o=t(e.map(i=>i.y)),r=Math.max(n.half,o.half)||1;return e.map(({x:i,y:s})=>({x:(i-n.middle)/r,y:(s-o.middle)/
-r}))}function Wh(e){let t=e.nodes.length,n=(s,l,a=1)=>({x:a*Math.sin(2*Math.PI*s/l),y:-a*Math.cos(2*Math.PI*s/l)});if(t===1)return[{x:0,y:0}];let o=e.nodes.filter(
-s=>s.role==="parameter_server").length;if(o>0&&o<t){let s=0,l=0;return e.nodes.map(a=>a.role!=="parameter_server"?n(l++,t-o):o===1?{x:0,y:0}:n(s++,o,.4))}let r=e.
-scenario.topology==="ring",i=e.edges.length>=t*(t-1);return r||i||t<6||e.edges.length===0?e.nodes.map((s,l)=>n(l,t)):Bh(e,e.nodes.map((s,l)=>n(l,t)))}function Bh(e,t){
-let n=t.map(({x:i,y:s})=>({x:300*i,y:300*s})),o=e.edges.filter(([i,s])=>i<s).map(([i,s])=>({source:i,target:s})),r=Math.min(300,Math.max(60,Math.round(6e4/n.length)));
-return Du(n).force("edges",Nu(o).distance(40)).force("repulsion",$u().strength(-120)).force("x",zu().strength(.04)).force("y",Iu().strength(.04)).force("center",
-Lu()).stop().tick(r),n}var Fu=36,Gh=.16;function Hu(e,t,n){if(!t||e.nodes.length<=Fu)return{points:ys(e),groups:[],groupOf:[]};let o=Uh(e),r=[];o.forEach((c,d)=>{for(let p of c)r[p]=d});
-let i=new Map;for(let[c,d,...p]of e.edges){let[h,v]=[r[c],r[d]];h!==v&&i.set(`${h} ${v}`,[h,v,...p])}let s=ys({...e,nodes:o.map((c,d)=>({id:d,role:"peer",name:"",
-events:0})),edges:[...i.values()]}),l=o.map((c,d)=>({...s[d],members:c,open:d===n})),a=[];for(let{members:c,open:d,x:p,y:h}of l)c.forEach((v,_)=>{let w=2*Math.PI*
-_/c.length,x=d?Gh:0;a[v]={x:p+x*Math.sin(w),y:h-x*Math.cos(w)}});return{points:a,groups:l,groupOf:r}}function Uh(e){let t=e.nodes.length,n=Math.ceil(t/Fu),o=e.nodes.
-map(()=>[]);for(let[s,l]of e.edges)o[s]?.push(l);let r=new Array(t).fill(-1),i=[];for(let s=0;s<t;++s){if(r[s]!==-1)continue;let l=[s];r[s]=i.length;for(let d=0;d<
-l.length&&l.length<n;++d)for(let p of o[l[d]]??[])r[p]===-1&&l.length<n&&(r[p]=i.length,l.push(p));let a=o[s]?.find(d=>r[d]!==-1&&r[d]!==i.length),c=a===void 0?
-void 0:i[r[a]];if(c&&l.length<n/3){for(let d of l)r[d]=r[a];c.push(...l)}else i.push(l)}return i}function Vu(e){if(e.length>400)return 1;let t=2;return e.forEach(
-(n,o)=>{for(let r of e.slice(o+1))t=Math.min(t,Math.hypot(n.x-r.x,n.y-r.y))}),t}function Ou(e,t,n,o,{name:r,step:i,color:s,halo:l}){let a=Ce();if(e.textAlign="center",e.textBaseline="middle",o<9){e.font=`600 12px ${a.font}`,e.fillStyle=a.text,
-e.fillText(r,t,n-o-12);return}e.font=`600 ${Math.round(Math.min(14,o*.75))}px ${a.font}`,l&&(e.strokeStyle=a.background,e.lineWidth=3,e.lineJoin="round",e.strokeText(
-r,t,n+.5)),e.fillStyle=s,e.fillText(r,t,n+.5),!(o<18||i===void 0)&&(e.font=`11px ${a.font}`,e.fillStyle=a.muted,e.fillText(`step ${i}`,t,n+o+13))}function Ur(e,{x:t,y:n},o){e.beginPath(),e.arc(t,n,o,0,2*Math.PI)}function Wu(e,t){return[e.idle,e.computing,e.waiting,e.down][t]??e.idle}function ws(e,t,n,o){let r=Ce();
-e.strokeStyle=o?r.accent:r.faint,e.lineWidth=2,Ur(e,t,n+4),e.stroke()}function Bu(e,t,n,[o,,r],i){let s=Ce(),{x:l,y:a}=t,c=s.text;if(e.fillStyle=s.background,Ur(
-e,t,n),e.fill(),i!==void 0)i!==null&&(e.fillStyle=Ao(i),e.fill(),c=i>.55?"#111":"#fff");else if(o===1&&(e.globalAlpha=.25,e.fillStyle=s.computing,e.fill(),e.globalAlpha=
-1,r>=0)){let d=-Math.PI/2;e.beginPath(),e.moveTo(l,a),e.arc(l,a,n,d,d+2*Math.PI*Math.min(r,1)),e.fill()}return e.strokeStyle=Wu(s,o),e.lineWidth=n>8?2.5:1.5,Ur(
-e,t,n),(i===void 0||n>8)&&e.stroke(),o===3&&(e.beginPath(),e.moveTo(l-n*.7,a-n*.7),e.lineTo(l+n*.7,a+n*.7),e.stroke()),c}function Gu(e,t,n,o,r){let i=Ce(),{x:s,
-y:l}=t;e.fillStyle=r==null?i.background:Ao(r),Ur(e,t,n),e.fill();let a=-Math.PI/2;e.lineWidth=Math.max(3,n*.3);for(let c of[1,2,0,3]){let d=o.filter(p=>p===c).length/
-o.length;d!==0&&(e.strokeStyle=Wu(i,c),e.beginPath(),e.arc(s,l,n,a,a+2*Math.PI*d),e.stroke(),a+=2*Math.PI*d)}n<8||(e.font=`600 ${Math.min(11,n)}px ${i.font}`,e.
-textAlign="center",e.textBaseline="middle",e.fillStyle=r!=null&&r<=.55?"#fff":i.text,r!=null&&r>.55&&(e.fillStyle="#111"),e.fillText(String(o.length),s,l+.5))}var Uu=4,xs=.5,jh=1500,jr=class{constructor(t,n){this.store=t;this.cursor=n;this.#r=new ct("traffic",o=>this.#a({traffic:o}),n.onError),this.#i=new ct("lanes",o=>this.#a(
-{lanes:o}),n.onError),t.subscribe(o=>{(o.has("run")||o.has("speed"))&&this.#u(),o.has("playing")&&t.state.playing&&this.#c()})}#e=[];#n=Number.NEGATIVE_INFINITY;#t={};#r;#i;#s=0;#l=0;frames=0;toggle(){
-let{playing:t,time:n,run:o}=this.store.state;!t&&n>=o.end&&this.cursor.scrub(0),this.store.set({playing:!t,following:!1,error:""})}eventsAt(t){return this.#f(t)?.
-events??[]}spanAt(t,n){let o=this.#f(n)?.spans.get(t);if(!o)return;let r=0,i=o.length;for(;r<i;){let s=r+i>>1;o[s][1]>n?i=s:r=s+1}return o[r]}#f(t){return this.#e.
-find(n=>t>=n.from&&t<n.to)}#u(){this.#e=[],this.#t={},this.#n=Number.NEGATIVE_INFINITY}#c(){this.#u(),this.#s=performance.now(),requestAnimationFrame(this.#o)}#o=t=>{
-let{playing:n,speed:o,run:r,window:i}=this.store.state;if(!n)return;let s=Math.min((t-this.#s)/1e3,.1);this.#s=t;let l=this.store.state.time;this.#h(l);let a=this.#e.
-length===0?l:Math.min(l+s*o,r.end);++this.frames,t-this.#l>120||a===r.end?(this.#l=t,this.cursor.follow(a)):this.store.set({time:a});let c=i[1]-i[0];a>i[1]-c/5&&
-i[1]<r.end&&this.cursor.window([a-c/5,a+c*4/5]),a>=r.end?this.store.set({playing:!1,following:r.state===1}):requestAnimationFrame(this.#o)};#h(t){let{recording:n,
-run:o,speed:r}=this.store.state,i=this.#e.at(-1),s=i?i.to:Math.floor(t);if(this.#n===s||i&&i.to-t>r*Uu/2)return;this.#n=s;let l=s+Math.max(2,Math.ceil(r*Uu)),a=s-
-Math.ceil(r*xs);this.#r.request({recording:n,from:a,to:l,limit:jh}),this.#i.request({recording:n,from:s,to:l,count:Math.min(o.nodes.length,2e3)||1,columns:600})}#a(t){
-this.#t={...this.#t,...t};let{traffic:n,lanes:o}=this.#t;if(!n||!o||o.from!==this.#n||n.to!==o.to)return;let r=new Map;for(let i of o.lanes)i.spans&&r.set(i.node,
-i.spans);this.#e=[...this.#e.slice(-1),{from:o.from,to:o.to,events:n.events,spans:r}],this.#t={}}};var qh=450,Yh=200,qr=class{constructor(t,n,o,r){this.store=n;this.player=r;this.#e=new Ln(t,()=>this.#y());let i=this.#a=n.redraw(["run","event","time","moment",
-"node","chain","colorMetric"],()=>this.#k());this.#n=new Ln(t,()=>this.#k()),this.#n.canvas.classList.add("front"),this.#u=new ct("traffic",({events:s})=>{this.#f=
-s,i()},o.onError),n.subscribe(s=>{s.has("grouped")&&(this.#r=null),["run","grouped","edges"].some(d=>s.has(d))&&this.#d();let{playing:l,event:a,following:c}=n.state;
-l||!["event","playing","time","run"].some(d=>s.has(d))||(s.has("event")&&(this.#c={event:a,at:wr.matches||c?0:performance.now()}),this.#g())}),to(()=>this.#y()),
-this.#d(),this.#g(),this.#v()}#e;#n;#t={points:[],groups:[],groupOf:[]};#r=null;#i=0;#s=0;#l=[];#f=[];#u;#c={event:-1,at:0};#o=null;#h=[0,0];#a;#v(){let{canvas:t}=this.#n;
-t.addEventListener("pointermove",n=>{this.#o=this.#x(n),t.style.cursor=this.#o===null?"":"pointer",this.#a()}),t.addEventListener("pointerleave",()=>{this.#o=null,
-this.#a()}),t.addEventListener("click",n=>{let o=this.#x(n),r=o===null?void 0:this.#b(o);if(r&&!r.open)this.#r=this.#t.groups.indexOf(r),this.#d();else{let{node:i}=this.
-store.state;this.store.set({node:o===i?null:o})}})}#g(){let{recording:t,time:n}=this.store.state,o=Math.floor(n);this.#u.request({recording:t,from:o,to:o+1,limit:2e3})}#b(t){
-return this.#t.groups[this.#t.groupOf[t]??-1]}#d(){let{run:t,grouped:n,edges:o}=this.store.state;this.#t=Hu(t,n,this.#r);let r=l=>{let a=this.#b(l);return a&&!a.
-open?a.members[0]:l},i=new Map;for(let[l,a,,c,d]of t.edges){let p=[r(l),r(a)].sort((v,_)=>v-_);if(p[0]===p[1])continue;let h=i.get(p.join(" "))??0;i.set(p.join(
-" "),o==="bytes"?h+c:Math.max(h,d))}let s=1;for(let l of i.values())s=Math.max(s,l);this.#l=[...i].map(([l,a])=>{let[c=0,d=0]=l.split(" ").map(Number),{points:p}=this.#t,
-h=.75+(o==="bytes"?1.5:3.5)*Math.sqrt(a/s);return{a:p[c],b:p[d],width:h}}),this.#y(),this.#a()}#_(t){let{width:n,height:o}=this.#e,r=Math.max(1,Math.min(n,o)/2-
-this.#i-26),i=Math.min(Math.max(1,(n/2-this.#i-26)/r),1.5);return{x:n/2+t.x*r*i,y:o/2+t.y*r}}#p(t){return this.#_(this.#t.points[t]??{x:0,y:0})}#m(t){let n=this.#b(
-t);return n&&!n.open?this.#s:this.#i}#M(){let{width:t,height:n}=this.#e,{groups:o,points:r}=this.#t,i=Math.min(t,n)/2-40,s=a=>{let c=Math.sqrt(t*n/Math.max(a.length,
-1)),d=Math.min(24,c*.13,i*Vu(a)*.38);return Math.max(2.5,d)},l=o.find(a=>a.open)?.members;this.#i=s(l?.map(a=>r[a])??r),this.#s=s(o)}#x(t){let n=null,o=Number.POSITIVE_INFINITY;
-return this.#t.points.forEach((r,i)=>{let{x:s,y:l}=this.#p(i),a=Math.hypot(t.offsetX-s,t.offsetY-l);a<o&&a<Math.max(this.#m(i),8)+3&&([n,o]=[i,a])}),n}#y(){this.#M();
-let t=this.#e.clear(),n=this.#l.length>Yh;t.strokeStyle=Ce().edge,t.globalAlpha=n?Math.min(1,800/this.#l.length):1;for(let{a:o,b:r,width:i}of this.#l)t.lineWidth=
-n?.75:i,t.beginPath(),this.#S(t,[this.#_(o),this.#_(r)]),t.stroke();t.globalAlpha=1}#k(){let{run:t,time:n,moment:o,node:r}=this.store.state,i=this.#n.clear();this.#A(
-i),this.#t.groups.length===0&&this.#R(i,n),this.#L(i,t);let s=this.#N(i,n);this.#h=xr(o?.values??[]);for(let a of this.#t.groups)a.open||this.#D(i,a,n);let l=[r,
-this.#o];t.nodes.forEach((a,c)=>{l.includes(c)||this.#P(i,c,n)});for(let a of new Set(l))a!==null&&this.#P(i,a,n);s&&this.#a()}#w(t,n){let o=this.#p(t),r=this.#p(
-n),i=Math.hypot(r.x-o.x,r.y-o.y)||1,s=Math.min(4,this.#i/4),[l,a]=[(r.x-o.x)/i,(r.y-o.y)/i],[c,d]=[this.#m(t)+1,this.#m(n)+1];return[{x:o.x+l*c-a*s,y:o.y+a*c+l*
-s},{x:r.x-l*d-a*s,y:r.y-a*d+l*s}]}#S(t,[n,o]){t.moveTo(n.x,n.y),t.lineTo(o.x,o.y)}#A(t){let{node:n,run:o}=this.store.state;if(n!==null){t.strokeStyle=Ce().faint,
-t.lineWidth=2,t.beginPath();for(let[r,i]of o.edges)(r===n||i===n)&&this.#S(t,[this.#p(r),this.#p(i)]);t.stroke()}}#C(t,n){let{playing:o,moment:r}=this.store.state,
-i=o?this.player.spanAt(t,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=r?.nodes[t];return s?[s[0],s[1],-1]:[0,-1,-1]}#R(t,n){t.strokeStyle=
-Ce().waiting,t.fillStyle=Ce().waiting,t.lineWidth=2,this.store.state.run.nodes.forEach((o,r)=>{let[i,s]=this.#C(r,n);if(i!==2||s<0)return;let[l,a]=this.#w(r,s);
-t.setLineDash([2,5]),t.beginPath(),this.#S(t,[l,a]),t.stroke(),t.setLineDash([]);let c=Math.atan2(a.y-l.y,a.x-l.x),d=Math.min(8,this.#i*.6);t.beginPath(),t.moveTo(
-a.x,a.y);for(let p of[-.5,.5])t.lineTo(a.x-d*Math.cos(c+p),a.y-d*Math.sin(c+p));t.fill()})}#L(t,n){let o=this.store.state.chain.at(-1),r=o===void 0?[]:cn.get(o)??
-[],i=new Map(n.nodes.map((s,l)=>[s.id,l]));t.strokeStyle=Ce().accent,r.slice(-60).forEach((s,l,a)=>{let c=i.get(s.source),d=i.get(s.destination);c===void 0||d===
-void 0||c===d||(t.globalAlpha=.15+.85*((l+1)/a.length)**3,t.lineWidth=3,t.beginPath(),this.#S(t,this.#w(c,d)),t.stroke())}),t.globalAlpha=1}#N(t,n){let{playing:o,
-speed:r,event:i}=this.store.state,s=Math.min(6,Math.max(1.2,this.#i*.3));if(o){for(let[,a,c,d,p,h]of this.player.eventsAt(n)){let v=Math.max(h-p,r*xs),_=(n-p)/v;
-c>=0&&_>0&&_<1&&this.#T(t,a,c,d,_,s)}return!1}let l=1-(performance.now()-this.#c.at)/qh;for(let[a,c,d,p,h,v,_]of this.#f)d<0||(a===i&&this.#c.event===i&&l>0?this.#T(
-t,c,d,p,1-l**2,s*1.3):a>i&&(_??0)<=i&&this.#T(t,c,d,p,Math.min(.9,Math.max(.1,v>h?(n-h)/(v-h):.5)),s));return l>0}#T(t,n,o,r,i,s){let[l,a]=this.#w(o,r),c=l.x+(a.
-x-l.x)*i,d=l.y+(a.y-l.y)*i,{kinds:p,background:h}=Ce();t.fillStyle=p[kn(this.store.state.run,n)]??"",t.strokeStyle=h,t.lineWidth=1,t.beginPath(),t.arc(c,d,s,0,2*
-Math.PI),t.fill(),t.stroke()}#E(t){let{colorMetric:n,moment:o}=this.store.state;if(!n)return;let r=t.map(a=>o?.values?.[a]).filter(a=>a!=null);if(r.length===0)return null;
-let[i,s]=this.#h,l=r.reduce((a,c)=>a+c,0)/r.length;return s>i?(l-i)/(s-i):.5}#D(t,n,o){let{node:r}=this.store.state,i=this.#_(n),s=this.#s;for(let a of[this.#o,
-r])a!==null&&n.members.includes(a)&&ws(t,i,s+2,a===r);let l=n.members.map(a=>this.#C(a,o)[0]);Gu(t,i,s,l,this.#E(n.members))}#P(t,n,o){let r=this.#b(n);if(r&&!r.
-open)return;let{moment:i,node:s,run:l}=this.store.state,a=this.#p(n),c=this.#i,d=n===s||n===this.#o;d&&ws(t,a,c,n===s);let p=this.#C(n,o),h=this.#E([n]),v=Bu(t,
-a,c,p,h);c<9&&!d||Ou(t,a.x,a.y,c,{name:String(l.nodes[n]?.id??n),step:i?.nodes[n]?.[2],color:v,halo:h===void 0&&p[2]>=0})}};var Kh=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
+${b}`:b),children:g}))}),i&&l("p",{class:"error",children:i}),l("button",{type:"button",class:"play",disabled:a||!r.trim(),onClick:()=>void f(),children:a?"Star\
+ting\u2026":"Run"})," ",l("button",{type:"button",onClick:p,children:"Cancel"})]})}var le=class{canvas=document.createElement("canvas");width=0;height=0;#e;constructor(e,n){e.append(this.canvas),this.#e=this.canvas.getContext("2d"),new ResizeObserver(
+()=>{this.width=e.clientWidth,this.height=e.clientHeight,n()}).observe(e),me(n)}clear(){let e=devicePixelRatio,n=Math.round(this.width*e),r=Math.round(this.height*
+e);return(this.canvas.width!==n||this.canvas.height!==r)&&(this.canvas.width=n,this.canvas.height=r),this.#e.setTransform(e,0,0,e,0,0),this.#e.clearRect(0,0,this.
+width,this.height),this.#e}};function Uo(t){let e=+this._x.call(null,t),n=+this._y.call(null,t);return fr(this.cover(e,n),e,n,t)}function fr(t,e,n,r){if(isNaN(e)||isNaN(n))return t;var o,i=t.
+_root,s={data:r},a=t._x0,u=t._y0,c=t._x1,d=t._y1,m,p,f,g,b,h,y,v;if(!i)return t._root=s,t;for(;i.length;)if((b=e>=(m=(a+c)/2))?a=m:c=m,(h=n>=(p=(u+d)/2))?u=p:d=
+p,o=i,!(i=i[y=h<<1|b]))return o[y]=s,t;if(f=+t._x.call(null,i.data),g=+t._y.call(null,i.data),e===f&&n===g)return s.next=i,o?o[y]=s:t._root=s,t;do o=o?o[y]=new Array(
+4):t._root=new Array(4),(b=e>=(m=(a+c)/2))?a=m:c=m,(h=n>=(p=(u+d)/2))?u=p:d=p;while((y=h<<1|b)===(v=(g>=p)<<1|f>=m));return o[v]=i,o[y]=s,t}function jo(t){Array.
+isArray(t)||(t=Array.from(t));let e=t.length,n=new Float64Array(e),r=new Float64Array(e),o=1/0,i=o,s=-o,a=s;for(let u=0,c,d,m;u<e;++u){if(isNaN(d=+this._x.call(
+null,c=t[u]))||isNaN(m=+this._y.call(null,c))){n[u]=NaN;continue}n[u]=d,r[u]=m,d<o&&(o=d),d>s&&(s=d),m<i&&(i=m),m>a&&(a=m)}if(o>s||i>a)return this;this.cover(o,
+i).cover(s,a);for(let u=0;u<e;++u)fr(this,n[u],r[u],t[u]);return this}function qo(t,e){if(isNaN(t=+t)||isNaN(e=+e))return this;var n=this._x0,r=this._y0,o=this.
+_x1,i=this._y1;if(isNaN(n))o=(n=Math.floor(t))+1,i=(r=Math.floor(e))+1;else{for(var s=o-n||1,a=this._root,u,c;n>t||t>=o||r>e||e>=i;)switch(c=(e<r)<<1|t<n,u=new Array(
+4),u[c]=a,a=u,s*=2,c){case 0:o=n+s,i=r+s;break;case 1:n=o-s,i=r+s;break;case 2:o=n+s,r=i-s;break;case 3:n=o-s,r=i-s;break}this._root&&this._root.length&&(this._root=
+a)}return this._x0=n,this._y0=r,this._x1=o,this._y1=i,this}function Go(){var t=[];return this.visit(function(e){if(!e.length)do t.push(e.data);while(e=e.next)}),
+t}function Ko(t){return arguments.length?this.cover(+t[0][0],+t[0][1]).cover(+t[1][0],+t[1][1]):isNaN(this._x0)?void 0:[[this._x0,this._y0],[this._x1,this._y1]]}
+function V(t,e,n,r,o){this.node=t,this.x0=e,this.y0=n,this.x1=r,this.y1=o}function Xo(t,e,n){var r,o=this._x0,i=this._y0,s,a,u,c,d=this._x1,m=this._y1,p=[],f=this.
+_root,g,b;for(f&&p.push(new V(f,o,i,d,m)),n==null?n=1/0:(o=t-n,i=e-n,d=t+n,m=e+n,n*=n);g=p.pop();)if(!(!(f=g.node)||(s=g.x0)>d||(a=g.y0)>m||(u=g.x1)<o||(c=g.y1)<
+i))if(f.length){var h=(s+u)/2,y=(a+c)/2;p.push(new V(f[3],h,y,u,c),new V(f[2],s,y,h,c),new V(f[1],h,a,u,y),new V(f[0],s,a,h,y)),(b=(e>=y)<<1|t>=h)&&(g=p[p.length-
+1],p[p.length-1]=p[p.length-1-b],p[p.length-1-b]=g)}else{var v=t-+this._x.call(null,f.data),w=e-+this._y.call(null,f.data),_=v*v+w*w;if(_<n){var x=Math.sqrt(n=_);
+o=t-x,i=e-x,d=t+x,m=e+x,r=f.data}}return r}function Yo(t){if(isNaN(d=+this._x.call(null,t))||isNaN(m=+this._y.call(null,t)))return this;var e,n=this._root,r,o,i,
+s=this._x0,a=this._y0,u=this._x1,c=this._y1,d,m,p,f,g,b,h,y;if(!n)return this;if(n.length)for(;;){if((g=d>=(p=(s+u)/2))?s=p:u=p,(b=m>=(f=(a+c)/2))?a=f:c=f,e=n,!(n=
+n[h=b<<1|g]))return this;if(!n.length)break;(e[h+1&3]||e[h+2&3]||e[h+3&3])&&(r=e,y=h)}for(;n.data!==t;)if(o=n,!(n=n.next))return this;return(i=n.next)&&delete n.
+next,o?(i?o.next=i:delete o.next,this):e?(i?e[h]=i:delete e[h],(n=e[0]||e[1]||e[2]||e[3])&&n===(e[3]||e[2]||e[1]||e[0])&&!n.length&&(r?r[y]=n:this._root=n),this):
+(this._root=i,this)}function Jo(t){for(var e=0,n=t.length;e<n;++e)this.remove(t[e]);return this}function Qo(){return this._root}function Zo(){var t=0;return this.
+visit(function(e){if(!e.length)do++t;while(e=e.next)}),t}function ei(t){var e=[],n,r=this._root,o,i,s,a,u;for(r&&e.push(new V(r,this._x0,this._y0,this._x1,this.
+_y1));n=e.pop();)if(!t(r=n.node,i=n.x0,s=n.y0,a=n.x1,u=n.y1)&&r.length){var c=(i+a)/2,d=(s+u)/2;(o=r[3])&&e.push(new V(o,c,d,a,u)),(o=r[2])&&e.push(new V(o,i,d,
+c,u)),(o=r[1])&&e.push(new V(o,c,s,a,d)),(o=r[0])&&e.push(new V(o,i,s,c,d))}return this}function ti(t){var e=[],n=[],r;for(this._root&&e.push(new V(this._root,this.
+_x0,this._y0,this._x1,this._y1));r=e.pop();){var o=r.node;if(o.length){var i,s=r.x0,a=r.y0,u=r.x1,c=r.y1,d=(s+u)/2,m=(a+c)/2;(i=o[0])&&e.push(new V(i,s,a,d,m)),
+(i=o[1])&&e.push(new V(i,d,a,u,m)),(i=o[2])&&e.push(new V(i,s,m,d,c)),(i=o[3])&&e.push(new V(i,d,m,u,c))}n.push(r)}for(;r=n.pop();)t(r.node,r.x0,r.y0,r.x1,r.y1);
+return this}function ni(t){return t[0]}function ri(t){return arguments.length?(this._x=t,this):this._x}function oi(t){return t[1]}function ii(t){return arguments.
+length?(this._y=t,this):this._y}function Ht(t,e,n){var r=new Ot(e??ni,n??oi,NaN,NaN,NaN,NaN);return t==null?r:r.addAll(t)}function Ot(t,e,n,r,o,i){this._x=t,this.
+_y=e,this._x0=n,this._y0=r,this._x1=o,this._y1=i,this._root=void 0}function mr(t){for(var e={data:t.data},n=e;t=t.next;)n=n.next={data:t.data};return e}var W=Ht.
+prototype=Ot.prototype;W.copy=function(){var t=new Ot(this._x,this._y,this._x0,this._y0,this._x1,this._y1),e=this._root,n,r;if(!e)return t;if(!e.length)return t.
+_root=mr(e),t;for(n=[{source:e,target:t._root=new Array(4)}];e=n.pop();)for(var o=0;o<4;++o)(r=e.source[o])&&(r.length?n.push({source:r,target:e.target[o]=new Array(
+4)}):e.target[o]=mr(r));return t};W.add=Uo;W.addAll=jo;W.cover=qo;W.data=Go;W.extent=Ko;W.find=Xo;W.remove=Yo;W.removeAll=Jo;W.root=Qo;W.size=Zo;W.visit=ei;W.visitAfter=
+ti;W.x=ri;W.y=ii;var si={value:()=>{}};function Vt(){for(var t=0,e=arguments.length,n={},r;t<e;++t){if(!(r=arguments[t]+"")||r in n||/[\s.]/.test(r))throw new Error("illegal typ\
+e: "+r);n[r]=[]}return new it(n)}function it(t){this._=t}function ai(t,e){return t.trim().split(/^|\s+/).map(function(n){var r="",o=n.indexOf(".");if(o>=0&&(r=n.
+slice(o+1),n=n.slice(0,o)),n&&!e.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:r}})}it.prototype=Vt.prototype={constructor:it,on:function(t,e){
+var n=this._,r=ai(t+"",n),o,i=-1,s=r.length;if(arguments.length<2){for(;++i<s;)if((o=(t=r[i]).type)&&(o=li(n[o],t.name)))return o;return}if(e!=null&&typeof e!="\
+function")throw new Error("invalid callback: "+e);for(;++i<s;)if(o=(t=r[i]).type)n[o]=hr(n[o],t.name,e);else if(e==null)for(o in n)n[o]=hr(n[o],t.name,null);return this},
+copy:function(){var t={},e=this._;for(var n in e)t[n]=e[n].slice();return new it(t)},call:function(t,e){if((o=arguments.length-2)>0)for(var n=new Array(o),r=0,o,
+i;r<o;++r)n[r]=arguments[r+2];if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(i=this._[t],r=0,o=i.length;r<o;++r)i[r].value.apply(e,n)},apply:function(t,e,n){
+if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(var r=this._[t],o=0,i=r.length;o<i;++o)r[o].value.apply(e,n)}};function li(t,e){for(var n=0,
+r=t.length,o;n<r;++n)if((o=t[n]).name===e)return o.value}function hr(t,e,n){for(var r=0,o=t.length;r<o;++r)if(t[r].name===e){t[r]=si,t=t.slice(0,r).concat(t.slice(
+r+1));break}return n!=null&&t.push({name:e,value:n}),t}var ge=0,Te=0,Me=0,br=1e3,st,Pe,at=0,ue=0,lt=0,Ee=typeof performance=="object"&&performance.now?performance:Date,vr=typeof window=="object"&&window.requestAnimationFrame?
+window.requestAnimationFrame.bind(window):function(t){setTimeout(t,17)};function yr(){return ue||(vr(ui),ue=Ee.now()+lt)}function ui(){ue=0}function Wt(){this._call=
+this._time=this._next=null}Wt.prototype=Ut.prototype={constructor:Wt,restart:function(t,e,n){if(typeof t!="function")throw new TypeError("callback is not a func\
+tion");n=(n==null?yr():+n)+(e==null?0:+e),!this._next&&Pe!==this&&(Pe?Pe._next=this:st=this,Pe=this),this._call=t,this._time=n,Bt()},stop:function(){this._call&&
+(this._call=null,this._time=1/0,Bt())}};function Ut(t,e,n){var r=new Wt;return r.restart(t,e,n),r}function ci(){yr(),++ge;for(var t=st,e;t;)(e=ue-t._time)>=0&&t.
+_call.call(void 0,e),t=t._next;--ge}function gr(){ue=(at=Ee.now())+lt,ge=Te=0;try{ci()}finally{ge=0,pi(),ue=0}}function di(){var t=Ee.now(),e=t-at;e>br&&(lt-=e,
+at=t)}function pi(){for(var t,e=st,n,r=1/0;e;)e._call?(r>e._time&&(r=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:st=n);Pe=t,Bt(r)}function Bt(t){
+if(!ge){Te&&(Te=clearTimeout(Te));var e=t-ue;e>24?(t<1/0&&(Te=setTimeout(gr,Math.ceil(t-Ee.now()-lt)+1)),Me&&(Me=clearInterval(Me))):(Me||(at=Ee.now(),Me=setInterval(
+di,br)),ge=1,vr(gr))}}function xr(t,e){var n,r=1;t==null&&(t=0),e==null&&(e=0);function o(){var i,s=n.length,a,u=0,c=0;for(i=0;i<s;++i)a=n[i],u+=a.x,c+=a.y;for(u=(u/s-t)*r,c=(c/s-e)*
+r,i=0;i<s;++i)a=n[i],a.x-=u,a.y-=c}return o.initialize=function(i){n=i},o.x=function(i){return arguments.length?(t=+i,o):t},o.y=function(i){return arguments.length?
+(e=+i,o):e},o.strength=function(i){return arguments.length?(r=+i,o):r},o}function q(t){return function(){return t}}function be(t){return(t()-.5)*1e-6}function mi(t){return t.index}function _r(t,e){var n=t.get(e);if(!n)throw new Error("node not found: "+e);return n}function kr(t){var e=mi,n=m,r,o=q(30),i,s,a,u,
+c,d=1;t==null&&(t=[]);function m(h){return 1/Math.min(a[h.source.index],a[h.target.index])}function p(h){for(var y=0,v=t.length;y<d;++y)for(var w=0,_,x,C,$,k,T,
+L;w<v;++w)_=t[w],x=_.source,C=_.target,$=C.x+C.vx-x.x-x.vx||be(c),k=C.y+C.vy-x.y-x.vy||be(c),T=Math.sqrt($*$+k*k),T=(T-i[w])/T*h*r[w],$*=T,k*=T,C.vx-=$*(L=u[w]),
+C.vy-=k*L,x.vx+=$*(L=1-L),x.vy+=k*L}function f(){if(s){var h,y=s.length,v=t.length,w=new Map(s.map((x,C)=>[e(x,C,s),x])),_;for(h=0,a=new Array(y);h<v;++h)_=t[h],
+_.index=h,typeof _.source!="object"&&(_.source=_r(w,_.source)),typeof _.target!="object"&&(_.target=_r(w,_.target)),a[_.source.index]=(a[_.source.index]||0)+1,a[_.
+target.index]=(a[_.target.index]||0)+1;for(h=0,u=new Array(v);h<v;++h)_=t[h],u[h]=a[_.source.index]/(a[_.source.index]+a[_.target.index]);r=new Array(v),g(),i=new Array(
+v),b()}}function g(){if(s)for(var h=0,y=t.length;h<y;++h)r[h]=+n(t[h],h,t)}function b(){if(s)for(var h=0,y=t.length;h<y;++h)i[h]=+o(t[h],h,t)}return p.initialize=
+function(h,y){s=h,c=y,f()},p.links=function(h){return arguments.length?(t=h,f(),p):t},p.id=function(h){return arguments.length?(e=h,p):e},p.iterations=function(h){
+return arguments.length?(d=+h,p):d},p.strength=function(h){return arguments.length?(n=typeof h=="function"?h:q(+h),g(),p):n},p.distance=function(h){return arguments.
+length?(o=typeof h=="function"?h:q(+h),b(),p):o},p}var fi=1664525,hi=1013904223,wr=4294967296;function gi(){let t=1;return()=>(t=(fi*t+hi)%wr)/wr}function bi(t){
+return t.x}function vi(t){return t.y}var yi=10,_i=Math.PI*(3-Math.sqrt(5));function Sr(t){var e,n=1,r=.001,o=1-Math.pow(r,1/300),i=0,s=.6,a=new Map,u=Ut(m),c=Vt(
+"tick","end"),d=gi();t==null&&(t=[]);function m(){p(),c.call("tick",e),n<r&&(u.stop(),c.call("end",e))}function p(b){var h,y=t.length,v;b===void 0&&(b=1);for(var w=0;w<
+b;++w)for(n+=(i-n)*o,a.forEach(function(_){_(n)}),h=0;h<y;++h)v=t[h],v.fx==null?v.x+=v.vx*=s:(v.x=v.fx,v.vx=0),v.fy==null?v.y+=v.vy*=s:(v.y=v.fy,v.vy=0);return e}
+function f(){for(var b=0,h=t.length,y;b<h;++b){if(y=t[b],y.index=b,y.fx!=null&&(y.x=y.fx),y.fy!=null&&(y.y=y.fy),isNaN(y.x)||isNaN(y.y)){var v=yi*Math.sqrt(.5+b),
+w=b*_i;y.x=v*Math.cos(w),y.y=v*Math.sin(w)}(isNaN(y.vx)||isNaN(y.vy))&&(y.vx=y.vy=0)}}function g(b){return b.initialize&&b.initialize(t,d),b}return f(),e={tick:p,
+restart:function(){return u.restart(m),e},stop:function(){return u.stop(),e},nodes:function(b){return arguments.length?(t=b,f(),a.forEach(g),e):t},alpha:function(b){
+return arguments.length?(n=+b,e):n},alphaMin:function(b){return arguments.length?(r=+b,e):r},alphaDecay:function(b){return arguments.length?(o=+b,e):+o},alphaTarget:function(b){
+return arguments.length?(i=+b,e):i},velocityDecay:function(b){return arguments.length?(s=1-b,e):1-s},randomSource:function(b){return arguments.length?(d=b,a.forEach(
+g),e):d},force:function(b,h){return arguments.length>1?(h==null?a.delete(b):a.set(b,g(h)),e):a.get(b)},find:function(b,h,y){var v=0,w=t.length,_,x,C,$,k;for(y==
+null?y=1/0:y*=y,v=0;v<w;++v)$=t[v],_=b-$.x,x=h-$.y,C=_*_+x*x,C<y&&(k=$,y=C);return k},on:function(b,h){return arguments.length>1?(c.on(b,h),e):c.on(b)}}}function Cr(){
+var t,e,n,r,o=q(-30),i,s=1,a=1/0,u=.81;function c(f){var g,b=t.length,h=Ht(t,bi,vi).visitAfter(m);for(r=f,g=0;g<b;++g)e=t[g],h.visit(p)}function d(){if(t){var f,
+g=t.length,b;for(i=new Array(g),f=0;f<g;++f)b=t[f],i[b.index]=+o(b,f,t)}}function m(f){var g=0,b,h,y=0,v,w,_;if(f.length){for(v=w=_=0;_<4;++_)(b=f[_])&&(h=Math.
+abs(b.value))&&(g+=b.value,y+=h,v+=h*b.x,w+=h*b.y);f.x=v/y,f.y=w/y}else{b=f,b.x=b.data.x,b.y=b.data.y;do g+=i[b.data.index];while(b=b.next)}f.value=g}function p(f,g,b,h){
+if(!f.value)return!0;var y=f.x-e.x,v=f.y-e.y,w=h-g,_=y*y+v*v;if(w*w/u<_)return _<a&&(y===0&&(y=be(n),_+=y*y),v===0&&(v=be(n),_+=v*v),_<s&&(_=Math.sqrt(s*_)),e.vx+=
+y*f.value*r/_,e.vy+=v*f.value*r/_),!0;if(f.length||_>=a)return;(f.data!==e||f.next)&&(y===0&&(y=be(n),_+=y*y),v===0&&(v=be(n),_+=v*v),_<s&&(_=Math.sqrt(s*_)));do
+f.data!==e&&(w=i[f.data.index]*r/_,e.vx+=y*w,e.vy+=v*w);while(f=f.next)}return c.initialize=function(f,g){t=f,n=g,d()},c.strength=function(f){return arguments.length?
+(o=typeof f=="function"?f:q(+f),d(),c):o},c.distanceMin=function(f){return arguments.length?(s=f*f,c):Math.sqrt(s)},c.distanceMax=function(f){return arguments.length?
+(a=f*f,c):Math.sqrt(a)},c.theta=function(f){return arguments.length?(u=f*f,c):Math.sqrt(u)},c}function Mr(t){var e=q(.1),n,r,o;typeof t!="function"&&(t=q(t==null?0:+t));function i(a){for(var u=0,c=n.length,d;u<c;++u)d=n[u],d.vx+=(o[u]-d.x)*r[u]*a}function s(){
+if(n){var a,u=n.length;for(r=new Array(u),o=new Array(u),a=0;a<u;++a)r[a]=isNaN(o[a]=+t(n[a],a,n))?0:+e(n[a],a,n)}}return i.initialize=function(a){n=a,s()},i.strength=
+function(a){return arguments.length?(e=typeof a=="function"?a:q(+a),s(),i):e},i.x=function(a){return arguments.length?(t=typeof a=="function"?a:q(+a),s(),i):t},
+i}function Tr(t){var e=q(.1),n,r,o;typeof t!="function"&&(t=q(t==null?0:+t));function i(a){for(var u=0,c=n.length,d;u<c;++u)d=n[u],d.vy+=(o[u]-d.y)*r[u]*a}function s(){
+if(n){var a,u=n.length;for(r=new Array(u),o=new Array(u),a=0;a<u;++a)r[a]=isNaN(o[a]=+t(n[a],a,n))?0:+e(n[a],a,n)}}return i.initialize=function(a){n=a,s()},i.strength=
+function(a){return arguments.length?(e=typeof a=="function"?a:q(+a),s(),i):e},i.y=function(a){return arguments.length?(t=typeof a=="function"?a:q(+a),s(),i):t},
+i}function jt(t){return wi(xi(t))}function wi(t){let e=i=>{let s=i.reduce((u,c)=>Math.min(u,c),Number.POSITIVE_INFINITY),a=i.reduce((u,c)=>Math.max(u,c),Number.NEGATIVE_INFINITY);
+return{middle:(s+a)/2,half:(a-s)/2}},n=e(t.map(i=>i.x)),r=e(t.map(i=>i.y)),o=Math.max(n.half,r.half)||1;return t.map(({x:i,y:s})=>({x:(i-n.middle)/o,y:(s-r.middle)/
+o}))}function xi(t){let e=t.nodes.length,n=(s,a,u=1)=>({x:u*Math.sin(2*Math.PI*s/a),y:-u*Math.cos(2*Math.PI*s/a)});if(e===1)return[{x:0,y:0}];let r=t.nodes.filter(
+s=>s.role==="parameter_server").length;if(r>0&&r<e){let s=0,a=0;return t.nodes.map(u=>u.role!=="parameter_server"?n(a++,e-r):r===1?{x:0,y:0}:n(s++,r,.4))}let o=t.
+scenario.topology==="ring",i=t.edges.length>=e*(e-1);return o||i||e<6||t.edges.length===0?t.nodes.map((s,a)=>n(a,e)):ki(t,t.nodes.map((s,a)=>n(a,e)))}function ki(t,e){
+let n=e.map(({x:i,y:s})=>({x:300*i,y:300*s})),r=t.edges.filter(([i,s])=>i<s).map(([i,s])=>({source:i,target:s})),o=Math.min(300,Math.max(60,Math.round(6e4/n.length)));
+return Sr(n).force("edges",kr(r).distance(40)).force("repulsion",Cr().strength(-120)).force("x",Mr().strength(.04)).force("y",Tr().strength(.04)).force("center",
+xr()).stop().tick(o),n}var Pr=36,Si=.16;function Er(t,e,n){if(!e||t.nodes.length<=Pr)return{points:jt(t),groups:[],groupOf:[]};let r=Ci(t),o=[];r.forEach((c,d)=>{for(let m of c)o[m]=d});
+let i=new Map;for(let[c,d,...m]of t.edges){let[p,f]=[o[c],o[d]];p!==f&&i.set(`${p} ${f}`,[p,f,...m])}let s=jt({...t,nodes:r.map((c,d)=>({id:d,role:"peer",name:"",
+events:0})),edges:[...i.values()]}),a=r.map((c,d)=>({...s[d],members:c,open:d===n})),u=[];for(let{members:c,open:d,x:m,y:p}of a)c.forEach((f,g)=>{let b=2*Math.PI*
+g/c.length,h=d?Si:0,y=1-2*h;u[f]={x:y*m+h*Math.sin(b),y:y*p-h*Math.cos(b)}});return{points:u,groups:a,groupOf:o}}function Ci(t){let e=t.nodes.length,n=Math.ceil(
+e/Pr),r=t.nodes.map(()=>[]);for(let[s,a]of t.edges)r[s]?.push(a);let o=new Array(e).fill(-1),i=[];for(let s=0;s<e;++s){if(o[s]!==-1)continue;let a=[s];o[s]=i.length;
+for(let d=0;d<a.length&&a.length<n;++d)for(let m of r[a[d]]??[])o[m]===-1&&a.length<n&&(o[m]=i.length,a.push(m));let u=r[s]?.find(d=>o[d]!==-1&&o[d]!==i.length),
+c=u===void 0?void 0:i[o[u]];if(c&&a.length<n/3){for(let d of a)o[d]=o[u];c.push(...a)}else i.push(a)}return i}function Nr(t){if(t.length>400)return 1;let e=2;return t.
+forEach((n,r)=>{for(let o of t.slice(r+1))e=Math.min(e,Math.hypot(n.x-o.x,n.y-o.y))}),e}var Rr=7,Kt=16,Gt=14,Mi=12;function $r(t,{x:e,y:n},r,o,i,s){let a=N(),u=Math.min(14,Math.max(9,Math.round(r*.75)));t.textAlign="center",t.textBaseline="middle",
+t.font=`${r<10?400:600} ${u}px ${a.font}`;let c=2*r-2;s&&(t.strokeStyle=a.background,t.lineWidth=3,t.lineJoin="round",t.strokeText(o,e,n+.5,c)),t.fillStyle=i,t.
+fillText(o,e,n+.5,c)}function Xt(t,{x:e,y:n},r,o){let i=N();t.textAlign="center",t.textBaseline="middle",t.font=`11px ${i.font}`;let s=t.measureText(r).width+4;
+t.fillStyle=i.background,t.fillRect(e-s/2,n-Gt/2,s,Gt),t.fillStyle=o,t.fillText(r,e,n)}function qt([t,e],n,r){let[o,i]=[(e.x-t.x)/2,(e.y-t.y)/2],[s,a]=[t.x+o-n.
+x,t.y+i-n.y];return Math.abs(s)<=r.x+Math.abs(o)&&Math.abs(a)<=r.y+Math.abs(i)&&Math.abs(o*a-i*s)<=r.x*Math.abs(i)+r.y*Math.abs(o)}function Lr(t,e,n,r,o){let i={
+x:o*ee/2,y:Gt/2},s=m=>({x:i.x+m,y:i.y+m}),a=[],u=(m,p)=>Math.min(m.x,r.width-m.x)>=i.x&&Math.min(m.y,r.height-m.y)>=i.y&&!n.some(f=>qt(f,m,s(Mi)))&&!t.some(f=>f!==
+p&&qt([f,f],m,s(e+4)))&&!a.some(f=>qt([f,f],m,{x:2*i.x,y:2*i.y})),c=s(e+6),d=[[0,c.y],[0,-c.y],[c.x,0],[-c.x,0],[0,c.y+28]];return t.map(m=>{let p=d.map(([f,g])=>({
+x:m.x+f,y:m.y+g})).find(f=>u(f,m));return p&&a.push(p),p??null})}function ut(t,{x:e,y:n},r){t.beginPath(),t.arc(e,n,r,0,2*Math.PI)}function Ar(t,e){return[t.idle,t.computing,t.waiting,t.down][e]??t.idle}function Jt(t,e,n,r){let o=N();
+t.strokeStyle=r?o.accent:o.faint,t.lineWidth=2,ut(t,e,n+4),t.stroke()}function Ir(t,e,n,[r,,o],i){let s=N(),{x:a,y:u}=e,c=s.text;if(t.fillStyle=s.background,ut(
+t,e,n),t.fill(),i!==void 0)i!==null&&(t.fillStyle=ke(i),t.fill(),c=i>.55?"#111":"#fff");else if(r===1&&(t.globalAlpha=.25,t.fillStyle=s.computing,t.fill(),t.globalAlpha=
+1,o>=0)){let d=-Math.PI/2;t.beginPath(),t.moveTo(a,u),t.arc(a,u,n,d,d+2*Math.PI*Math.min(o,1)),t.fill()}return t.strokeStyle=Ar(s,r),t.lineWidth=n>8?2.5:1.5,ut(
+t,e,n),(i===void 0||n>8)&&t.stroke(),r===3&&(t.beginPath(),t.moveTo(a-n*.7,u-n*.7),t.lineTo(a+n*.7,u+n*.7),t.stroke()),c}function Dr(t,e,n,r,o){let i=N(),{x:s,y:a}=e;
+t.fillStyle=o==null?i.background:ke(o),ut(t,e,n),t.fill();let u=-Math.PI/2;t.lineWidth=Math.max(3,n*.3);for(let c of[1,2,0,3]){let d=r.filter(m=>m===c).length/r.
+length;d!==0&&(t.strokeStyle=Ar(i,c),t.beginPath(),t.arc(s,a,n,u,u+2*Math.PI*d),t.stroke(),u+=2*Math.PI*d)}n<8||(t.font=`600 ${Math.min(11,n)}px ${i.font}`,t.textAlign=
+"center",t.textBaseline="middle",t.fillStyle=o!=null&&o<=.55?"#fff":i.text,o!=null&&o>.55&&(t.fillStyle="#111"),t.fillText(String(r.length),s,a+.5))}var Fr=4,Qt=.5,Ti=1500,ct=class{constructor(e,n){this.store=e;this.cursor=n;this.#i=new U("traffic",r=>this.#d({traffic:r}),n.onError),this.#r=new U("lanes",r=>this.#d(
+{lanes:r}),n.onError),e.subscribe(r=>{(r.has("run")||r.has("speed"))&&this.#h(),r.has("playing")&&e.state.playing&&this.#c()})}#e=[];#n=Number.NEGATIVE_INFINITY;#t={};#i;#r;#l=0;#s=0;frames=0;toggle(){
+let{playing:e,time:n,run:r}=this.store.state;!e&&n>=r.end&&this.cursor.scrub(0),this.store.set({playing:!e,following:!1,error:""})}eventsAt(e){return this.#f(e)?.
+events??[]}spanAt(e,n){let r=this.#f(n)?.spans.get(e);if(!r)return;let o=0,i=r.length;for(;o<i;){let s=o+i>>1;r[s][1]>n?i=s:o=s+1}return r[o]}#f(e){return this.#e.
+find(n=>e>=n.from&&e<n.to)}#h(){this.#e=[],this.#t={},this.#n=Number.NEGATIVE_INFINITY}#c(){this.#h(),this.#l=performance.now(),requestAnimationFrame(this.#o)}#o=e=>{
+let{playing:n,speed:r,run:o,window:i}=this.store.state;if(!n)return;let s=Math.min((e-this.#l)/1e3,.1);this.#l=e;let a=this.store.state.time;this.#a(a);let u=this.#e.
+length===0?a:Math.min(a+s*r,o.end);++this.frames,e-this.#s>120||u===o.end?(this.#s=e,this.cursor.follow(u)):this.store.set({time:u});let c=i[1]-i[0];u>i[1]-c/5&&
+i[1]<o.end&&this.cursor.window([u-c/5,u+c*4/5]),u>=o.end?this.store.set({playing:!1,following:o.state===1}):requestAnimationFrame(this.#o)};#a(e){let{recording:n,
+run:r,speed:o}=this.store.state,i=this.#e.at(-1),s=i?i.to:Math.floor(e);if(this.#n===s||i&&i.to-e>o*Fr/2)return;this.#n=s;let a=s+Math.max(2,Math.ceil(o*Fr)),u=s-
+Math.ceil(o*Qt);this.#i.request({recording:n,from:u,to:a,limit:Ti}),this.#r.request({recording:n,from:s,to:a,count:Math.min(r.nodes.length,2e3)||1,columns:600})}#d(e){
+this.#t={...this.#t,...e};let{traffic:n,lanes:r}=this.#t;if(!n||!r||r.from!==this.#n||n.to!==r.to)return;let o=new Map;for(let i of r.lanes)i.spans&&o.set(i.node,
+i.spans);this.#e=[...this.#e.slice(-1),{from:r.from,to:r.to,events:n.events,spans:o}],this.#t={}}};var Pi=450,Ei=200,dt=class{constructor(e,n,r,o){this.store=n;this.player=o;this.#e=new le(e,()=>this.#M());let i=this.#u=n.redraw(["run","event","time","moment",
+"node","chain","colorMetric"],()=>this.#R());this.#n=new le(e,()=>this.#R()),this.#n.canvas.classList.add("front"),this.#c=new U("traffic",({events:s})=>{this.#h=
+s,i()},r.onError),n.subscribe(s=>{s.has("grouped")&&(this.#i=null),["run","grouped","edges"].some(d=>s.has(d))&&this.#v();let{playing:a,event:u,following:c}=n.state;
+a||!["event","playing","time","run"].some(d=>s.has(d))||(s.has("event")&&(this.#o={event:u,at:Ln.matches||c?0:performance.now()}),this.#x())}),me(()=>this.#M()),
+this.#v(),this.#x(),this.#w()}#e;#n;#t={points:[],groups:[],groupOf:[]};#i=null;#r=0;#l=0;#s=[];#f=[];#h=[];#c;#o={event:-1,at:0};#a=null;#d=null;#g=[0,0];#u;#w(){
+let{canvas:e}=this.#n;e.addEventListener("pointermove",n=>{this.#a=this.#N(n),e.style.cursor=this.#a===null?"":"pointer",this.#u()}),e.addEventListener("pointer\
+leave",()=>{this.#a=null,this.#u()}),e.addEventListener("click",n=>{let r=this.#N(n),o=r===null?void 0:this.#b(r);if(o&&!o.open)this.#i=this.#t.groups.indexOf(o),
+this.#v();else{let{node:i}=this.store.state;this.store.set({node:r===i?null:r})}})}#x(){let{recording:e,time:n}=this.store.state,r=Math.floor(n);this.#c.request(
+{recording:e,from:r,to:r+1,limit:2e3})}#b(e){return this.#t.groups[this.#t.groupOf[e]??-1]}#v(){let{run:e,grouped:n,edges:r}=this.store.state;this.#t=Er(e,n,this.#i);
+let o=a=>{let u=this.#b(a);return u&&!u.open?u.members[0]:a},i=new Map;for(let[a,u,,c,d]of e.edges){let m=[o(a),o(u)].sort((f,g)=>f-g);if(m[0]===m[1])continue;let p=i.
+get(m.join(" "))??0;i.set(m.join(" "),r==="bytes"?p+c:Math.max(p,d))}let s=1;for(let a of i.values())s=Math.max(s,a);this.#s=[...i].map(([a,u])=>{let[c=0,d=0]=a.
+split(" ").map(Number),{points:m}=this.#t,p=.75+(r==="bytes"?1.5:3.5)*Math.sqrt(u/s);return{a:m[c],b:m[d],width:p}}),this.#M(),this.#u()}get#y(){return this.#r+
+(this.#r<Kt?16:26)}#p(e){let{width:n,height:r}=this.#e,o=Math.max(1,Math.min(n,r)/2-this.#y),i=Math.min(Math.max(1,(n/2-this.#y)/o),1.5);return{x:n/2+e.x*o*i,y:r/
+2+e.y*o}}#S({x:e,y:n},r){let{width:o,height:i}=this.#e,s=Math.atan2(i/2-n,o/2-e);return{x:e+r*Math.cos(s),y:n+r*Math.sin(s)}}#m(e){return this.#p(this.#t.points[e]??
+{x:0,y:0})}#_(e){let n=this.#b(e);return n&&!n.open?this.#l:this.#r}#C(){let{width:e,height:n}=this.#e,{groups:r,points:o}=this.#t,i=Math.min(e,n)/2-26,s=u=>{let c=Math.
+sqrt(e*n/Math.max(u.length,1)),d=Math.min(24,c*.13,i*Nr(u)*.4);return Math.max(2.5,d)},a=r.find(u=>u.open)?.members;this.#r=s(a?.map(u=>o[u])??o),this.#l=s(r)}#A(){
+let{groups:e,points:n}=this.#t,[,r]=X(this.store.state.run.nodes.map(o=>o.events));this.#f=this.#r<Kt||e.length>0?[]:Lr(n.map(o=>this.#p(o)),this.#r,this.#s.map(
+({a:o,b:i})=>[this.#p(o),this.#p(i)]),this.#e,`step ${r}`.length)}#N(e){let n=null,r=Number.POSITIVE_INFINITY;return this.#t.points.forEach((o,i)=>{let{x:s,y:a}=this.#m(
+i),u=Math.hypot(e.offsetX-s,e.offsetY-a);u<r&&u<Math.max(this.#_(i),8)+3&&([n,r]=[i,u])}),n}#M(){this.#C(),this.#A();let e=this.#e.clear(),n=this.#s.length>Ei;e.
+strokeStyle=N().edge,e.globalAlpha=n?Math.min(1,800/this.#s.length):1;for(let{a:r,b:o,width:i}of this.#s)e.lineWidth=n?.75:i,e.beginPath(),this.#k(e,[this.#p(r),
+this.#p(o)]),e.stroke();e.globalAlpha=1}#R(){let{run:e,time:n,moment:r,node:o,event:i,playing:s}=this.store.state,a=r?.nodes.findIndex(m=>m[4]===i)??-1;this.#d=
+s||a<0?null:a;let u=this.#n.clear();this.#I(u),this.#t.groups.length===0&&this.#D(u,n),this.#F(u,e);let c=this.#z(u,n);this.#g=X(r?.values??[]);for(let m of this.#t.
+groups)m.open||this.#H(u,m,n);let d=[this.#d,o,this.#a];e.nodes.forEach((m,p)=>{d.includes(p)||this.#L(u,p,n)});for(let m of new Set(d))m!==null&&this.#L(u,m,n);
+c&&this.#u()}#T(e,n){let r=this.#m(e),o=this.#m(n),i=Math.hypot(o.x-r.x,o.y-r.y)||1,s=Math.min(4,this.#r/4),[a,u]=[(o.x-r.x)/i,(o.y-r.y)/i],[c,d]=[this.#_(e)+1,
+this.#_(n)+1];return[{x:r.x+a*c-u*s,y:r.y+u*c+a*s},{x:o.x-a*d-u*s,y:o.y-u*d+a*s}]}#k(e,[n,r]){e.moveTo(n.x,n.y),e.lineTo(r.x,r.y)}#I(e){let{node:n,run:r}=this.store.
+state;if(n!==null){e.strokeStyle=N().faint,e.lineWidth=2,e.beginPath();for(let[o,i]of r.edges)(o===n||i===n)&&this.#k(e,[this.#m(o),this.#m(i)]);e.stroke()}}#P(e,n){
+let{playing:r,moment:o}=this.store.state,i=r?this.player.spanAt(e,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=o?.nodes[e];return s?[s[0],
+s[1],-1]:[0,-1,-1]}#D(e,n){e.strokeStyle=N().waiting,e.fillStyle=N().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((r,o)=>{let[i,s]=this.#P(o,n);if(i!==
+2||s<0)return;let[a,u]=this.#T(o,s);e.setLineDash([2,5]),e.beginPath(),this.#k(e,[a,u]),e.stroke(),e.setLineDash([]);let c=Math.atan2(u.y-a.y,u.x-a.x),d=Math.min(
+8,this.#r*.6);e.beginPath(),e.moveTo(u.x,u.y);for(let m of[-.5,.5])e.lineTo(u.x-d*Math.cos(c+m),u.y-d*Math.sin(c+m));e.fill()})}#F(e,n){let r=this.store.state.chain.
+at(-1),o=r===void 0?[]:ne.get(r)??[],i=new Map(n.nodes.map((s,a)=>[s.id,a]));e.strokeStyle=N().accent,o.slice(-60).forEach((s,a,u)=>{let c=i.get(s.source),d=i.get(
+s.destination);c===void 0||d===void 0||c===d||(e.globalAlpha=.15+.85*((a+1)/u.length)**3,e.lineWidth=3,e.beginPath(),this.#k(e,this.#T(c,d)),e.stroke())}),e.globalAlpha=
+1}#z(e,n){let{playing:r,speed:o,event:i}=this.store.state,s=Math.min(6,Math.max(1.2,this.#r*.3));if(r){for(let[,u,c,d,m,p]of this.player.eventsAt(n)){let f=Math.
+max(p-m,o*Qt),g=(n-m)/f;c>=0&&g>0&&g<1&&this.#E(e,u,c,d,g,s)}return!1}let a=1-(performance.now()-this.#o.at)/Pi;for(let[u,c,d,m,p,f,g]of this.#h)d<0||(u===i&&this.#o.
+event===i&&a>0?this.#E(e,c,d,m,1-a**2,s*1.3):u>i&&(g??0)<=i&&this.#E(e,c,d,m,Math.min(.9,Math.max(.1,f>p?(n-p)/(f-p):.5)),s));return a>0}#E(e,n,r,o,i,s){let[a,u]=this.#T(
+r,o),c=a.x+(u.x-a.x)*i,d=a.y+(u.y-a.y)*i,{kinds:m,background:p}=N();e.fillStyle=m[se(this.store.state.run,n)]??"",e.strokeStyle=p,e.lineWidth=1,e.beginPath(),e.
+arc(c,d,s,0,2*Math.PI),e.fill(),e.stroke()}#$(e){let{colorMetric:n,moment:r}=this.store.state;if(!n)return;let o=e.map(u=>r?.values?.[u]).filter(u=>u!=null);if(o.
+length===0)return null;let[i,s]=this.#g,a=o.reduce((u,c)=>u+c,0)/o.length;return s>i?(a-i)/(s-i):.5}#H(e,n,r){let{node:o}=this.store.state,i=this.#p(n),s=this.#l;
+for(let u of[this.#a,o])u!==null&&n.members.includes(u)&&Jt(e,i,s+2,u===o);let a=n.members.map(u=>this.#P(u,r)[0]);Dr(e,i,s,a,this.#$(n.members))}#L(e,n,r){let o=this.#b(
+n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.state,u=this.#m(n),c=this.#r,d=n===s||n===this.#a;d&&Jt(e,u,c,n===s);let m=this.#P(n,r),p=this.#$(
+[n]),f=Ir(e,u,c,m,p),g=String(a.nodes[n]?.id??n),b=p===void 0&&m[2]>=0,h=N();c>=Rr?$r(e,u,c,g,f,b):(d||n===this.#d)&&Xt(e,this.#S(u,c+16),g,h.text);let y=this.#f[n],
+v=i?.nodes[n]?.[2];y&&v!==void 0&&Xt(e,y,`step ${v}`,h.muted)}};var Ni=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
  end"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","select a node"],["w","show the causal chain"],["f","fork the\
- run at this event"],["b","show the time breakdown"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a live run"],["g","toggle no\
-de grouping"],["a","toggle messages in the timeline"],["/","enter a debugger command"],["esc","clear the selection"],["t","toggle dark mode"]];function ju({store:e,
-tour:t}){let{help:n}=we(e,"help");if(!n)return null;let o=()=>e.set({help:!1});return m(ln,{label:"Help",close:o,children:[m("h2",{children:"Using the viewer"}),
-m("p",{children:"Circles are nodes; they fill while they compute a gradient. Dots on edges are messages in flight. A dotted arrow points from a blocked node to \
-the node it is waiting for. The chart plots a metric over the whole run; the timeline shows the highlighted range, with one lane per node."}),m("p",{children:"D\
-rag on the chart to select a range. On the timeline, drag to seek and scroll to zoom."}),m("dl",{class:"keys",children:Kh.map(([r,i])=>[m("dt",{children:m("kbd",
-{children:r})}),m("dd",{children:i})])}),m("button",{type:"button",autofocus:!0,onClick:o,children:"Close"})," ",e.state.capabilities.tour&&m("button",{type:"bu\
-tton",onClick:t,children:"Take the tour"})," ",m("a",{class:"muted",href:"/licenses.txt",children:"Licenses"})]})}function qu(){let e=document.getElementById("prompt");e.value="mark ",e.focus()}function Jh({store:e,cursor:t,revision:n}){let{recording:o}=we(e,"recording"),[r,
-i]=pe([]);return Qe(()=>{se("command",{recording:o,event:0,line:"marks"}).then(s=>i(s.answer.marks)).catch(t.onError)},[o,n]),r.length===0?null:m("p",{class:"ma\
-rks",children:r.map(s=>m("button",{type:"button",title:`event ${s.event}`,onClick:()=>void t.go(`goto ${s.mark}`),children:s.mark}))})}function Yu({store:e,cursor:t}){
-let[n,o]=pe(0),[r,i]=pe({text:"",isError:!1}),[s,l]=pe([]),a=eo([]),c=eo(0),d=eo(null),p=async()=>{let _=d.current?.value.trim()??"";if(!_)return i({text:"",isError:!1});
-a.current.push(_),c.current=0,l([]),i({text:"\u2026",isError:!1});try{let w=await t.command(_);i({text:w?.text??"",isError:!1}),_.startsWith("mark")&&o(n+1)}catch(w){
-i({text:w.message,isError:!0})}},h=async _=>{let{recording:w}=e.state,x=_.value,{words:S}=await se("words",{recording:w,line:x}),k=x.slice(0,Math.max(x.lastIndexOf(
-" "),x.lastIndexOf("	"))+1),T=S[0]??"";for(let C of S)for(;!C.startsWith(T);)T=T.slice(0,-1);k.length+T.length>x.length&&(_.value=k+T+(S.length===1?" ":"")),l(S.
-length>1?S:[])};return m("section",{class:"prompt",children:[m(Jh,{store:e,cursor:t,revision:n}),m("label",{children:[m("span",{"aria-hidden":"true",children:"\u203A"}),
-m("input",{ref:d,id:"prompt","aria-label":"Debugger command",placeholder:"until staleness > 4",spellcheck:!1,autocomplete:"off",onKeyDown:_=>{let w=_.currentTarget;
-if(_.stopPropagation(),_.key==="Enter")p();else if(_.key==="Tab"&&w.value&&!_.shiftKey)h(w).catch(t.onError);else{if(_.key==="Escape")return w.blur();if(_.key===
-"ArrowUp"||_.key==="ArrowDown"){let x=a.current;c.current=Math.min(x.length,Math.max(0,c.current+(_.key==="ArrowUp"?1:-1))),w.value=x[x.length-c.current]??""}else
-return}_.preventDefault()}}),m("kbd",{children:"/"})]}),s.length>0&&m("p",{class:"completions",children:s.slice(0,60).join("  ")}),r.text&&m("pre",{class:r.isError?
-"error":"",role:"status",children:r.text})]})}function Ku(e,t,n){let o=i=>{let{node:s,run:l}=e.state,a=l.nodes.length;e.set({node:s===null?i>0?0:a-1:(s+i+a)%a})},r={" ":()=>n.toggle(),ArrowRight:i=>void t.go(
-i?"step round":"step"),ArrowLeft:i=>void t.go(i?"back round":"back"),Home:()=>void t.go("goto start"),End:()=>void t.go("goto end"),",":()=>Ro(e,-1),".":()=>Ro(
-e,1),"+":()=>t.zoom(.5),"=":()=>t.zoom(.5),"-":()=>t.zoom(2),0:()=>t.window([0,e.state.run.end]),ArrowDown:()=>o(1),ArrowUp:()=>o(-1),w:()=>void t.why(),f:()=>e.
-set({forking:e.state.capabilities.fork}),b:()=>e.set({breakdown:!e.state.breakdown}),p:()=>hs(e),m:()=>qu(),l:()=>hr(e),g:()=>e.set({grouped:!e.state.grouped}),
-a:()=>e.set({arrows:!e.state.arrows}),t:()=>yr(),"/":()=>document.getElementById("prompt")?.focus(),"?":()=>e.set({help:!e.state.help}),Escape:()=>e.set(e.state.
-help||e.state.breakdown?{help:!1,breakdown:!1}:{node:null,chain:[],tour:null,error:""})};addEventListener("keydown",i=>{let s=i.target;if(i.ctrlKey||i.metaKey||
-i.altKey||s.closest("input, select, textarea")||i.key===" "&&s.closest("button"))return;let l=r[i.key];l&&(i.preventDefault(),l(i.shiftKey))})}var Qh=["recording","event","node","from","to"],Zh=["metric","colorMetric"];function Ju(){let e=new URLSearchParams(location.hash.slice(1)),t={};for(let n of Qh){
-let o=Number.parseInt(e.get(n)??"",10);Number.isSafeInteger(o)&&(t[n]=o)}for(let n of Zh){let o=e.get(n);o!==null&&(t[n]=o)}return t}function Xh({recording:e,event:t,
-node:n,metric:o,colorMetric:r,window:i}){let s=new URLSearchParams;return e>0&&s.set("recording",String(e)),s.set("event",String(t)),n!==null&&s.set("node",String(
-n)),o&&s.set("metric",o),r&&s.set("colorMetric",r),s.set("from",String(i[0])),s.set("to",String(i[1])),`#${s}`}function Qu(e){let t;e.subscribe(()=>{clearTimeout(
-t),t=setTimeout(()=>{e.state.playing||history.replaceState(null,"",Xh(e.state))},250)})}function go({values:e,width:t,height:n,label:o,scale:r=1,signed:i=!1}){let s=eo(null);return Qe(()=>{let l=s.current?.getContext("2d");if(!l)return;let a=l.createImageData(
-t,n),c=t*n,d=e.reduce((p,h)=>Math.max(p,Math.abs(h??0)),1e-30);for(let p=0;p<c;++p){let h=i?ep(Ao(.5+.5*(e[p]??0)/d)):[0,1,2].map(v=>e[e.length>=3*c?p+v*c:p]??0);
-a.data.set([...h,255],4*p)}l.putImageData(a,0,0)},[e,t,n]),m("canvas",{ref:s,class:"pixels",role:"img","aria-label":o,title:o,width:t,height:n,style:{width:t*r,
-height:n*r}})}function ep(e){return(e.match(/\d+/g)??[]).map(Number)}var tp=64,bo={width:11,height:56};function np({layer:e}){let t=Math.max(...e.histogram,1),n=e.histogram.length*bo.width;return m("svg",{class:"histogram",viewBox:`\
-0 0 ${n} ${bo.height}`,role:"img","aria-label":`Histogram of ${e.name}`,children:e.histogram.map((o,r)=>{let i=o===0?0:1+(bo.height-1)*(o/t);return m("rect",{x:r*
-bo.width,y:bo.height-i,width:bo.width-1,height:i,children:m("title",{children:o})})})})}function op({layer:e}){let{values:t,shape:n}=e;if(!t)return null;let[o=1,
-r=1,i=1,s=1]=n;if(n.length===4&&i*s>1){let l=i*s,a=Math.min(tp,o*r);return m("div",{class:"maps",children:Array.from({length:a},(c,d)=>m(go,{values:t.slice(d*l,
-(d+1)*l),width:s,height:i,scale:Math.max(2,Math.floor(30/s)),label:`Kernel from channel ${d%r} to ${Math.floor(d/r)}`,signed:!0}))})}return n.length!==2||o*r<16?
-null:m(go,{values:t,width:r,height:o,scale:Math.min(8,300/r),label:`${e.name}: one row per output`,signed:!0})}function Zu({layer:e}){return m("div",{class:"lay\
-er",children:[m("p",{class:"muted",children:[e.name," \xB7 ",e.shape.join(" \xD7 "),e.no_numbers>0&&` \xB7 ${e.no_numbers} non-finite values`]}),m(np,{layer:e}),
-m("p",{class:"ends muted",children:[m("span",{children:$e(e.min)}),m("span",{children:$e(e.max)})]}),m(op,{layer:e})]})}var rp=[["weights","parameters"],["grad","gradient"],["optimizer","optimizer"],["state","protocol state"],["buffers","buffers"]];async function ip(e,t,n,o){let[
-r,i]=o.split(" ");if(r==="mean")return{of:"mean"};if(r==="node")return{to:{...Xu(e,n),node:Number(i)}};if(r==="pinned"&&e.pinned)return{to:{...e.pinned,node:t}};
-if(r==="run"){let s=Number(i),l=await se("moment",{recording:s,time:Math.floor(e.time)});return{to:{recording:s,event:l.event??0,node:t}}}return{}}var Xu=({recording:e},t)=>({
-recording:e,event:t});function sp({store:e,cursor:t,id:n}){let{result:o}=gr(e,`when ${n}`),r=o?.answer.event;return r?m("p",{class:"muted",children:["Last updat\
-ed when node ",n," ",kr(r),","," ",m("button",{type:"button",class:"link",onClick:()=>void t.go(`goto ${r.sequence}`),children:["event ",r.sequence]})]}):null}function ec({
-store:e,cursor:t,node:n}){let{run:o,recordings:r,recording:i,pinned:s,capabilities:l}=e.state,[a,c]=pe("weights"),[d,p]=pe(""),[h,v]=pe(""),[_,w]=pe(0);Qe(()=>p(
-""),[i]);let{response:x,error:S}=br(e,`${n} ${a} ${d} ${h} ${_}`,async(N,V)=>se("layers",{...Xu(N,V),node:n,kind:a,layer:h,...await ip(N,n,V,d)})),k=()=>void se(
-"command",{recording:i,event:0,line:"exact on"}).then(()=>w(_+1)).catch(t.onError),T=x?.layers??[],C=T.find(N=>N.name===h),D=N=>d?N.distance:N.norm,A=Math.max(...T.
-map(N=>D(N)??0),1e-30),W=o.nodes[n]?.id??n;return m(Ae,{children:[m("div",{class:"choice",children:[m("select",{"aria-label":"State",value:a,onChange:N=>c(N.currentTarget.
-value),children:rp.map(([N,V])=>m("option",{value:N,children:V}))}),m("select",{"aria-label":"Compared with",value:d,onChange:N=>p(N.currentTarget.value),children:[
-m("option",{value:"",children:"norm"}),a==="weights"&&m("option",{value:"mean",children:"distance to the mean"}),s&&m("option",{value:"pinned",children:"distanc\
-e to the pinned event"}),r.map((N,V)=>V!==i&&m("option",{value:`run ${V}`,children:["distance to ",Sn(r,V)]})),o.nodes.slice(0,500).map((N,V)=>V!==n&&m("option",
-{value:`node ${V}`,children:["distance to node ",N.id]}))]})]}),S&&m("p",{class:"muted",children:S}),l.exact&&(S||x&&!x.exact)&&m("p",{class:"muted",children:[x&&
-!S&&`Showing the snapshot at event ${x.event}. `,m("button",{type:"button",class:"link",onClick:k,children:"Re-execute for the exact state"})]}),T.length>0&&m("\
-table",{children:m("tbody",{children:T.map(N=>m("tr",{"aria-current":N.name===h,children:[m("td",{children:m("button",{type:"button",class:"link",onClick:()=>v(
-N.name===h?"":N.name),children:N.name})}),m("td",{class:"number",children:$e(D(N))}),m("td",{class:"bars",children:m("meter",{min:0,max:A,value:D(N)??0,"aria-la\
-bel":N.name})})]}))})}),C&&m(Zu,{layer:C}),a==="weights"&&m(sp,{store:e,cursor:t,id:W})]})}function tc(e){return String(e).replace(" ","\u2423").replace(`
-`,"\u21B5").replace("	","\u21E5")}function nc({store:e,node:t}){let{response:n,error:o}=br(e,String(t),({recording:l},a)=>se("predictions",{recording:l,event:a,
-node:t}));if(o)return m("p",{class:"muted",children:o});if(!n)return m("p",{class:"muted",children:"Loading the data\u2026"});let[r=1,i=1]=n.shape.slice(-2),s=n.
-samples.filter(l=>l.classes?.[0]?.[0]===l.target).length;return m(Ae,{children:[n.samples[0]?.classes&&m("p",{class:"muted",children:[s," of ",n.samples.length,
-" test samples classified correctly."]}),m("ul",{class:"samples",children:n.samples.map(({pixels:l,context:a,target:c,classes:d,output:p})=>m("li",{class:d&&d[0]?.[0]!==
-c?"wrong":"",children:[l&&m(go,{values:l,width:i,height:r,scale:Math.max(1,56/i),label:`True class: ${c}`}),a&&m("samp",{children:[a,m("mark",{children:tc(c)})]}),
-d?d.map(([h,v])=>m("span",{"aria-current":h===c,children:[tc(h)," ",m("meter",{min:0,max:1,value:v})]})):`${$e(p)} (target ${$e(Number(c))})`]}))}),n.maps&&m(Ae,
-{children:[m("p",{class:"muted",children:["Activations of ",n.maps.layer," for the first sample:"]}),m("div",{class:"maps",children:n.maps.maps.map((l,a)=>m(go,
-{values:l,width:n.maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${a}`}))})]})]})}var lp=["Parameters","Predictions","Inbox","Links","Options"];function oc({store:e,cursor:t}){let{node:n,run:o,moment:r,capabilities:i}=we(e,"node","run","momen\
-t"),[s,l]=pe("Parameters");if(n===null)return null;let a=o.nodes[n],c=r?.nodes[n];if(!a)return null;let p=["idle","computing a gradient",`waiting${c&&c[1]>=0?` \
-for node ${o.nodes[c[1]]?.id}`:""}`,"down"][c?.[0]??0];return m("section",{children:[m("div",{class:"title",children:[m("h2",{children:["Node ",a.id]}),m("butto\
-n",{type:"button",class:"plain","aria-label":"Close",onClick:()=>e.set({node:null}),children:"\xD7"})]}),m("p",{class:"muted",children:[De(a.role)," \xB7 ",p," \
-\xB7 step ",c?.[2]??0," \xB7"," ",c?.[3]??0," inbound"]}),m("div",{role:"tablist",class:"tabs",children:lp.filter(h=>h!=="Predictions"||i.predict).map(h=>m("but\
-ton",{type:"button",role:"tab","aria-selected":h===s,onClick:()=>l(h),children:h}))}),s==="Parameters"&&m(ec,{store:e,cursor:t,node:n}),s==="Predictions"&&m(nc,
-{store:e,node:n}),s==="Inbox"&&m(ap,{store:e,id:a.id}),s==="Links"&&m(up,{store:e,node:n}),s==="Options"&&m(cp,{store:e,id:a.id})]})}function ap({store:e,id:t}){
-let{result:n,error:o}=gr(e,`show ${t} inbox`),r=n?.answer.inbox??[];return o?m("p",{class:"muted",children:o}):n&&r.length===0?m("p",{class:"muted",children:"No\
- pending messages."}):m("table",{children:m("tbody",{children:r.slice(0,50).map(i=>m("tr",{children:[m("td",{children:De(i.kind)}),m("td",{children:i.source>=0&&
-i.source!==i.destination?`from ${i.source}`:"local"}),m("td",{class:"number",children:["at ",ue(i.time)]})]}))})})}function up({store:e,node:t}){let{run:n}=e.state,
-o=n.edges.filter(([r,i])=>r===t||i===t);return m("table",{children:[m("thead",{children:m("tr",{children:[m("th",{children:"edge"}),m("th",{class:"number",children:"\
-messages"}),m("th",{class:"number",children:"sent"}),m("th",{class:"number",children:"mean latency"})]})}),m("tbody",{children:o.slice(0,200).map(([r,i,s,l,a])=>m(
-"tr",{children:[m("td",{children:m("button",{type:"button",class:"link",onClick:()=>e.set({node:r===t?i:r}),children:r===t?`to ${n.nodes[i]?.id}`:`from ${n.nodes[r]?.
-id}`})}),m("td",{class:"number",children:s}),m("td",{class:"number",children:no(l)}),m("td",{class:"number",children:ue(a)})]}))})]})}function cp({store:e,id:t}){
-let{recording:n}=e.state,{result:o,error:r}=Eo(n,0,`show ${t} options`);return m("pre",{children:o?.text??r})}var fp=13,dp=32,hp=4e3,pp=6,Yr=class{constructor(t,n,o,r){this.container=t;this.tip=n;this.store=o;this.cursor=r;this.#l=document.createElement("div"),this.#l.className=
-"spacer";let i=o.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#_());this.#e=new Ln(t,()=>{this.#a(),this.#f(),this.#_()}),
-t.append(this.#l),this.#r=new ct("lanes",s=>{this.#n=s,i()},r.onError),this.#i=new ct("traffic",s=>{this.#t=s,i()},r.onError),o.subscribe(s=>{s.has("run")&&(this.#u(),
-this.#n=null,this.#t=null,this.container.scrollTop=0),(s.has("window")||s.has("run")||s.has("revision"))&&this.#a(),s.has("node")&&this.#f()}),t.addEventListener(
-"scroll",()=>this.#a()),this.#u(),this.#M()}#e;#n=null;#t=null;#r;#i;#s=null;#l;#f(){let{node:t}=this.store.state;if(t===null)return;let n=t*this.#o,o=this.#e.height-
-It-this.#o;(n<this.container.scrollTop||n>this.container.scrollTop+o)&&(this.container.scrollTop=n-o/2)}#u(){this.container.style.setProperty("--lanes",String(this.#c))}get#c(){
-return this.store.state.run.nodes.length}get#o(){let t=(this.#e.height-It-2)/Math.max(this.#c,1);return Math.min(dp,Math.max(fp,t))}get#h(){return Math.floor(this.
-container.scrollTop/this.#o)}#a(){let{recording:t,window:n}=this.store.state,[o,r]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#e.width-rt)/2))),s=Math.ceil(this.#e.
-height/this.#o)+1;this.#l.style.height=`${Math.max(0,this.#o*this.#c+It-this.#e.height)}px`,this.#r.request({recording:t,from:o,to:r,first:this.#h,count:Math.min(
-2e3,s),columns:i}),this.#i.request({recording:t,from:o,to:r,limit:hp})}#v(t){let[n,o]=this.store.state.window;return rt+(t-n)/(o-n)*(this.#e.width-rt)}#g(t){let[
-n,o]=this.store.state.window;return n+(t-rt)/(this.#e.width-rt)*(o-n)}#b(t){return It+(t-this.#h+.5)*this.#o}#d(){return{width:this.#e.width,height:this.#e.height,
-laneHeight:this.#o,first:this.#h,x:t=>this.#v(t),y:t=>this.#b(t)}}#_(){let t=this.#e.clear(),{width:n,height:o}=this.#e,{time:r,hover:i,run:s}=this.store.state,
-l=Ce();t.save(),t.beginPath(),t.rect(rt,0,n-rt,o),t.clip();let a=this.#d(),{state:c}=this.store;mu(t,a,c),this.#n&&bu(t,a,this.#n),this.#t&&vu(t,a,this.#t,c),_u(
-t,a,c);let d=Math.min(o,It+this.#o*s.nodes.length);i!==null&&this.#p(t,i,l.faint,d),this.#p(t,r,l.accent,d),t.fillStyle=l.accent,t.beginPath();let p=this.#v(r);
-t.moveTo(p-5,0),t.lineTo(p+5,0),t.lineTo(p,8),t.fill(),t.restore(),gu(t,a,c)}#p(t,n,o,r){t.strokeStyle=o,t.lineWidth=1.5,t.beginPath(),t.moveTo(this.#v(n),0),t.
-lineTo(this.#v(n),r),t.stroke()}#m(t,n){if(!this.#t?.whole)return null;let o=null,r=pp;for(let i of this.#t.events){let s=Math.abs(this.#v(i[5])-t);s<=r&&Math.abs(
-this.#b(i[3])-n)<this.#o/2&&([o,r]=[i,s])}return o}#M(){let t=this.#e.canvas,n=!1;t.addEventListener("pointerdown",r=>{if(r.button!==0)return;if(r.offsetX<rt){let s=this.#y(
-r.offsetY);this.store.set({node:s===this.store.state.node?null:s});return}t.setPointerCapture(r.pointerId),n=!0,this.store.set({playing:!1});let i=this.#m(r.offsetX,
-r.offsetY);i?this.cursor.visit(i[0]).catch(this.cursor.onError):this.cursor.scrub(this.#g(r.offsetX))}),t.addEventListener("pointermove",r=>{this.#s={x:r.offsetX,
-y:r.offsetY},n&&r.movementX!==0&&this.cursor.scrub(this.#g(r.offsetX)),this.store.set({hover:r.offsetX<rt?null:this.#g(r.offsetX)}),this.#k(r)});let o=()=>{n=!1};
-t.addEventListener("pointerup",o),t.addEventListener("pointercancel",o),t.addEventListener("pointerleave",()=>{this.#s=null,this.tip.hidden=!0,this.store.set({hover:null})}),
-t.addEventListener("dblclick",()=>this.cursor.window([0,this.store.state.run.end])),t.addEventListener("wheel",r=>this.#x(r),{passive:!1})}#x(t){let n=this.#o*this.#c+
-It>this.#e.height+1,[o,r]=this.store.state.window;if(Math.abs(t.deltaX)>Math.abs(t.deltaY)||t.shiftKey){let i=(t.deltaX||t.deltaY)/this.#e.width*(r-o);this.cursor.
-window([o+i,r+i])}else{if(n&&!t.ctrlKey&&!t.metaKey&&!t.altKey)return;this.cursor.zoom(Math.exp(t.deltaY/400),this.#g(t.offsetX))}t.preventDefault()}#y(t){let n=this.#h+
-Math.floor((t-It)/this.#o);return t>It&&n<this.#c?n:null}#k(t){let n=this.#s&&t.offsetX>rt?this.#w(t.offsetX,t.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=
-n;let o=Math.min(t.clientX+14,innerWidth-this.tip.offsetWidth-8);this.tip.style.transform=`translate(${o}px, ${t.clientY-this.tip.offsetHeight-12}px)`}#w(t,n){let{
-run:o}=this.store.state,r=w=>o.nodes[w]?.id??w,i=this.#m(t,n);if(i){let[w,x,S,k,T,C]=i,D=S>=0?` from node ${r(S)}, latency ${ue(C-T)}`:"";return`#${w} ${De(o.kinds[x]??
-"")}${D} \u2192 node ${r(k)}`}let s=this.#y(n),l=this.#g(t),c=this.#n?.lanes.find(w=>w.node===s)?.spans?.find(([w,x])=>l>=w&&l<x);if(!c||s===null)return"";let[d,
-p,h,v]=c,_=["idle","computing a gradient",v<0?"waiting":`waiting for node ${r(v)}`,"down"][h];return`node ${r(s)} ${_}, ${ue(p-d)}`}};var ks=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
-t to a neighbor.",selector:".graph",onEnter:({store:e,player:t})=>{e.set({node:null,chain:[]}),e.state.playing||t.toggle()}},{title:"Stragglers",text:"Node 2 is\
+ run at this event"],["b","show the time breakdown"],["c","expand the charts"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a \
+live run"],["g","toggle node grouping"],["a","toggle messages in the timeline"],["/","enter a debugger command"],["esc","clear the selection"],["t","toggle dark\
+ mode"]];function zr({store:t,tour:e}){let{help:n}=R(t,"help");if(!n)return null;let r=()=>t.set({help:!1});return l(te,{label:"Help",close:r,children:[l("h2",{
+children:"Using the viewer"}),l("p",{children:"Circles are nodes; they fill while they compute a gradient. Dots on edges are messages in flight. A dotted arrow \
+points from a blocked node to the node it is waiting for. The charts plot metrics over the whole run; the timeline shows the highlighted range, with one lane pe\
+r node."}),l("p",{children:"Drag on a chart to select a range. On the timeline, drag to seek and scroll to zoom."}),l("dl",{class:"keys",children:Ni.map(([o,i])=>[
+l("dt",{children:l("kbd",{children:o})}),l("dd",{children:i})])}),l("button",{type:"button",autofocus:!0,onClick:r,children:"Close"})," ",t.state.capabilities.tour&&
+l("button",{type:"button",onClick:e,children:"Take the tour"})," ",l("a",{class:"muted",href:"/licenses.txt",children:"Licenses"})]})}function Hr(){let t=document.getElementById("prompt");t.value="mark ",t.focus()}function Ri({store:t,cursor:e,revision:n}){let{recording:r}=R(t,"recording"),[o,
+i]=S([]);return z(()=>{M("command",{recording:r,event:0,line:"marks"}).then(s=>i(s.answer.marks)).catch(e.onError)},[r,n]),o.length===0?null:l("p",{class:"marks",
+children:o.map(s=>l("button",{type:"button",title:`event ${s.event}`,onClick:()=>void e.go(`goto ${s.mark}`),children:s.mark}))})}async function $i(t,e){let n={
+recording:t,event:0,line:e},{position:r,answer:o}=await M("command",n);return o.found?r:null}var Li=4;function Or({store:t,cursor:e}){let[n,r]=S(0),[o,i]=S({text:"",
+isError:!1}),[s,a]=S([]),[u,c]=S(null),d=J([]),m=J(0),p=J(null),f=async()=>{let h=p.current?.value.trim()??"";if(c(null),!h)return i({text:"",isError:!1});d.current.
+push(h),m.current=0,a([]),i({text:"\u2026",isError:!1});try{let{recording:y,event:v}=t.state,w=await e.command(h);if(i({text:w?.text??"",isError:!1}),h.startsWith(
+"mark")&&r(n+1),/^until\s/.test(h)&&v>e.start){let _=await $i(y,h);_!==null&&_<w.position&&c(_)}}catch(y){i({text:y.message,isError:!0})}},g=async h=>{let{recording:y}=t.
+state,v=h.value,{words:w}=await M("words",{recording:y,line:v}),_=v.slice(0,Math.max(v.lastIndexOf(" "),v.lastIndexOf("	"))+1),x=w[0]??"";for(let C of w)for(;!C.
+startsWith(x);)x=x.slice(0,-1);_.length+x.length>v.length&&(h.value=_+x+(w.length===1?" ":"")),a(w.length>1?w:[])};return l("section",{class:"prompt",children:[
+l(Ri,{store:t,cursor:e,revision:n}),l("label",{children:[l("span",{"aria-hidden":"true",children:"\u203A"}),l("input",{ref:p,id:"prompt","aria-label":"Debugger \
+command",placeholder:"until staleness > 4",spellcheck:!1,autocomplete:"off",onFocus:()=>t.set({playing:!1,following:!1}),onKeyDown:h=>{let y=h.currentTarget;if(h.
+stopPropagation(),h.key==="Enter")f();else if(h.key==="Tab"&&y.value&&!h.shiftKey)g(y).catch(e.onError);else{if(h.key==="Escape")return y.blur();if(h.key==="Arr\
+owUp"||h.key==="ArrowDown"){let v=d.current;m.current=Math.min(v.length,Math.max(0,m.current+(h.key==="ArrowUp"?1:-1))),y.value=v[v.length-m.current]??""}else return}
+h.preventDefault()}}),l("kbd",{children:"/"})]}),s.length>0&&l("p",{class:"completions",children:s.slice(0,60).join("  ")}),o.text&&l("pre",{class:o.isError?"er\
+ror":o.text.trim().split(`
+`).length>Li?"long":"",role:"status",tabIndex:-1,children:o.text}),u!==null&&l("p",{class:"earlier-match muted",children:["The run's first match is earlier:"," ",
+l("button",{type:"button",class:"link",onClick:()=>void e.go(`goto ${u}`),children:["event ",u]})]})]})}function Vr(t,e,n){let r=i=>{let{node:s,run:a}=t.state,u=a.nodes.length;t.set({node:s===null?i>0?0:u-1:(s+i+u)%u})},o={" ":()=>n.toggle(),ArrowRight:i=>void e.go(
+i?"step round":"step"),ArrowLeft:i=>void e.go(i?"back round":"back"),Home:()=>void e.go("goto start"),End:()=>void e.go("goto end"),",":()=>Ce(t,-1),".":()=>Ce(
+t,1),"+":()=>e.zoom(.5),"=":()=>e.zoom(.5),"-":()=>e.zoom(2),0:()=>e.window([0,t.state.run.end]),ArrowDown:()=>r(1),ArrowUp:()=>r(-1),w:()=>void e.why(),f:()=>t.
+set({forking:t.state.capabilities.fork}),b:()=>t.set({breakdown:!t.state.breakdown}),c:()=>t.set({expanded:!t.state.expanded}),p:()=>zt(t),m:()=>Hr(),l:()=>We(t),
+g:()=>t.set({grouped:!t.state.grouped}),a:()=>t.set({arrows:!t.state.arrows}),t:()=>Xe(),"/":()=>document.getElementById("prompt")?.focus(),"?":()=>t.set({help:!t.
+state.help}),Escape:()=>t.set(t.state.help||t.state.breakdown?{help:!1,breakdown:!1}:{node:null,chain:[],tour:null,error:""})};addEventListener("keydown",i=>{let s=i.
+target;if(i.ctrlKey||i.metaKey||i.altKey||s.closest("input, select, textarea")||i.key===" "&&s.closest("button"))return;let a=o[i.key];a&&(i.preventDefault(),a(
+i.shiftKey))})}function Zt(t,e,n,r){let o=n==="width",{style:i}=document.body,s=()=>e.getBoundingClientRect()[n],a=d=>i.setProperty(r,`${d}px`),u=d=>o?d.clientX:d.clientY;t.tabIndex=
+0,t.title="Drag to resize",t.setAttribute("role","separator"),t.setAttribute("aria-orientation",o?"vertical":"horizontal");let c=0;t.addEventListener("pointerdo\
+wn",d=>{d.preventDefault(),t.setPointerCapture(d.pointerId),c=u(d)+s()}),t.addEventListener("pointermove",d=>{t.hasPointerCapture(d.pointerId)&&a(c-u(d))}),t.addEventListener(
+"dblclick",()=>i.removeProperty(r)),t.addEventListener("keydown",d=>{let m=o?["ArrowLeft","ArrowRight"]:["ArrowUp","ArrowDown"];m.includes(d.key)&&(d.stopPropagation(),
+a(s()+(d.key===m[0]?32:-32)))})}var Ai=["recording","event","node","from","to"];function Wr(){let t=new URLSearchParams(location.hash.slice(1)),e={};for(let n of Ai){let r=Number.parseInt(t.get(
+n)??"",10);Number.isSafeInteger(r)&&(e[n]=r)}return e.metrics=t.getAll("metric"),e.colorMetric=t.get("colorMetric")??"",e}function Ii({recording:t,event:e,node:n,
+metrics:r,colorMetric:o,window:i}){let s=new URLSearchParams;t>0&&s.set("recording",String(t)),s.set("event",String(e)),n!==null&&s.set("node",String(n));for(let a of r)
+s.append("metric",a);return o&&s.set("colorMetric",o),s.set("from",String(i[0])),s.set("to",String(i[1])),`#${s}`}function Br(t){let e;t.subscribe(()=>{clearTimeout(
+e),e=setTimeout(()=>{t.state.playing||history.replaceState(null,"",Ii(t.state))},250)})}function ve({values:t,width:e,height:n,label:r,scale:o=1,signed:i=!1}){let s=J(null);return z(()=>{let a=s.current?.getContext("2d");if(!a)return;let u=a.createImageData(
+e,n),c=e*n,d=t.reduce((m,p)=>Math.max(m,Math.abs(p??0)),1e-30);for(let m=0;m<c;++m){let p=i?Di(ke(.5+.5*(t[m]??0)/d)):[0,1,2].map(f=>t[t.length>=3*c?m+f*c:m]??0);
+u.data.set([...p,255],4*m)}a.putImageData(u,0,0)},[t,e,n]),l("canvas",{ref:s,class:"pixels",role:"img","aria-label":r,title:r,width:e,height:n,style:{width:e*o,
+height:n*o}})}function Di(t){return(t.match(/\d+/g)??[]).map(Number)}var Fi=64,ye={width:11,height:56};function zi({layer:t}){let e=Math.max(...t.histogram,1),n=t.histogram.length*ye.width;return l("svg",{class:"histogram",viewBox:`\
+0 0 ${n} ${ye.height}`,role:"img","aria-label":`Histogram of ${t.name}`,children:t.histogram.map((r,o)=>{let i=r===0?0:1+(ye.height-1)*(r/e);return l("rect",{x:o*
+ye.width,y:ye.height-i,width:ye.width-1,height:i,children:l("title",{children:r})})})})}function Hi({layer:t}){let{values:e,shape:n}=t;if(!e)return null;let[r=1,
+o=1,i=1,s=1]=n;if(n.length===4&&i*s>1){let a=i*s,u=Math.min(Fi,r*o);return l("div",{class:"maps",children:Array.from({length:u},(c,d)=>l(ve,{values:e.slice(d*a,
+(d+1)*a),width:s,height:i,scale:Math.max(2,Math.floor(30/s)),label:`Kernel from channel ${d%o} to ${Math.floor(d/o)}`,signed:!0}))})}return n.length!==2||r*o<16?
+null:l(ve,{values:e,width:o,height:r,scale:Math.min(8,300/o),label:`${t.name}: one row per output`,signed:!0})}function Ur({layer:t}){return l("div",{class:"lay\
+er",children:[l("p",{class:"muted",children:[t.name," \xB7 ",t.shape.join(" \xD7 "),t.no_numbers>0&&` \xB7 ${t.no_numbers} non-finite values`]}),l(zi,{layer:t}),
+l("p",{class:"ends muted",children:[l("span",{children:O(t.min)}),l("span",{children:O(t.max)})]}),l(Hi,{layer:t})]})}var Oi=[["weights","parameters"],["grad","gradient"],["optimizer","optimizer"],["state","protocol state"],["buffers","buffers"]];async function Vi(t,e,n,r){let[
+o,i]=r.split(" ");if(o==="mean")return{of:"mean"};if(o==="node")return{to:{...jr(t,n),node:Number(i)}};if(o==="pinned"&&t.pinned)return{to:{...t.pinned,node:e}};
+if(o==="run"){let s=Number(i),a=await M("moment",{recording:s,time:Math.floor(t.time)});return{to:{recording:s,event:a.event??0,node:e}}}return{}}var jr=({recording:t},e)=>({
+recording:t,event:e});function Wi({store:t,cursor:e,id:n}){let{result:r}=Ye(t,`when ${n}`),o=r?.answer.event;return o?l("p",{class:"muted",children:["Last updat\
+ed when node ",n," ",Qe(o),","," ",l("button",{type:"button",class:"link",onClick:()=>void e.go(`goto ${o.sequence}`),children:["event ",o.sequence]})]}):null}function qr({
+store:t,cursor:e,node:n}){let{run:r,recordings:o,recording:i,pinned:s,capabilities:a}=t.state,[u,c]=S("weights"),[d,m]=S(""),[p,f]=S(""),[g,b]=S(0);z(()=>m(""),
+[i]);let{response:h,error:y}=Je(t,`${n} ${u} ${d} ${p} ${g}`,async(k,T)=>M("layers",{...jr(k,T),node:n,kind:u,layer:p,...await Vi(k,n,T,d)})),v=()=>void M("comm\
+and",{recording:i,event:0,line:"exact on"}).then(()=>b(g+1)).catch(e.onError),w=h?.layers??[],_=w.find(k=>k.name===p),x=k=>d?k.distance:k.norm,C=Math.max(...w.map(
+k=>x(k)??0),1e-30),$=r.nodes[n]?.id??n;return l(I,{children:[l("div",{class:"choice",children:[l("select",{"aria-label":"State",value:u,onChange:k=>c(k.currentTarget.
+value),children:Oi.map(([k,T])=>l("option",{value:k,children:T}))}),l("select",{"aria-label":"Compared with",value:d,onChange:k=>m(k.currentTarget.value),children:[
+l("option",{value:"",children:"norm"}),u==="weights"&&l("option",{value:"mean",children:"distance to the mean"}),s&&l("option",{value:"pinned",children:"distanc\
+e to the pinned event"}),o.map((k,T)=>T!==i&&l("option",{value:`run ${T}`,children:["distance to ",K(o,T)]})),r.nodes.slice(0,500).map((k,T)=>T!==n&&l("option",
+{value:`node ${T}`,children:["distance to node ",k.id]}))]})]}),y&&l("p",{class:"muted",children:y}),a.exact&&(y||h&&!h.exact)&&l("p",{class:"muted",children:[h&&
+!y&&`Showing the snapshot at event ${h.event}. `,l("button",{type:"button",class:"link",onClick:v,children:"Re-execute for the exact state"})]}),w.length>0&&l("\
+table",{children:l("tbody",{children:w.map(k=>l("tr",{"aria-current":k.name===p,children:[l("td",{children:l("button",{type:"button",class:"link",onClick:()=>f(
+k.name===p?"":k.name),children:k.name})}),l("td",{class:"number",children:O(x(k))}),l("td",{class:"bars",children:l("meter",{min:0,max:C,value:x(k)??0,"aria-lab\
+el":k.name})})]}))})}),_&&l(Ur,{layer:_}),u==="weights"&&l(Wi,{store:t,cursor:e,id:$})]})}function Gr(t){return String(t).replace(" ","\u2423").replace(`
+`,"\u21B5").replace("	","\u21E5")}function Kr({store:t,node:e}){let{response:n,error:r}=Je(t,String(e),({recording:a},u)=>M("predictions",{recording:a,event:u,node:e}));
+if(r)return l("p",{class:"muted",children:r});if(!n)return l("p",{class:"muted",children:"Loading the data\u2026"});let[o=1,i=1]=n.shape.slice(-2),s=n.samples.filter(
+a=>a.classes?.[0]?.[0]===a.target).length;return l(I,{children:[n.samples[0]?.classes&&l("p",{class:"muted",children:[s," of ",n.samples.length," test samples c\
+lassified correctly."]}),l("ul",{class:"samples",children:n.samples.map(({pixels:a,context:u,target:c,classes:d,output:m})=>l("li",{class:d&&d[0]?.[0]!==c?"wron\
+g":"",children:[a&&l(ve,{values:a,width:i,height:o,scale:Math.max(1,56/i),label:`True class: ${c}`}),u&&l("samp",{children:[u,l("mark",{children:Gr(c)})]}),d?d.
+map(([p,f])=>l("span",{"aria-current":p===c,children:[Gr(p)," ",l("meter",{min:0,max:1,value:f})]})):`${O(m)} (target ${O(Number(c))})`]}))}),n.maps&&l(I,{children:[
+l("p",{class:"muted",children:["Activations of ",n.maps.layer," for the first sample:"]}),l("div",{class:"maps",children:n.maps.maps.map((a,u)=>l(ve,{values:a,width:n.
+maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${u}`}))})]})]})}var Bi=["Parameters","Predictions","Inbox","Links","Options"];function Xr({store:t,cursor:e}){let{node:n,run:r,moment:o,capabilities:i}=R(t,"node","run","moment"),
+[s,a]=S("Parameters");if(n===null)return null;let u=r.nodes[n],c=o?.nodes[n];if(!u)return null;let m=["idle","computing a gradient",`waiting${c&&c[1]>=0?` for n\
+ode ${r.nodes[c[1]]?.id}`:""}`,"down"][c?.[0]??0];return l("section",{children:[l("div",{class:"title",children:[l("h2",{children:["Node ",u.id]}),l("button",{type:"\
+button",class:"plain","aria-label":"Close",onClick:()=>t.set({node:null}),children:"\xD7"})]}),l("p",{class:"muted",children:[H(u.role)," \xB7 ",m," \xB7 step ",
+c?.[2]??0," \xB7"," ",c?.[3]??0," inbound"]}),l("div",{role:"tablist",class:"tabs",children:Bi.filter(p=>p!=="Predictions"||i.predict).map(p=>l("button",{type:"\
+button",role:"tab","aria-selected":p===s,onClick:()=>a(p),children:p}))}),s==="Parameters"&&l(qr,{store:t,cursor:e,node:n}),s==="Predictions"&&l(Kr,{store:t,node:n}),
+s==="Inbox"&&l(Ui,{store:t,id:u.id}),s==="Links"&&l(ji,{store:t,node:n}),s==="Options"&&l(qi,{store:t,id:u.id})]})}function Ui({store:t,id:e}){let{result:n,error:r}=Ye(
+t,`show ${e} inbox`),o=n?.answer.inbox??[];return r?l("p",{class:"muted",children:r}):n&&o.length===0?l("p",{class:"muted",children:"No pending messages."}):l("\
+table",{children:l("tbody",{children:o.slice(0,50).map(i=>l("tr",{children:[l("td",{children:H(i.kind)}),l("td",{children:i.source>=0&&i.source!==i.destination?
+`from ${i.source}`:"local"}),l("td",{class:"number",children:["at ",E(i.time)]})]}))})})}function ji({store:t,node:e}){let{run:n}=t.state,r=n.edges.filter(([o,i])=>o===
+e||i===e);return l("table",{children:[l("thead",{children:l("tr",{children:[l("th",{children:"edge"}),l("th",{class:"number",children:"messages"}),l("th",{class:"\
+number",children:"sent"}),l("th",{class:"number",children:"mean latency"})]})}),l("tbody",{children:r.slice(0,200).map(([o,i,s,a,u])=>l("tr",{children:[l("td",{
+children:l("button",{type:"button",class:"link",onClick:()=>t.set({node:o===e?i:o}),children:o===e?`to ${n.nodes[i]?.id}`:`from ${n.nodes[o]?.id}`})}),l("td",{class:"\
+number",children:s}),l("td",{class:"number",children:fe(a)}),l("td",{class:"number",children:E(u)})]}))})]})}function qi({store:t,id:e}){let{recording:n}=t.state,
+{result:r,error:o}=Se(n,0,`show ${e} options`);return l("pre",{children:r?.text??o})}var B=76,Q=28,ce=18,Gi=400;function Yr(t,e,n){let r=N(),{run:o,window:i}=n,[s,a]=i;t.font=`11px ${r.font}`,t.textBaseline="middle",t.textAlign="center";let u=et(
+s,a,e.width-B);for(let{value:c,label:d}of u){if(c>o.end)continue;let m=e.x(c);t.strokeStyle=r.line,t.lineWidth=1,t.beginPath(),t.moveTo(m,ce+2),t.lineTo(m,e.height),
+t.stroke();let p=d.length*ee/2;m-p<B||m+p>e.width||(t.fillStyle=r.muted,t.fillText(d,m,ce/2+1))}}function Jr(t,e,n){let r=N(),{node:o,run:i}=n;t.textAlign="righ\
+t",t.textBaseline="middle";for(let s=e.first;s<i.nodes.length&&e.y(s)<e.height+10;++s){t.font=`${s===o?600:400} 12px ${r.font}`,t.fillStyle=s===o?r.accent:r.muted;
+let a=i.nodes[s];a&&t.fillText(ae(a),B-10,e.y(s),B-12)}}function Qr(t,e,n){let r=N(),o=[r.idle,r.computing,r.waiting,r.down],i=Math.max(6,e.laneHeight-6),{from:s,
+to:a,lanes:u}=n;for(let{node:c,spans:d,shades:m}of u){let p=e.y(c)-i/2;for(let[g,b,h]of d??[]){let y=e.x(g);t.fillStyle=o[h]??"";let v=h===0||h===2,w=Math.max(e.
+x(b)-y-(h===1?1:0),.75);t.fillRect(y,v?p+i*.35:p,w,v?i*.3:i)}if(!m)continue;let f=(a-s)/m.length;for(let g=0;g<m.length;++g){let b=m[g],h=e.x(s+g*f),y=e.x(s+(g+
+1)*f)-h+.5,v=b==="-"||b==="!"?0:(b.charCodeAt(0)-65)/25;if(b==="-"){t.fillStyle=r.idle,t.fillRect(h,p+i*.35,y,i*.3);continue}t.fillStyle=b==="!"?r.down:r.waiting,
+t.fillRect(h,p,y,i),t.fillStyle=r.computing,t.fillRect(h,p+i*(1-v),y,i*v)}}}function Zr(t,e,n,r){let{whole:o,messages:i,events:s}=n,{arrows:a,node:u,run:c}=r,{kinds:d,
+text:m}=N(),p=a&&i<=Gi;for(let[,f,g,b,h,y]of s){let v=e.x(y);p&&g>=0&&(t.globalAlpha=u===null||u===g||u===b?.55:.12,t.strokeStyle=d[se(c,f)]??"",t.lineWidth=1,t.
+beginPath(),t.moveTo(e.x(h),e.y(g)),t.lineTo(v,e.y(b)),t.stroke()),o&&(t.globalAlpha=.8,t.fillStyle=g>=0?d[se(c,f)]??"":m,t.beginPath(),t.arc(v,e.y(b),g>=0?2.5:
+1.5,0,2*Math.PI),t.fill())}t.globalAlpha=1}function eo(t,e,n){let{chain:r,run:o}=n,i=r.at(-1);if(i===void 0)return;let s=new Map(o.nodes.map((d,m)=>[d.id,m])),a=d=>[
+e.x(d.time),e.y(s.get(d.destination)??0)],{accent:u,background:c}=N();t.strokeStyle=u,t.lineWidth=2.5,t.lineJoin="round",t.beginPath();for(let d of ne.get(i)??[])
+t.lineTo(...a(d));t.stroke(),t.lineWidth=1;for(let d of(ne.get(i)??[]).slice(-60))t.beginPath(),t.arc(...a(d),4,0,2*Math.PI),t.fillStyle=u,t.fill(),t.strokeStyle=
+c,t.stroke()}var Ki=13,Xi=32,Yi=4e3,Ji=6,pt=class{constructor(e,n,r,o){this.container=e;this.tip=n;this.store=r;this.cursor=o;this.#s=document.createElement("div"),this.#s.className=
+"spacer";let i=r.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#b());this.#e=new le(e,()=>{this.#d(),this.#f(),this.#b()}),
+e.append(this.#s),this.#i=new U("lanes",s=>{this.#n=s,i()},o.onError),this.#r=new U("traffic",s=>{this.#t=s,i()},o.onError),r.subscribe(s=>{s.has("run")&&(this.#h(),
+this.#n=null,this.#t=null,this.container.scrollTop=0),(s.has("window")||s.has("run")||s.has("revision"))&&this.#d(),s.has("node")&&this.#f()}),e.addEventListener(
+"scroll",()=>this.#d()),this.#h(),this.#p()}#e;#n=null;#t=null;#i;#r;#l=null;#s;#f(){let{node:e}=this.store.state;if(e===null)return;let n=e*this.#o,r=this.#e.height-
+Q-this.#o;(n<this.container.scrollTop||n>this.container.scrollTop+r)&&(this.container.scrollTop=n-r/2)}#h(){this.container.style.setProperty("--lanes",String(this.#c))}get#c(){
+return this.store.state.run.nodes.length}get#o(){let e=(this.#e.height-Q-2)/Math.max(this.#c,1);return Math.min(Xi,Math.max(Ki,e))}get#a(){return Math.floor(this.
+container.scrollTop/this.#o)}#d(){let{recording:e,window:n}=this.store.state,[r,o]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#e.width-B)/2))),s=Math.ceil(this.#e.
+height/this.#o)+1;this.#s.style.height=`${Math.max(0,this.#o*this.#c+Q-this.#e.height)}px`,this.#i.request({recording:e,from:r,to:o,first:this.#a,count:Math.min(
+2e3,s),columns:i}),this.#r.request({recording:e,from:r,to:o,limit:Yi})}#g(e){let[n,r]=this.store.state.window;return B+(e-n)/(r-n)*(this.#e.width-B)}#u(e){let[n,
+r]=this.store.state.window;return n+(e-B)/(this.#e.width-B)*(r-n)}#w(e){return Q+(e-this.#a+.5)*this.#o}#x(){return{width:this.#e.width,height:this.#e.height,laneHeight:this.#o,
+first:this.#a,x:e=>this.#g(e),y:e=>this.#w(e)}}#b(){let e=this.#e.clear(),{width:n,height:r}=this.#e,{time:o,hover:i,run:s,recordings:a,recording:u}=this.store.
+state,c=N();e.save(),e.beginPath(),e.rect(B,0,n-B,r),e.clip();let d=this.#x(),{state:m}=this.store;Yr(e,d,m),this.#n&&Qr(e,d,this.#n),this.#t&&Zr(e,d,this.#t,m),
+eo(e,d,m);let p=Math.min(r,Q+this.#o*s.nodes.length),f=a[u]?.fork;e.setLineDash([4,3]),f&&this.#v(e,f.time,c.text,p),e.setLineDash([]),i!==null&&this.#v(e,i,c.faint,
+p),this.#v(e,o,c.accent,p),e.fillStyle=c.accent,e.beginPath();let g=this.#g(o);e.moveTo(g-5,ce),e.lineTo(g+5,ce),e.lineTo(g,ce+8),e.fill(),e.restore(),Jr(e,d,m)}#v(e,n,r,o){
+e.strokeStyle=r,e.lineWidth=1.5,e.beginPath(),e.moveTo(this.#g(n),ce),e.lineTo(this.#g(n),o),e.stroke()}#y(e,n){if(!this.#t?.whole)return null;let r=null,o=Ji;for(let i of this.#t.
+events){let s=Math.abs(this.#g(i[5])-e);s<=o&&Math.abs(this.#w(i[3])-n)<this.#o/2&&([r,o]=[i,s])}return r}#p(){let e=this.#e.canvas,n=!1;e.addEventListener("poi\
+nterdown",o=>{if(o.button!==0)return;if(o.offsetX<B){let s=this.#m(o.offsetY);this.store.set({node:s===this.store.state.node?null:s});return}e.setPointerCapture(
+o.pointerId),n=!0,this.store.set({playing:!1});let i=this.#y(o.offsetX,o.offsetY);i?this.cursor.visit(i[0]).catch(this.cursor.onError):this.cursor.scrub(this.#u(
+o.offsetX))}),e.addEventListener("pointermove",o=>{this.#l={x:o.offsetX,y:o.offsetY},n&&o.movementX!==0&&this.cursor.scrub(this.#u(o.offsetX)),this.store.set({hover:o.
+offsetX<B?null:this.#u(o.offsetX)}),this.#_(o)});let r=()=>{n=!1};e.addEventListener("pointerup",r),e.addEventListener("pointercancel",r),e.addEventListener("po\
+interleave",()=>{this.#l=null,this.tip.hidden=!0,this.store.set({hover:null})}),e.addEventListener("dblclick",()=>this.cursor.window([0,this.store.state.run.end])),
+e.addEventListener("wheel",o=>this.#S(o),{passive:!1})}#S(e){let n=this.#o*this.#c+Q>this.#e.height+1,[r,o]=this.store.state.window;if(Math.abs(e.deltaX)>Math.abs(
+e.deltaY)||e.shiftKey){let i=(e.deltaX||e.deltaY)/this.#e.width*(o-r);this.cursor.window([r+i,o+i])}else{if(n&&!e.ctrlKey&&!e.metaKey&&!e.altKey)return;this.cursor.
+zoom(Math.exp(e.deltaY/400),this.#u(e.offsetX))}e.preventDefault()}#m(e){let n=this.#a+Math.floor((e-Q)/this.#o);return e>Q&&n<this.#c?n:null}#_(e){let n=this.#l&&
+e.offsetX>B?this.#C(e.offsetX,e.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=n;let r=Math.min(e.clientX+14,innerWidth-this.tip.offsetWidth-8);this.tip.
+style.transform=`translate(${r}px, ${e.clientY-this.tip.offsetHeight-12}px)`}#C(e,n){let{run:r}=this.store.state,o=b=>r.nodes[b]?.id??b,i=this.#y(e,n);if(i){let[
+b,h,y,v,w,_]=i,x=y>=0?` from node ${o(y)}, latency ${E(_-w)}`:"";return`#${b} ${H(r.kinds[h]??"")}${x} \u2192 node ${o(v)}`}let s=this.#m(n),a=this.#u(e),c=this.#n?.
+lanes.find(b=>b.node===s)?.spans?.find(([b,h])=>a>=b&&a<h);if(!c||s===null)return"";let[d,m,p,f]=c,g=["idle","computing a gradient",f<0?"waiting":`waiting for n\
+ode ${o(f)}`,"down"][p];return`node ${o(s)} ${g}, ${E(m-d)}`}};var en=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
+t to a neighbor.",selector:".graph",onEnter:({store:t,player:e})=>{t.set({node:null,chain:[]}),t.state.playing||e.toggle()}},{title:"Stragglers",text:"Node 2 is\
  slow. Its neighbors block until its parameters arrive. A dotted arrow points from each blocked node to the node it is waiting for.",selector:".graph",onEnter:({
-cursor:e})=>e.go("goto 24ms")},{title:"Timeline",text:"Each node has a lane: blue is compute time, yellow is wait time. Drag to seek, scroll to zoom, or click a\
-n event to jump to it.",selector:".timeline",onEnter:({cursor:e,store:t})=>e.window([0,Math.min(t.state.run.end,12*t.state.run.pace)])},{title:"Causal chain",text:"\
-Every event records its cause. Follow the chain backward to find the nodes that delayed this event.",selector:".aside",onEnter:async({cursor:e})=>{await e.go("g\
-oto 100ms"),await e.why()}},{title:"Node inspector",text:"Click a node to inspect its parameters by layer, its pending messages, and its predictions on test ima\
-ges.",selector:".aside",onEnter:({store:e})=>e.set({chain:[],node:2})},{title:"Metrics",text:"The chart plots any recorded metric over the whole run. Drag to se\
-lect the range that the timeline shows.",selector:".chart",onEnter:({store:e})=>e.set({node:null})},{title:"Forking",text:"Press f to branch the run at the curr\
-ent event with new settings, such as a slower link or a node crash. The chart compares both runs. Press ? for all shortcuts.",selector:".aside"}];function rc({store:e,
-cursor:t,player:n,end:o}){let{tour:r}=we(e,"tour"),i=r===null?void 0:ks[r];if(Qe(()=>{if(!i)return;vr("toured","yes"),i.onEnter?.({store:e,cursor:t,player:n});let l=document.
-querySelector(i.selector);return l?.classList.add("tour-target"),()=>l?.classList.remove("tour-target")},[r]),r===null||!i)return null;let s=r===ks.length-1;return m(
-"section",{class:`tour ${i.selector===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[m("p",{class:"muted",children:[r+1,
-" of ",ks.length]}),m("h2",{children:i.title}),m("p",{children:i.text}),m("p",{children:[r>0&&m("button",{type:"button",onClick:()=>e.set({tour:r-1}),children:"\
-Back"})," ",m("button",{type:"button",class:"play",onClick:()=>s?o():e.set({tour:r+1}),children:s?"Done":"Next"})," ",!s&&m("button",{type:"button",class:"plain",
-onClick:o,children:"Skip"})]})]})}var mp=250;function ic(e,t,n){let o=c=>c!==void 0&&e.metrics.includes(c)?c:void 0,{window:r,speed:i}=cr(e),{from:s,to:l}=n,a=s!==void 0&&l!==void 0&&l>s;return{
-recording:t,run:e,following:e.state===1&&n.event===void 0,grouped:e.nodes.length>mp,event:Math.min(Math.max(n.event??0,e.first-1),e.first+e.events-1),time:0,playing:!1,
-speed:i,window:a?[s,l]:r,node:n.node!==void 0&&n.node>=0&&n.node<e.nodes.length?n.node:null,chain:[],metric:o(n.metric)??fr(e),colorMetric:o(n.colorMetric)??"",
-moment:null,error:""}}function gp({window:e,node:t,metric:n,colorMetric:o}){let[r,i]=e;return{from:r,to:i,metric:n,colorMetric:o,...t===null?{}:{node:t}}}function yt(e,t,n="\
-div"){let o=document.createElement(n);return o.className=e,t.append(o),o}async function bp(){Al();let e=Ju(),t=()=>se("recordings",{}),{recordings:n,can:o}=await t(),
-r=Math.min(Math.max(e.recording??0,0),n.length-1),i=await se("run",{recording:r}),s=new ur({recordings:n,capabilities:o,revision:0,hover:null,arrows:!0,edges:"b\
-ytes",pinned:null,help:!1,breakdown:!1,forking:!1,tour:null,...ic(i,r,e)}),l=new Hr(s),a=new jr(s,l),c=new dr(s,l),d=async(I,q={})=>{try{s.set({playing:!1});let B=await se(
-"run",{recording:I});s.set({recordings:(await t()).recordings,...ic(B,I,q)}),l.refresh()}catch(B){l.onError(B)}},p=null,h=async()=>{s.set({help:!1,playing:!1});
-try{let{recording:I}=await se("tour",{});p=s.state.recording,await d(I),s.set({tour:0})}catch(I){l.onError(I)}},v=()=>{s.set({tour:null}),p!==null&&d(p),p=null},
-_=document.body;document.title=`${i.name} \u2013 CaPS`;let w=yt("top",_),x=yt("stage",_,"main"),S=yt("graph",x),k=yt("legend-container",S),T=yt("aside",x,"aside"),
-C=yt("middle",_),D=yt("chart",_),A=yt("chart-toolbar",D),W=yt("plot",D),N=yt("timeline",_),V=yt("tip",_),O=yt("help",_);V.hidden=!0;let L,J=o.tour&&Po("toured")===
-void 0;if(xn(m(Dl,{store:s,open:I=>void d(I),tour:J?()=>void h():null}),w),xn(m(zl,{store:s}),k),xn(m($l,{store:s,cursor:l,player:a}),C),xn(m(yu,{store:s,cursor:l,
-chart:()=>L}),A),xn(m(Ae,{children:[m(ju,{store:s,tour:()=>void h()}),m(Fl,{store:s}),m(xu,{store:s,open:async(I,q)=>{await d(I,gp(s.state)),await c.seekWhenAvailable(
-q)}}),m(rc,{store:s,cursor:l,player:a,end:v})]}),O),xn(m(Ae,{children:[m(oc,{store:s,cursor:l}),m(wu,{store:s,cursor:l}),m(Yu,{store:s,cursor:l})]}),T),new qr(S,
-s,l,a),new Yr(N,V,s,l),L=new Vr(W,s,l),Ku(s,l,a),Qu(s),i.events!==0){if(l.refresh(),i.name==="tour"&&Po("toured")===void 0)return s.set({tour:0});e.event!==void 0?
-await l.go(e.event<i.first?"goto start":`goto ${e.event}`):!wr.matches&&!s.state.following&&a.toggle()}}bp().catch(e=>{yt("failed",document.body,"p").textContent=
-e.message});})();
+cursor:t})=>t.go("goto 24ms")},{title:"Timeline",text:"Each node has a lane: blue is compute time, yellow is wait time. Drag to seek, scroll to zoom, or click a\
+n event to jump to it.",selector:".timeline",onEnter:({cursor:t,store:e})=>t.window([0,Math.min(e.state.run.end,12*e.state.run.pace)])},{title:"Causal chain",text:"\
+Every event records its cause. Follow the chain backward to find the nodes that delayed this event.",selector:".aside",onEnter:async({cursor:t})=>{await t.go("g\
+oto 100ms"),await t.why()}},{title:"Node inspector",text:"Click a node to inspect its parameters by layer, its pending messages, and its predictions on test ima\
+ges.",selector:".aside",onEnter:({store:t})=>t.set({chain:[],node:2})},{title:"Metrics",text:"The charts plot any recorded metrics over the whole run. Drag to s\
+elect the range that the timeline shows.",selector:".charts",onEnter:({store:t})=>t.set({node:null})},{title:"Forking",text:"Press f to branch the run at the cu\
+rrent event with new settings, such as a slower link or a node crash. The charts overlay both runs. Press ? for all shortcuts.",selector:".aside"}];function to({
+store:t,cursor:e,player:n,end:r}){let{tour:o}=R(t,"tour"),i=o===null?void 0:en[o];if(z(()=>{if(!i)return;Ge("toured","yes"),i.onEnter?.({store:t,cursor:e,player:n});
+let a=document.querySelector(i.selector);return a?.classList.add("tour-target"),()=>a?.classList.remove("tour-target")},[o]),o===null||!i)return null;let s=o===
+en.length-1;return l("section",{class:`tour ${i.selector===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[l("p",{class:"\
+muted",children:[o+1," of ",en.length]}),l("h2",{children:i.title}),l("p",{children:i.text}),l("p",{children:[o>0&&l("button",{type:"button",onClick:()=>t.set({
+tour:o-1}),children:"Back"})," ",l("button",{type:"button",class:"play",onClick:()=>s?r():t.set({tour:o+1}),children:s?"Done":"Next"})," ",!s&&l("button",{type:"\
+button",class:"plain",onClick:r,children:"Skip"})]})]})}var Qi=250;function no(t,e,n){let r=d=>d!==void 0&&t.metrics.includes(d)?d:void 0,o=[...new Set(n.metrics)].filter(r),{window:i,speed:s}=Oe(t),{from:a,to:u}=n,c=a!==
+void 0&&u!==void 0&&u>a;return{recording:e,run:t,following:t.state===1&&n.event===void 0,grouped:t.nodes.length>Qi,event:Math.min(Math.max(n.event??0,t.first-1),
+t.first+t.events-1),time:0,playing:!1,speed:s,window:c?[a,u]:i,node:n.node!==void 0&&n.node>=0&&n.node<t.nodes.length?n.node:null,chain:[],metrics:o.length>0?o:
+we(t),colorMetric:r(n.colorMetric)??"",moment:null,error:""}}function Zi({window:t,node:e,metrics:n,colorMetric:r}){let[o,i]=t;return{from:o,to:i,metrics:n,colorMetric:r,
+...e===null?{}:{node:e}}}function j(t,e,n="div"){let r=document.createElement(n);return r.className=t,e.append(r),r}async function es(){$n();let t=Wr(),e=()=>M(
+"recordings",{}),{recordings:n,can:r}=await e(),o=Math.min(Math.max(t.recording??0,0),n.length-1),i=await M("run",{recording:o}),s=new He({recordings:n,capabilities:r,
+revision:0,hover:null,arrows:!0,edges:"bytes",pinned:null,expanded:!1,help:!1,breakdown:!1,forking:!1,tour:null,...no(i,o,t)}),a=new ot(s),u=new ct(s,a),c=new Ve(
+s,a),d=async(G,mt={})=>{try{s.set({playing:!1});let ft=await M("run",{recording:G});s.set({recordings:(await e()).recordings,...no(ft,G,mt)}),a.refresh()}catch(ft){
+a.onError(ft)}},m=null,p=async()=>{s.set({help:!1,playing:!1,expanded:!1});try{let{recording:G}=await M("tour",{});m=s.state.recording,await d(G),s.set({tour:0})}catch(G){
+a.onError(G)}},f=()=>{s.set({tour:null,playing:!1}),m!==null&&d(m),m=null},g=document.body;document.title=`${i.name} \u2013 CaPS`;let b=j("top",g),h=j("stage",g,
+"main"),y=j("network",h),v=j("legend-container",y),w=j("graph",y),_=j("splitter",h),x=j("charts",h),C=j("aside",h,"aside"),$=j("splitter",g),k=j("middle",g),T=j(
+"timeline",g),L=j("tip",g),A=j("help",g);L.hidden=!0,Zt(_,x,"width","--charts-width"),Zt($,T,"height","--timeline-height"),s.subscribe(()=>g.classList.toggle("e\
+xpanded",s.state.expanded));let de=r.tour&&xe("toured")===void 0;if(oe(l(Kn,{store:s,open:G=>void d(G),tour:de?()=>void p():null}),b),oe(l(Yn,{store:s}),v),oe(l(
+Xn,{store:s,cursor:a,player:u}),k),oe(l(cr,{store:s,cursor:a}),x),oe(l(I,{children:[l(zr,{store:s,tour:()=>void p()}),l(Qn,{store:s}),l(pr,{store:s,open:async(G,mt)=>{
+await d(G,Zi(s.state)),await c.seekWhenAvailable(mt)}}),l(to,{store:s,cursor:a,player:u,end:f})]}),A),oe(l(I,{children:[l("div",{class:"cards",children:[l(Xr,{store:s,
+cursor:a}),l(dr,{store:s,cursor:a})]}),l(Or,{store:s,cursor:a})]}),C),new dt(w,s,a,u),new pt(T,L,s,a),Vr(s,a,u),Br(s),i.events!==0){if(a.refresh(),i.name==="tou\
+r"&&xe("toured")===void 0)return s.set({tour:0});t.event!==void 0&&await a.go(t.event<i.first?"goto start":`goto ${t.event}`)}}es().catch(t=>{j("failed",document.
+body,"p").textContent=t.message});})();

@@ -21,10 +21,12 @@ export enum LoadState {
 
 /** The properties that change while a recording loads or grows. */
 export interface RunProgress {
+  /** Changes when the shards of a multi-process run are merged. */
   edition: number;
   state: LoadState;
   events: number;
   end: number;
+  /** The median time per gradient. */
   pace: number;
   kinds: string[];
   metrics: string[];
@@ -44,6 +46,7 @@ export interface Run extends RunProgress {
     status?: string;
     warnings?: string[];
   } | null;
+  /** Why reading stopped early; empty if it did not. */
   problem: string;
   first: number;
   nodes: RunNode[];
@@ -53,6 +56,14 @@ export interface Run extends RunProgress {
 export interface Recording {
   name: string;
   file: string;
+  /** For a fork: the parent's index (null if not found), the last shared event,
+   * its time, and the overrides. */
+  fork: {
+    parent: number | null;
+    event: number;
+    time: number;
+    settings: string[];
+  } | null;
 }
 
 /** Optional features of the server. */
@@ -76,6 +87,8 @@ export type Span = [number, number, Activity, number];
 export interface Lane {
   node: number;
   spans?: Span[];
+  /** Replaces `spans` if there are too many. One character per column: "A"
+   * (waiting) to "Z" (computing), "-" (idle) or "!" (down). */
   shades?: string;
 }
 
@@ -101,6 +114,7 @@ export interface Traffic {
   to: number;
   total: number;
   messages: number;
+  /** If false, `events` is an evenly spaced sample of the messages. */
   whole: boolean;
   events: TrafficEvent[];
 }
@@ -118,6 +132,8 @@ export interface RunState {
 export interface Curves {
   times: number[];
   curves: { node: number | null; values: (number | null)[] }[];
+  /** Time, node and event of NaNs and infinities, which `curves` omits. */
+  non_finite: [number, number | null, number][];
   spread: { low: number[]; middle: number[]; high: number[] };
 }
 
@@ -127,6 +143,7 @@ export interface Layer {
   norm: number | null;
   min: number | null;
   max: number | null;
+  /** The number of non-finite values. */
   no_numbers: number;
   histogram: number[];
   distance?: number | null;

@@ -46,8 +46,14 @@ export function EventCard({ store, cursor }: { store: Store; cursor: Cursor }) {
         <h2>Start</h2>
         <p class="muted">
           Press <kbd>space</kbd> to play or <kbd>→</kbd> to step to the first
-          event.
+          event. Press <kbd>/</kbd> to search.
         </p>
+        {run.ended?.text && <p class="note outcome">{run.ended.text}</p>}
+        {["diverged", "degraded"].includes(run.ended?.status ?? "") && (
+          <p class="muted">
+            Enter <kbd>diagnose</kbd> below to find the cause.
+          </p>
+        )}
       </section>
     );
   if (error) return <p class="error">{error}</p>;

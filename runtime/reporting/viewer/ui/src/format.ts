@@ -1,4 +1,4 @@
-import type { Run, RunEvent } from "./api";
+import type { Run, RunEvent, RunNode } from "./api";
 
 const units: [string, number][] = [
   ["s", 1e9],
@@ -7,10 +7,14 @@ const units: [string, number][] = [
   ["ns", 1],
 ];
 
+/** Returns the name and size of the largest unit that does not exceed `ns`. */
+export function timeUnit(ns: number): [string, number] {
+  return units.find(([, x]) => Math.abs(ns) >= x) ?? ["ns", 1];
+}
+
 /** Formats a time as "12.5 ms", with enough digits to show `resolution` ns. */
 export function formatTime(ns: number, resolution = 0): string {
-  const size = Math.abs(ns);
-  const [unit, scale] = units.find(([, x]) => size >= x) ?? ["ns", 1];
+  const [unit, scale] = timeUnit(ns);
   const digits =
     resolution > 0
       ? Math.min(6, Math.max(0, Math.ceil(Math.log10(scale / resolution))))
@@ -25,7 +29,8 @@ export function formatNumber(x: number | null | undefined): string {
   if (x === null || x === undefined) return "–";
   if (Number.isInteger(x) && Math.abs(x) < 1e6) return String(x);
   const size = Math.abs(x);
-  if (size >= 1e6 || (size < 1e-3 && size > 0)) return x.toExponential(2);
+  if (size >= 1e6 || (size < 1e-3 && size > 0))
+    return x.toExponential(2).replace("e+", "e");
   return String(Number(x.toPrecision(4)));
 }
 
@@ -43,6 +48,10 @@ export function formatBytes(x: number): string {
 /** Turns "gradient_ready" into "gradient ready". */
 export function humanize(name: string): string {
   return name.replaceAll("_", " ");
+}
+
+export function nodeName({ role, id }: RunNode): string {
+  return `${role === "parameter_server" ? "server" : "node"} ${id}`;
 }
 
 /** Describes an event as a phrase that follows "Node N". */

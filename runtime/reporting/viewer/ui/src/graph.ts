@@ -12,13 +12,18 @@ import {
   type Group,
   type GraphLayout,
 } from "./groups";
-import { drawLabel } from "./label";
+import {
+  drawCaption,
+  drawName,
+  minCaptionRadius,
+  minNamedRadius,
+  placeCaptions,
+} from "./label";
 import type { Point } from "./layout";
 import {
   reducedMotion,
   currentTheme,
   onThemeChange,
-  range,
   messageColorIndex,
 } from "./theme";
 import {
@@ -29,6 +34,7 @@ import {
 } from "./node_shapes";
 import { minFlightSeconds, type Player } from "./player";
 import type { Store } from "./store";
+import { range } from "./value_scale";
 import { chains, type Cursor } from "./cursor";
 
 /** Duration of the delivery animation when stepping. */
@@ -52,10 +58,14 @@ export class Graph {
   #radius = 0;
   #groupRadius = 0;
   #lines: Line[] = [];
+  /** Where each node shows its step, in CSS pixels. */
+  #captions: (Point | null)[] = [];
   #pausedTraffic: TrafficEvent[] = [];
   #trafficClient: CoalescingClient<Traffic>;
   #lastDelivery: { event: number; at: number } = { event: -1, at: 0 };
   #hovered: number | null = null;
+  /** The node that handled the current event; null during playback. */
+  #eventNode: number | null = null;
   #range: [number, number] = [0, 0];
   #scheduleDraw: () => void;
 
@@ -177,18 +187,32 @@ export class Graph {
     this.#scheduleDraw();
   }
 
+  /** The distance from the outermost node centers to the canvas border. */
+  get #margin(): number {
+    return this.#radius + (this.#radius < minCaptionRadius ? 16 : 26);
+  }
+
   /** Converts layout coordinates to CSS pixels. */
   #toPixels(point: Point): Point {
     const { width, height } = this.#edgeLayer;
-    const extent = Math.max(1, Math.min(width, height) / 2 - this.#radius - 26);
+    const extent = Math.max(1, Math.min(width, height) / 2 - this.#margin);
     // Widen the layout by up to 1.5 on a wide canvas.
     const aspect = Math.min(
-      Math.max(1, (width / 2 - this.#radius - 26) / extent),
+      Math.max(1, (width / 2 - this.#margin) / extent),
       1.5,
     );
     return {
       x: width / 2 + point.x * extent * aspect,
       y: height / 2 + point.y * extent,
+    };
+  }
+
+  #towardCenter({ x, y }: Point, distance: number): Point {
+    const { width, height } = this.#edgeLayer;
+    const angle = Math.atan2(height / 2 - y, width / 2 - x);
+    return {
+      x: x + distance * Math.cos(angle),
+      y: y + distance * Math.sin(angle),
     };
   }
 
@@ -206,19 +230,38 @@ export class Graph {
   #updateRadii(): void {
     const { width, height } = this.#edgeLayer;
     const { groups, points } = this.#layout;
-    const extent = Math.min(width, height) / 2 - 40;
+    const extent = Math.min(width, height) / 2 - 26;
     const radius = (drawn: Point[]) => {
       const spacing = Math.sqrt((width * height) / Math.max(drawn.length, 1));
       const max = Math.min(
         24,
         spacing * 0.13,
-        extent * minDistance(drawn) * 0.38,
+        extent * minDistance(drawn) * 0.4,
       );
       return Math.max(2.5, max);
     };
     const open = groups.find((x) => x.open)?.members;
     this.#radius = radius(open?.map((i) => points[i] as Point) ?? points);
     this.#groupRadius = radius(groups);
+  }
+
+  #placeCaptions(): void {
+    const { groups, points } = this.#layout;
+    // A node handles at least one event per step.
+    const [, events] = range(this.store.state.run.nodes.map((x) => x.events));
+    this.#captions =
+      this.#radius < minCaptionRadius || groups.length > 0
+        ? []
+        : placeCaptions(
+            points.map((x) => this.#toPixels(x)),
+            this.#radius,
+            this.#lines.map(({ a, b }) => [
+              this.#toPixels(a),
+              this.#toPixels(b),
+            ]),
+            this.#edgeLayer,
+            `step ${events}`.length,
+          );
   }
 
   #nodeAt(e: MouseEvent): number | null {
@@ -235,6 +278,7 @@ export class Graph {
 
   #drawEdges(): void {
     this.#updateRadii();
+    this.#placeCaptions();
     const ctx = this.#edgeLayer.clear();
     const crowded = this.#lines.length > maxWeightedEdges;
     ctx.strokeStyle = currentTheme().edge;
@@ -249,7 +293,9 @@ export class Graph {
   }
 
   #draw(): void {
-    const { run, time, moment, node } = this.store.state;
+    const { run, time, moment, node, event, playing } = this.store.state;
+    const handler = moment?.nodes.findIndex((x) => x[4] === event) ?? -1;
+    this.#eventNode = playing || handler < 0 ? null : handler;
     const ctx = this.#nodeLayer.clear();
     this.#drawSelectedEdges(ctx);
     if (this.#layout.groups.length === 0) this.#drawWaitArrows(ctx, time);
@@ -258,8 +304,8 @@ export class Graph {
     this.#range = range(moment?.values ?? []);
     for (const group of this.#layout.groups)
       if (!group.open) this.#drawGroup(ctx, group, time);
-    // Draw the selected and hovered nodes on top.
-    const last = [node, this.#hovered];
+    // Draw the nodes that may have a caption on top.
+    const last = [this.#eventNode, node, this.#hovered];
     run.nodes.forEach((_, i) => {
       if (!last.includes(i)) this.#drawNode(ctx, i, time);
     });
@@ -452,13 +498,15 @@ export class Graph {
     const activity = this.#activity(node, time);
     const fraction = this.#normalizedMetric([node]);
     const textColor = drawNode(ctx, point, r, activity, fraction);
-    if (r < 9 && !highlighted) return;
-    drawLabel(ctx, point.x, point.y, r, {
-      name: String(run.nodes[node]?.id ?? node),
-      step: moment?.nodes[node]?.[2],
-      color: textColor,
-      // Keeps the label legible over the progress pie.
-      halo: fraction === undefined && activity[2] >= 0,
-    });
+    const name = String(run.nodes[node]?.id ?? node);
+    const halo = fraction === undefined && activity[2] >= 0;
+    const theme = currentTheme();
+    if (r >= minNamedRadius) drawName(ctx, point, r, name, textColor, halo);
+    else if (highlighted || node === this.#eventNode)
+      drawCaption(ctx, this.#towardCenter(point, r + 16), name, theme.text);
+    const caption = this.#captions[node];
+    const step = moment?.nodes[node]?.[2];
+    if (caption && step !== undefined)
+      drawCaption(ctx, caption, `step ${step}`, theme.muted);
   }
 }

@@ -54,9 +54,11 @@ export function layoutGraph(
     members.forEach((node, i) => {
       const angle = (2 * Math.PI * i) / members.length;
       const radius = open ? expandedRadius : 0;
+      // Move an expanded group inward, away from the border and its neighbors.
+      const scale = 1 - 2 * radius;
       points[node] = {
-        x: x + radius * Math.sin(angle),
-        y: y - radius * Math.cos(angle),
+        x: scale * x + radius * Math.sin(angle),
+        y: scale * y - radius * Math.cos(angle),
       };
     });
   return { points, groups, groupOf };

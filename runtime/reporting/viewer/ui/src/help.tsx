@@ -13,6 +13,7 @@ const shortcuts: [string, string][] = [
   ["w", "show the causal chain"],
   ["f", "fork the run at this event"],
   ["b", "show the time breakdown"],
+  ["c", "expand the charts"],
   ["p", "pin this event for comparison"],
   ["m", "bookmark this event"],
   ["l", "follow a live run"],
@@ -39,11 +40,11 @@ export function HelpDialog({
       <p>
         Circles are nodes; they fill while they compute a gradient. Dots on
         edges are messages in flight. A dotted arrow points from a blocked node
-        to the node it is waiting for. The chart plots a metric over the whole
+        to the node it is waiting for. The charts plot metrics over the whole
         run; the timeline shows the highlighted range, with one lane per node.
       </p>
       <p>
-        Drag on the chart to select a range. On the timeline, drag to seek and
+        Drag on a chart to select a range. On the timeline, drag to seek and
         scroll to zoom.
       </p>
       <dl class="keys">

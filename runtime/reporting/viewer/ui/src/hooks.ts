@@ -1,6 +1,8 @@
-import { useEffect, useReducer, useState } from "preact/hooks";
+import type { RefObject } from "preact";
+import { useEffect, useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { request, type CommandResult } from "./api";
 import type { State, Store } from "./store";
+import { onThemeChange } from "./theme";
 
 /** Returns the state and rerenders when one of `keys` changes. */
 export function useStore(store: Store, ...keys: (keyof State)[]): State {
@@ -14,6 +16,26 @@ export function useStore(store: Store, ...keys: (keyof State)[]): State {
     );
   }, [store]);
   return store.state;
+}
+
+/** Rerenders when the theme changes. The component must never unmount. */
+export function useTheme(): void {
+  const [, rerender] = useReducer((x: number) => x + 1, 0);
+  useEffect(() => onThemeChange(() => rerender(0)), []);
+}
+
+/** Returns an element's size in CSS pixels, and rerenders when it changes. */
+export function useSize(element: RefObject<HTMLElement>) {
+  const [size, setSize] = useState({ width: 0, height: 0 });
+  useLayoutEffect(() => {
+    const target = element.current as HTMLElement;
+    const observer = new ResizeObserver(() =>
+      setSize({ width: target.clientWidth, height: target.clientHeight }),
+    );
+    observer.observe(target);
+    return () => observer.disconnect();
+  }, []);
+  return size;
 }
 
 export interface CommandState {
@@ -85,7 +107,9 @@ export function useQuery<T>(
     if (playing) return undefined;
     let active = true;
     const timer = setTimeout(() => {
-      query(store.state, event).then(
+      // At the start, use the initial states, which the start events record.
+      const { first, nodes } = store.state.run;
+      query(store.state, event < first ? first + nodes.length - 1 : event).then(
         (response) => active && setResult({ response, error: "" }),
         (error: Error) =>
           active && setResult({ response: null, error: error.message }),

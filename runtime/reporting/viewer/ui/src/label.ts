@@ -1,41 +1,107 @@
+import type { Point } from "./layout";
 import { currentTheme } from "./theme";
+import { characterWidth } from "./ticks";
 
-export interface Label {
-  name: string;
-  step: number | undefined;
-  color: string;
-  halo: boolean;
-}
+type Context = CanvasRenderingContext2D;
 
-/** Labels the node centered at (x, y), inside its circle or above a small one.
- * Large nodes also show their step. */
-export function drawLabel(
-  ctx: CanvasRenderingContext2D,
-  x: number,
-  y: number,
+/** Smaller nodes have no room for their name. */
+export const minNamedRadius = 7;
+/** Smaller nodes have no caption. */
+export const minCaptionRadius = 16;
+
+const captionHeight = 14;
+/** Message dots reach this far from an edge, in CSS pixels. */
+const edgeClearance = 12;
+
+/** Draws a node's name inside its circle.
+ * @param halo whether to outline the text, to keep it legible over a pie */
+export function drawName(
+  ctx: Context,
+  { x, y }: Point,
   radius: number,
-  { name, step, color, halo }: Label,
+  name: string,
+  color: string,
+  halo: boolean,
 ): void {
   const theme = currentTheme();
+  const size = Math.min(14, Math.max(9, Math.round(radius * 0.75)));
   ctx.textAlign = "center";
   ctx.textBaseline = "middle";
-  if (radius < 9) {
-    ctx.font = `600 12px ${theme.font}`;
-    ctx.fillStyle = theme.text;
-    ctx.fillText(name, x, y - radius - 12);
-    return;
-  }
-  ctx.font = `600 ${Math.round(Math.min(14, radius * 0.75))}px ${theme.font}`;
+  ctx.font = `${radius < 10 ? 400 : 600} ${size}px ${theme.font}`;
+  const maxWidth = 2 * radius - 2;
   if (halo) {
     ctx.strokeStyle = theme.background;
     ctx.lineWidth = 3;
     ctx.lineJoin = "round";
-    ctx.strokeText(name, x, y + 0.5);
+    ctx.strokeText(name, x, y + 0.5, maxWidth);
   }
   ctx.fillStyle = color;
-  ctx.fillText(name, x, y + 0.5);
-  if (radius < 18 || step === undefined) return;
+  ctx.fillText(name, x, y + 0.5, maxWidth);
+}
+
+/** Draws text on an opaque background, centered at a point. */
+export function drawCaption(
+  ctx: Context,
+  { x, y }: Point,
+  text: string,
+  color: string,
+): void {
+  const theme = currentTheme();
+  ctx.textAlign = "center";
+  ctx.textBaseline = "middle";
   ctx.font = `11px ${theme.font}`;
-  ctx.fillStyle = theme.muted;
-  ctx.fillText(`step ${step}`, x, y + radius + 13);
+  const width = ctx.measureText(text).width + 4;
+  ctx.fillStyle = theme.background;
+  ctx.fillRect(x - width / 2, y - captionHeight / 2, width, captionHeight);
+  ctx.fillStyle = color;
+  ctx.fillText(text, x, y);
+}
+
+/** Whether the segment from `a` to `b` meets the rectangle around `center` with
+ * the half extents `half` (separating axis test). */
+function crosses([a, b]: [Point, Point], center: Point, half: Point): boolean {
+  const [dx, dy] = [(b.x - a.x) / 2, (b.y - a.y) / 2];
+  const [x, y] = [a.x + dx - center.x, a.y + dy - center.y];
+  return (
+    Math.abs(x) <= half.x + Math.abs(dx) &&
+    Math.abs(y) <= half.y + Math.abs(dy) &&
+    Math.abs(dx * y - dy * x) <= half.x * Math.abs(dy) + half.y * Math.abs(dx)
+  );
+}
+
+/** Returns the center of each node's caption: next to the node, on the canvas,
+ * and clear of edges, nodes and other captions. Null if there is no such place.
+ * @param length the number of characters in the longest caption */
+export function placeCaptions(
+  nodes: Point[],
+  radius: number,
+  edges: [Point, Point][],
+  canvas: { width: number; height: number },
+  length: number,
+): (Point | null)[] {
+  const half = { x: (length * characterWidth) / 2, y: captionHeight / 2 };
+  const grown = (by: number) => ({ x: half.x + by, y: half.y + by });
+  const placed: Point[] = [];
+  const isFree = (at: Point, own: Point) =>
+    Math.min(at.x, canvas.width - at.x) >= half.x &&
+    Math.min(at.y, canvas.height - at.y) >= half.y &&
+    !edges.some((edge) => crosses(edge, at, grown(edgeClearance))) &&
+    !nodes.some((x) => x !== own && crosses([x, x], at, grown(radius + 4))) &&
+    !placed.some((x) => crosses([x, x], at, { x: 2 * half.x, y: 2 * half.y }));
+  const reach = grown(radius + 6);
+  // Below, above, right, left, and farther below, between two spokes.
+  const offsets = [
+    [0, reach.y],
+    [0, -reach.y],
+    [reach.x, 0],
+    [-reach.x, 0],
+    [0, reach.y + 28],
+  ] as const;
+  return nodes.map((node) => {
+    const place = offsets
+      .map(([x, y]) => ({ x: node.x + x, y: node.y + y }))
+      .find((at) => isFree(at, node));
+    if (place) placed.push(place);
+    return place ?? null;
+  });
 }

@@ -1,13 +1,15 @@
 import { Activity, type Lanes, type RunEvent, type Traffic } from "./api";
 import { currentTheme, messageColorIndex } from "./theme";
 import type { State } from "./store";
-import { formatTime } from "./format";
-import { ticks } from "./ticks";
+import { nodeName } from "./format";
+import { characterWidth, timeTicks } from "./ticks";
 import { chains } from "./cursor";
 
-/** Width of the lane labels and of the chart's y axis, in CSS pixels. */
+/** Width of the lane labels, in CSS pixels. */
 export const gutterWidth = 76;
-export const rulerHeight = 22;
+export const rulerHeight = 28;
+/** The ruler's labels end here, and its lines and markers begin. */
+export const labelBottom = 18;
 const maxArrows = 400;
 
 /** Maps times and nodes to CSS pixels on the timeline. */
@@ -34,19 +36,20 @@ export function drawRuler(
   ctx.font = `11px ${theme.font}`;
   ctx.textBaseline = "middle";
   ctx.textAlign = "center";
-  const { at, resolution } = ticks(from, to, geometry.width / 110);
-  for (const time of at) {
-    if (time < 0 || time > run.end) continue;
+  const ticks = timeTicks(from, to, geometry.width - gutterWidth);
+  for (const { value: time, label } of ticks) {
+    if (time > run.end) continue;
     const x = geometry.x(time);
     ctx.strokeStyle = theme.line;
     ctx.lineWidth = 1;
     ctx.beginPath();
-    ctx.moveTo(x, rulerHeight - 4);
+    ctx.moveTo(x, labelBottom + 2);
     ctx.lineTo(x, geometry.height);
     ctx.stroke();
-    if (x < gutterWidth + 22 || x > geometry.width - 22) continue; // the label would be clipped
+    const half = (label.length * characterWidth) / 2;
+    if (x - half < gutterWidth || x + half > geometry.width) continue;
     ctx.fillStyle = theme.muted;
-    ctx.fillText(formatTime(time, resolution), x, rulerHeight / 2);
+    ctx.fillText(label, x, labelBottom / 2 + 1);
   }
 }
 
@@ -68,11 +71,13 @@ export function drawNames(
     ctx.font = `${i === node ? 600 : 400} 12px ${theme.font}`;
     ctx.fillStyle = i === node ? theme.accent : theme.muted;
     const x = run.nodes[i];
-    ctx.fillText(
-      `${x?.role === "parameter_server" ? "server" : "node"} ${x?.id}`,
-      gutterWidth - 10,
-      geometry.y(i),
-    );
+    if (x)
+      ctx.fillText(
+        nodeName(x),
+        gutterWidth - 10,
+        geometry.y(i),
+        gutterWidth - 12,
+      );
   }
 }
 

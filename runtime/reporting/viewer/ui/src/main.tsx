@@ -8,21 +8,21 @@ import {
 } from "./api";
 import { Header, Legend, PlaybackControls } from "./toolbars";
 import { BreakdownDialog } from "./breakdown";
-import { Chart } from "./chart";
-import { ChartToolbar } from "./chart_toolbar";
+import { Charts } from "./chart";
 import { EventCard } from "./event_card";
 import { ForkDialog } from "./fork";
 import { Graph } from "./graph";
 import { ProgressPoller } from "./progress_poller";
 import { HelpDialog } from "./help";
 import { installShortcuts } from "./shortcuts";
+import { installSplitter } from "./splitter";
 import { syncUrlState, readUrlState, type UrlState } from "./url_state";
-import { reducedMotion, restoreTheme } from "./theme";
+import { restoreTheme } from "./theme";
 import { loadPreference } from "./preferences";
 import { NodeCard } from "./node_card";
 import { Player } from "./player";
 import { Prompt } from "./prompt";
-import { initialView, defaultMetric, Store, type State } from "./store";
+import { initialView, defaultMetrics, Store, type State } from "./store";
 import { Timeline } from "./timeline";
 import { Tour } from "./tour";
 import { Cursor } from "./cursor";
@@ -38,6 +38,7 @@ function initialState(
 ): Partial<State> {
   const known = (name: string | undefined) =>
     name !== undefined && run.metrics.includes(name) ? name : undefined;
+  const metrics = [...new Set(urlState.metrics)].filter(known);
   const { window, speed } = initialView(run);
   const { from, to } = urlState;
   const hasWindow = from !== undefined && to !== undefined && to > from;
@@ -61,7 +62,7 @@ function initialState(
         ? urlState.node
         : null,
     chain: [],
-    metric: known(urlState.metric) ?? defaultMetric(run),
+    metrics: metrics.length > 0 ? metrics : defaultMetrics(run),
     colorMetric: known(urlState.colorMetric) ?? "",
     moment: null,
     error: "",
@@ -69,12 +70,12 @@ function initialState(
 }
 
 /** Returns the view settings that a fork inherits from its parent. */
-function forkUrlState({ window, node, metric, colorMetric }: State): UrlState {
+function forkUrlState({ window, node, metrics, colorMetric }: State): UrlState {
   const [from, to] = window;
   return {
     from,
     to,
-    metric,
+    metrics,
     colorMetric,
     ...(node === null ? {} : { node }),
   };
@@ -110,6 +111,7 @@ async function start(): Promise<void> {
     arrows: true,
     edges: "bytes",
     pinned: null,
+    expanded: false,
     help: false,
     breakdown: false,
     forking: false,
@@ -135,7 +137,7 @@ async function start(): Promise<void> {
   // Reopened when the tour ends.
   let recordingBeforeTour: number | null = null;
   const tour = async () => {
-    store.set({ help: false, playing: false });
+    store.set({ help: false, playing: false, expanded: false });
     try {
       const { recording: tourRecording } = await request<{ recording: number }>(
         "tour",
@@ -149,7 +151,7 @@ async function start(): Promise<void> {
     }
   };
   const endTour = () => {
-    store.set({ tour: null });
+    store.set({ tour: null, playing: false });
     if (recordingBeforeTour !== null) void open(recordingBeforeTour);
     recordingBeforeTour = null;
   };
@@ -158,19 +160,26 @@ async function start(): Promise<void> {
   document.title = `${run.name} – CaPS`;
   const head = appendElement("top", body);
   const stage = appendElement("stage", body, "main");
-  const graph = appendElement("graph", stage);
-  const legend = appendElement("legend-container", graph);
+  const network = appendElement("network", stage);
+  const legend = appendElement("legend-container", network);
+  const graph = appendElement("graph", network);
+  const chartSplitter = appendElement("splitter", stage);
+  const charts = appendElement("charts", stage);
   const aside = appendElement("aside", stage, "aside");
+  const timelineSplitter = appendElement("splitter", body);
+  // The controls separate the charts' time axis from the timeline's.
   const playback = appendElement("middle", body);
-  const chartContainer = appendElement("chart", body);
-  const chartToolbar = appendElement("chart-toolbar", chartContainer);
-  const plot = appendElement("plot", chartContainer);
   const timeline = appendElement("timeline", body);
   const tip = appendElement("tip", body);
   const dialogs = appendElement("help", body);
   tip.hidden = true;
 
-  let chart: Chart;
+  installSplitter(chartSplitter, charts, "width", "--charts-width");
+  installSplitter(timelineSplitter, timeline, "height", "--timeline-height");
+  store.subscribe(() =>
+    body.classList.toggle("expanded", store.state.expanded),
+  );
+
   const offerTour = capabilities.tour && loadPreference("toured") === undefined;
   render(
     <Header
@@ -185,10 +194,7 @@ async function start(): Promise<void> {
     <PlaybackControls store={store} cursor={cursor} player={player} />,
     playback,
   );
-  render(
-    <ChartToolbar store={store} cursor={cursor} chart={() => chart} />,
-    chartToolbar,
-  );
+  render(<Charts store={store} cursor={cursor} />, charts);
   render(
     <>
       <HelpDialog store={store} tour={() => void tour()} />
@@ -206,15 +212,16 @@ async function start(): Promise<void> {
   );
   render(
     <>
-      <NodeCard store={store} cursor={cursor} />
-      <EventCard store={store} cursor={cursor} />
+      <div class="cards">
+        <NodeCard store={store} cursor={cursor} />
+        <EventCard store={store} cursor={cursor} />
+      </div>
       <Prompt store={store} cursor={cursor} />
     </>,
     aside,
   );
   new Graph(graph, store, cursor, player);
   new Timeline(timeline, tip, store, cursor);
-  chart = new Chart(plot, store, cursor);
   installShortcuts(store, cursor, player);
   syncUrlState(store);
   if (run.events === 0) return;
@@ -226,8 +233,6 @@ async function start(): Promise<void> {
     await cursor.go(
       urlState.event < run.first ? "goto start" : `goto ${urlState.event}`,
     );
-  // Autoplay unless the URL selects an event.
-  else if (!reducedMotion.matches && !store.state.following) player.toggle();
 }
 
 start().catch((error: Error) => {

@@ -1,5 +1,5 @@
 import { request, LoadState, type RunProgress, type Run } from "./api";
-import { initialView, defaultMetric, type Store } from "./store";
+import { initialView, defaultMetrics, type Store } from "./store";
 import type { Cursor } from "./cursor";
 
 /** Polling intervals in milliseconds. */
@@ -68,16 +68,20 @@ export class ProgressPoller {
     const next = needsReload ? await request<Run>("run", { recording }) : null;
     const { state } = this.store;
     if (state.recording !== recording || state.run !== run) return;
+    const hadDefaults = state.metrics.join() === defaultMetrics(run).join();
     if (next) {
       this.store.set({ run: next, revision: state.revision + 1 });
     } else {
       const isNew = run.events === 0 && progress.events > 0;
       const same = progress.events === run.events && progress.end === run.end;
       Object.assign(run, progress);
-      if (!state.metric) this.store.set({ metric: defaultMetric(run) });
       if (isNew) this.store.set(initialView(run));
       if (!same) this.store.set({ revision: state.revision + 1 });
     }
+    // A live run reports its metrics one by one.
+    const metrics = defaultMetrics(next ?? run);
+    if (hadDefaults && metrics.join() !== state.metrics.join())
+      this.store.set({ metrics });
     if (state.following) this.#seekToEnd();
   }
 

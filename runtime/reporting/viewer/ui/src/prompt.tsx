@@ -44,26 +44,44 @@ function Bookmarks({
   );
 }
 
+/** Returns the first match of an `until` command in the whole recording. */
+async function firstMatch(recording: number, line: string) {
+  const params = { recording, event: 0, line };
+  const { position, answer } = await request<CommandResult>("command", params);
+  return answer.found ? position : null;
+}
+
+/** Output with more lines may extend over the charts while the prompt has the
+ * focus, because the debugger formats it for a terminal. */
+const maxNarrowLines = 4;
+
 /** Runs `caps_runtime replay` commands at the current event. */
 export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
   const [revision, setRevision] = useState(0);
   const [output, setOutput] = useState({ text: "", isError: false });
   const [completions, setCompletions] = useState<string[]>([]);
+  const [earlierMatch, setEarlierMatch] = useState<number | null>(null);
   const history = useRef<string[]>([]);
   const historyOffset = useRef(0);
   const input = useRef<HTMLInputElement>(null);
 
   const run = async () => {
     const line = input.current?.value.trim() ?? "";
+    setEarlierMatch(null);
     if (!line) return setOutput({ text: "", isError: false });
     history.current.push(line);
     historyOffset.current = 0;
     setCompletions([]);
     setOutput({ text: "…", isError: false });
     try {
+      const { recording, event } = store.state;
       const result = await cursor.command(line);
       setOutput({ text: result?.text ?? "", isError: false });
       if (line.startsWith("mark")) setRevision(revision + 1);
+      if (/^until\s/.test(line) && event > cursor.start) {
+        const first = await firstMatch(recording, line);
+        if (first !== null && first < result.position) setEarlierMatch(first);
+      }
     } catch (error) {
       setOutput({ text: (error as Error).message, isError: true });
     }
@@ -118,6 +136,8 @@ export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
           placeholder="until staleness > 4"
           spellcheck={false}
           autocomplete="off"
+          // A command starts from the event on the screen.
+          onFocus={() => store.set({ playing: false, following: false })}
           onKeyDown={onKeyDown}
         />
         <kbd>/</kbd>
@@ -126,9 +146,31 @@ export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
         <p class="completions">{completions.slice(0, 60).join("  ")}</p>
       )}
       {output.text && (
-        <pre class={output.isError ? "error" : ""} role="status">
+        <pre
+          class={
+            output.isError
+              ? "error"
+              : output.text.trim().split("\n").length > maxNarrowLines
+                ? "long"
+                : ""
+          }
+          role="status"
+          tabIndex={-1}
+        >
           {output.text}
         </pre>
+      )}
+      {earlierMatch !== null && (
+        <p class="earlier-match muted">
+          The run's first match is earlier:{" "}
+          <button
+            type="button"
+            class="link"
+            onClick={() => void cursor.go(`goto ${earlierMatch}`)}
+          >
+            event {earlierMatch}
+          </button>
+        </p>
       )}
     </section>
   );

@@ -42,6 +42,7 @@ export function installShortcuts(
     w: () => void cursor.why(),
     f: () => store.set({ forking: store.state.capabilities.fork }),
     b: () => store.set({ breakdown: !store.state.breakdown }),
+    c: () => store.set({ expanded: !store.state.expanded }),
     p: () => togglePin(store),
     m: () => promptForBookmark(),
     l: () => toggleFollow(store),

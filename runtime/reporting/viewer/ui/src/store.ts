@@ -32,8 +32,11 @@ export interface State {
   node: number | null;
   /** Event numbers of the displayed causal chain, ascending. */
   chain: number[];
-  /** The metrics of the chart and of the node colors ("": activity). */
-  metric: string;
+  /** One chart each. */
+  metrics: string[];
+  /** Whether the charts replace the graph and the timeline. */
+  expanded: boolean;
+  /** The metric of the node colors; "" for activity. */
   colorMetric: string;
   /** The quantity that sets edge widths. */
   edges: "bytes" | "latency";
@@ -63,20 +66,26 @@ const secondsPerStep = 1.5;
 /** Returns the initial timeline window and playback speed. */
 export function initialView(run: Run): Pick<State, "window" | "speed"> {
   const steps = run.pace * initialSteps;
-  const to =
-    run.state === LoadState.complete ? Math.min(run.end * 1.02, steps) : steps;
+  const isShort = run.state === LoadState.complete && run.end < 2 * steps;
+  const to = isShort ? run.end * 1.02 : steps;
   return {
     window: [Math.floor(-run.pace / 4), Math.max(Math.ceil(to), 1000)],
     speed: run.pace / secondsPerStep,
   };
 }
 
-/** Returns the metric to plot initially. */
-export function defaultMetric(run: Run): string {
-  const known = ["loss", "test_loss", "train_loss", "steps"].find((x) =>
-    run.metrics.includes(x),
-  );
-  return known ?? run.metrics[0] ?? "";
+/** Returns the metrics to plot initially: the loss, and the test result or, if
+ * the run diverged, the gradient norm. */
+export function defaultMetrics({ metrics, ended }: Run): string[] {
+  const first = (...names: string[]) =>
+    names.find((x) => metrics.includes(x)) ?? [];
+  const known = [
+    first("loss", "train_loss", "steps"),
+    ended?.status === "diverged"
+      ? first("norm", "test_loss")
+      : first("test_acc", "val_acc", "test_loss", "val_loss", "norm"),
+  ].flat();
+  return known.length > 0 ? known : metrics.slice(0, 2);
 }
 
 export class Store {

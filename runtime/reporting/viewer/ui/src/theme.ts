@@ -16,6 +16,8 @@ export interface Theme {
   idle: string;
   down: string;
   kinds: string[];
+  /** The colors of the lines in a chart. */
+  series: string[];
   font: string;
 }
 
@@ -58,6 +60,7 @@ function readTheme(): Theme {
     idle: value("idle"),
     down: value("down"),
     kinds: [1, 2, 3, 4, 5, 6].map((i) => value(`kind-${i}`)),
+    series: [1, 2, 3, 4, 5, 6, 7, 8].map((i) => value(`series-${i}`)),
     font: style.fontFamily,
   };
 }
@@ -120,16 +123,4 @@ export function colormap(x: number): string {
     Math.round(y + ((high[k] as number) - y) * (at - i)),
   );
   return `rgb(${mix.join(",")})`;
-}
-
-/** Returns the minimum and maximum, ignoring nulls. */
-export function range(values: (number | null)[]): [number, number] {
-  let low = Number.POSITIVE_INFINITY;
-  let high = Number.NEGATIVE_INFINITY;
-  for (const x of values) {
-    if (x === null) continue;
-    low = Math.min(low, x);
-    high = Math.max(high, x);
-  }
-  return [low, high];
 }

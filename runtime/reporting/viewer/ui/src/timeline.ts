@@ -12,6 +12,7 @@ import {
   drawTraffic,
   drawRuler,
   gutterWidth,
+  labelBottom,
   rulerHeight,
   type LaneGeometry,
 } from "./lanes";
@@ -180,7 +181,7 @@ export class Timeline {
   #draw(): void {
     const ctx = this.#layer.clear();
     const { width, height } = this.#layer;
-    const { time, hover, run } = this.store.state;
+    const { time, hover, run, recordings, recording } = this.store.state;
     const theme = currentTheme();
     ctx.save();
     ctx.beginPath();
@@ -196,14 +197,18 @@ export class Timeline {
       height,
       rulerHeight + this.#laneHeight * run.nodes.length,
     );
+    const fork = recordings[recording]?.fork;
+    ctx.setLineDash([4, 3]);
+    if (fork) this.#drawMarker(ctx, fork.time, theme.text, bottom);
+    ctx.setLineDash([]);
     if (hover !== null) this.#drawMarker(ctx, hover, theme.faint, bottom);
     this.#drawMarker(ctx, time, theme.accent, bottom);
     ctx.fillStyle = theme.accent;
     ctx.beginPath();
     const x = this.#x(time);
-    ctx.moveTo(x - 5, 0);
-    ctx.lineTo(x + 5, 0);
-    ctx.lineTo(x, 8);
+    ctx.moveTo(x - 5, labelBottom);
+    ctx.lineTo(x + 5, labelBottom);
+    ctx.lineTo(x, labelBottom + 8);
     ctx.fill();
     ctx.restore();
     drawNames(ctx, geometry, state);
@@ -218,7 +223,7 @@ export class Timeline {
     ctx.strokeStyle = color;
     ctx.lineWidth = 1.5;
     ctx.beginPath();
-    ctx.moveTo(this.#x(time), 0);
+    ctx.moveTo(this.#x(time), labelBottom);
     ctx.lineTo(this.#x(time), bottom);
     ctx.stroke();
   }

@@ -1,7 +1,8 @@
 import { LoadState, type Run } from "./api";
 import { toggleFollow } from "./progress_poller";
 import { useStore } from "./hooks";
-import { range, toggleTheme, messageColorIndex } from "./theme";
+import { range } from "./value_scale";
+import { toggleTheme, messageColorIndex } from "./theme";
 import type { Player } from "./player";
 import { RunStatus } from "./run_status";
 import type { Store } from "./store";
@@ -82,7 +83,7 @@ export function Header({
       )}
       <RunStatus ended={run.ended} />
       {tour && step === null && (
-        <button type="button" onClick={tour}>
+        <button type="button" class="start-tour" onClick={tour}>
           Take a one-minute tour
         </button>
       )}

@@ -58,13 +58,13 @@ const steps: Step[] = [
   },
   {
     title: "Metrics",
-    text: "The chart plots any recorded metric over the whole run. Drag to select the range that the timeline shows.",
-    selector: ".chart",
+    text: "The charts plot any recorded metrics over the whole run. Drag to select the range that the timeline shows.",
+    selector: ".charts",
     onEnter: ({ store }) => store.set({ node: null }),
   },
   {
     title: "Forking",
-    text: "Press f to branch the run at the current event with new settings, such as a slower link or a node crash. The chart compares both runs. Press ? for all shortcuts.",
+    text: "Press f to branch the run at the current event with new settings, such as a slower link or a node crash. The charts overlay both runs. Press ? for all shortcuts.",
     selector: ".aside",
   },
 ];

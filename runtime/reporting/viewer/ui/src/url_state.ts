@@ -5,14 +5,13 @@ export interface UrlState {
   recording?: number;
   event?: number;
   node?: number;
-  metric?: string;
+  metrics?: string[];
   colorMetric?: string;
   from?: number;
   to?: number;
 }
 
 const numberFields = ["recording", "event", "node", "from", "to"] as const;
-const stringFields = ["metric", "colorMetric"] as const;
 
 export function readUrlState(): UrlState {
   const fields = new URLSearchParams(location.hash.slice(1));
@@ -21,10 +20,8 @@ export function readUrlState(): UrlState {
     const value = Number.parseInt(fields.get(name) ?? "", 10);
     if (Number.isSafeInteger(value)) state[name] = value;
   }
-  for (const name of stringFields) {
-    const value = fields.get(name);
-    if (value !== null) state[name] = value;
-  }
+  state.metrics = fields.getAll("metric");
+  state.colorMetric = fields.get("colorMetric") ?? "";
   return state;
 }
 
@@ -32,7 +29,7 @@ function toFragment({
   recording,
   event,
   node,
-  metric,
+  metrics,
   colorMetric,
   window,
 }: State): string {
@@ -40,7 +37,7 @@ function toFragment({
   if (recording > 0) fields.set("recording", String(recording));
   fields.set("event", String(event));
   if (node !== null) fields.set("node", String(node));
-  if (metric) fields.set("metric", metric);
+  for (const metric of metrics) fields.append("metric", metric);
   if (colorMetric) fields.set("colorMetric", colorMetric);
   fields.set("from", String(window[0]));
   fields.set("to", String(window[1]));

@@ -1,0 +1,179 @@
+import { useRef, useState } from "preact/hooks";
+import { request, type Curves } from "./api";
+import {
+  branchTimes,
+  curveParams,
+  seriesOf,
+  useCurves,
+  useOverlay,
+  type Overlay,
+} from "./chart_data";
+import { download, toCsv, toSvg } from "./chart_export";
+import { ChartLegend } from "./chart_legend";
+import type { Cursor } from "./cursor";
+import { formatTime, humanize } from "./format";
+import { useSize, useStore, useTheme } from "./hooks";
+import { Plot, plotFrame, valuesOf } from "./plot";
+import { PlotPointer } from "./plot_pointer";
+import type { Store } from "./store";
+import { needsLog } from "./value_scale";
+
+/** One chart per selected metric, over the whole run. */
+export function Charts({ store, cursor }: { store: Store; cursor: Cursor }) {
+  const state = useStore(
+    store,
+    "run",
+    "revision",
+    "recordings",
+    "metrics",
+    "node",
+    "expanded",
+  );
+  useTheme();
+  const { run, metrics, expanded } = state;
+  const [smooth, setSmooth] = useState(false);
+  const [hidden, setHidden] = useState<number[]>([]);
+  const overlay = useOverlay(state, hidden);
+  const unused = run.metrics.filter((x) => !metrics.includes(x));
+  return (
+    <>
+      <div class="chart-toolbar">
+        <select
+          aria-label="Add a metric"
+          value=""
+          disabled={unused.length === 0}
+          onChange={(e) =>
+            store.set({ metrics: [e.currentTarget.value, ...metrics] })
+          }
+        >
+          <option value="" hidden>
+            Add a metric
+          </option>
+          {unused.map((x) => (
+            <option value={x}>{humanize(x)}</option>
+          ))}
+        </select>
+        <span class="space" />
+        <button
+          type="button"
+          class="plain"
+          aria-pressed={smooth}
+          onClick={() => setSmooth(!smooth)}
+        >
+          smooth
+        </button>
+        <button
+          type="button"
+          class="plain"
+          title="Give the charts the whole window (c)"
+          aria-pressed={expanded}
+          onClick={() => store.set({ expanded: !expanded })}
+        >
+          expand
+        </button>
+      </div>
+      <ChartLegend {...{ store, cursor, overlay, hidden, setHidden }} />
+      <div class="chart-list">
+        {metrics.map((metric) => (
+          <Chart key={metric} {...{ store, cursor, overlay, metric, smooth }} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+function Chart({
+  store,
+  cursor,
+  overlay,
+  metric,
+  smooth,
+}: {
+  store: Store;
+  cursor: Cursor;
+  overlay: Overlay;
+  metric: string;
+  smooth: boolean;
+}) {
+  const { state } = store;
+  const { run, recording, recordings, metrics } = state;
+  const container = useRef<HTMLDivElement>(null);
+  const svg = useRef<SVGSVGElement>(null);
+  const size = useSize(container);
+  const [chosenLog, setLog] = useState<boolean | null>(null);
+  const curves = useCurves(state, overlay, metric);
+  const series = seriesOf(state, overlay, curves, smooth);
+  const values = valuesOf(series);
+  const log = chosenLog ?? needsLog(values);
+  const frame = plotFrame(size, values, log, overlay.end);
+  const isEmpty = values.length + series.nonFinite.length === 0;
+  const firstNonFinite = curves[recording]?.non_finite[0];
+  const fileName = `${run.name}-${metric}`;
+  const replaceWith = (...others: string[]) =>
+    store.set({ metrics: metrics.flatMap((x) => (x === metric ? others : x)) });
+  const exportCsv = () =>
+    request<Curves>("curves", { recording, ...curveParams(metric, overlay) })
+      .then((x) => download(toCsv(run, x), "text/csv", `${fileName}.csv`))
+      .catch(cursor.onError);
+  const exportSvg = () =>
+    svg.current &&
+    download(toSvg(svg.current), "image/svg+xml", `${fileName}.svg`);
+  const button = (text: string, title: string, onClick: () => unknown) => (
+    <button type="button" class="plain" title={title} onClick={onClick}>
+      {text}
+    </button>
+  );
+  return (
+    <section class="chart" aria-label={metric}>
+      <div class="chart-toolbar">
+        <select
+          aria-label="Metric"
+          value={metric}
+          onChange={(e) => replaceWith(e.currentTarget.value)}
+        >
+          {[...new Set([...run.metrics, metric])]
+            .filter((x) => x === metric || !metrics.includes(x))
+            .map((x) => (
+              <option value={x}>{humanize(x)}</option>
+            ))}
+        </select>
+        {firstNonFinite && (
+          <button
+            type="button"
+            class="link error"
+            title={`Go to the first NaN or infinity, at ${formatTime(firstNonFinite[0])}`}
+            onClick={() => void cursor.go(`goto ${firstNonFinite[2]}`)}
+          >
+            ▲ NaN or inf
+          </button>
+        )}
+        <span class="space" />
+        <button
+          type="button"
+          class="plain"
+          title="Logarithmic y axis"
+          aria-pressed={log}
+          onClick={() => setLog(!log)}
+        >
+          log
+        </button>
+        {button("CSV", "Export the data", exportCsv)}
+        {button("SVG", "Export the chart", exportSvg)}
+        {button("×", "Remove the chart", () => replaceWith())}
+      </div>
+      <div class="plot" ref={container}>
+        {isEmpty && recording in curves && <p>No data for this metric.</p>}
+        {!isEmpty && size.width > 0 && (
+          <>
+            <Plot
+              {...{ frame, series, svg }}
+              branches={branchTimes(recordings, overlay)}
+              title={`${humanize(metric)}, ${run.name}`}
+            />
+            <PlotPointer {...{ store, cursor, frame }} lines={series.lines} />
+          </>
+        )}
+      </div>
+    </section>
+  );
+}

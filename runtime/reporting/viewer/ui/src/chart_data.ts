@@ -1,0 +1,220 @@
+import { useEffect, useMemo, useState } from "preact/hooks";
+import {
+  CoalescingClient,
+  LoadState,
+  request,
+  type Curves,
+  type Recording,
+  type RunProgress,
+} from "./api";
+import { nodeName, recordingName } from "./format";
+import type { State } from "./store";
+import { currentTheme } from "./theme";
+
+type Values = (number | null)[];
+
+export interface Line {
+  label: string;
+  color: string;
+  emphasis: "faint" | "normal" | "strong";
+  times: number[];
+  values: Values;
+}
+
+/** What one plot draws. */
+export interface Series {
+  /** Back to front; the last one is listed first. */
+  lines: Line[];
+  /** The minimum and maximum over the nodes. */
+  band: { color: string; times: number[]; low: Values; high: Values } | null;
+  /** The times of NaNs and infinities. */
+  nonFinite: { color: string; time: number }[];
+}
+
+/** The recordings in the charts, the current one first, and their common time
+ * axis. */
+export interface Overlay {
+  recordings: number[];
+  /** Nanoseconds. */
+  end: number;
+  /** Changes whenever one of the recordings grows. */
+  revision: string;
+}
+
+/** More nodes are drawn as a median with a min-max band. */
+const maxCurves = 8;
+const maxRecordings = 6;
+const pollMs = 1000;
+
+/** Returns the recordings to compare with the current one, its parent first.
+ * The tour's demo run is never mixed with other runs. */
+export function comparable({ recordings, recording }: State): number[] {
+  const isTour = (i: number) => recordings[i]?.name === "tour";
+  const parent = recordings[recording]?.fork?.parent;
+  return [...recordings.keys()]
+    .filter((i) => i !== recording && isTour(i) === isTour(recording))
+    .sort((a, b) => Number(b === parent) - Number(a === parent))
+    .slice(0, maxRecordings - 1);
+}
+
+/** Returns a recording's color, which does not depend on the hidden ones. */
+export function recordingColor(state: State, recording: number): string {
+  return seriesColor(comparable(state).indexOf(recording) + 1);
+}
+
+export function seriesColor(index: number): string {
+  const { series } = currentTheme();
+  return series[index % series.length] ?? "";
+}
+
+/** Whether each node gets its own line. */
+export function showsAllNodes({ run }: State, overlay: Overlay): boolean {
+  return overlay.recordings.length === 1 && run.nodes.length <= maxCurves;
+}
+
+/** Returns the branch points of the overlaid forks, in nanoseconds. */
+export function branchTimes(all: Recording[], overlay: Overlay): number[] {
+  return overlay.recordings.flatMap((i) => all[i]?.fork?.time ?? []);
+}
+
+/** Follows the length of the other recordings until they are complete. */
+export function useOverlay(state: State, hidden: number[]): Overlay {
+  const others = comparable(state).filter((i) => !hidden.includes(i));
+  const [progress, setProgress] = useState<Record<number, RunProgress>>({});
+  useEffect(() => {
+    let active = true;
+    const follow = async (recording: number) => {
+      const next = await request<RunProgress>("growth", { recording });
+      if (!active) return;
+      setProgress((x) => ({ ...x, [recording]: next }));
+      if (next.state !== LoadState.complete)
+        setTimeout(start, pollMs, recording);
+    };
+    // The current recording's requests report a lost connection.
+    const start = (recording: number) => void follow(recording).catch(() => {});
+    others.forEach(start);
+    return () => {
+      active = false;
+    };
+  }, [others.join()]);
+  return {
+    recordings: [state.recording, ...others],
+    end: Math.max(
+      1,
+      state.run.end,
+      ...others.map((i) => progress[i]?.end ?? 0),
+    ),
+    revision: [
+      state.revision,
+      ...others.map((i) => progress[i]?.events),
+    ].join(),
+  };
+}
+
+/** Returns the parameters of a `curves` request for the whole time axis. */
+export function curveParams(metric: string, { end }: Overlay): object {
+  return { metric, from: 0, to: end, columns: 700 };
+}
+
+/** Returns a metric's curves by recording: null if the recording lacks the
+ * metric, undefined while they load. */
+export function useCurves(
+  state: State,
+  overlay: Overlay,
+  metric: string,
+): Record<number, Curves | null> {
+  const [curves, setCurves] = useState<
+    Record<string, Record<number, Curves | null>>
+  >({});
+  const clients = useMemo(
+    () =>
+      state.recordings.map((_, i) => {
+        const store = (x: Curves | null) =>
+          setCurves((all) => ({
+            ...all,
+            [metric]: { ...all[metric], [i]: x },
+          }));
+        return new CoalescingClient<Curves>("curves", store, () => store(null));
+      }),
+    [metric, state.recordings.length],
+  );
+  const nodes = showsAllNodes(state, overlay) ? [] : [state.node ?? 0];
+  useEffect(() => {
+    for (const recording of overlay.recordings)
+      clients[recording]?.request({
+        recording,
+        nodes,
+        ...curveParams(metric, overlay),
+      });
+  }, [clients, JSON.stringify([overlay, nodes])]);
+  return curves[metric] ?? {};
+}
+
+/** Returns the exponential moving average with decay 0.9. */
+function smoothed(values: Values): Values {
+  let mean: number | null = null;
+  return values.map((x) => {
+    if (x === null) return null;
+    mean = mean === null ? x : 0.9 * mean + 0.1 * x;
+    return mean;
+  });
+}
+
+/** Chooses the lines of a plot: one per node of a small run, or else one per
+ * recording, which is the selected node's curve or the median of all nodes. */
+export function seriesOf(
+  state: State,
+  overlay: Overlay,
+  curves: Record<number, Curves | null>,
+  smooth: boolean,
+): Series {
+  const { run, node, recordings } = state;
+  const filter = smooth ? smoothed : (x: Values) => x;
+  const name = (i: number | null) => {
+    const info = run.nodes[i ?? -1];
+    return info ? nodeName(info) : "all";
+  };
+  const result: Series = { lines: [], band: null, nonFinite: [] };
+  for (const recording of [...overlay.recordings].reverse()) {
+    const data = curves[recording];
+    if (!data) continue;
+    const { times, spread } = data;
+    const color = recordingColor(state, recording);
+    const selected = data.curves.find((x) => node !== null && x.node === node);
+    const add = (line: Omit<Line, "times">) =>
+      result.lines.push({ ...line, times, values: filter(line.values) });
+    if (showsAllNodes(state, overlay)) {
+      // Servers come last and repeat the losses of their workers.
+      for (const x of [...data.curves].reverse())
+        add({
+          label: name(x.node),
+          color: seriesColor(x.node ?? 0),
+          emphasis: !selected ? "normal" : x === selected ? "strong" : "faint",
+          values: x.values,
+        });
+      for (const [time, i] of data.non_finite)
+        result.nonFinite.push({ time, color: seriesColor(i ?? 0) });
+      continue;
+    }
+    const label = selected ? name(node) : "median";
+    add({
+      label:
+        overlay.recordings.length > 1
+          ? `${recordingName(recordings, recording)}, ${label}`
+          : label,
+      color,
+      emphasis: "strong",
+      values: selected?.values ?? spread.middle,
+    });
+    if (recording === state.recording)
+      result.band = {
+        color,
+        times,
+        low: filter(spread.low),
+        high: filter(spread.high),
+      };
+    for (const time of new Set(data.non_finite.map(([x]) => x)))
+      result.nonFinite.push({ time, color });
+  }
+  return result;
+}

@@ -1,0 +1,137 @@
+import { useEffect, useState } from "preact/hooks";
+import { request, LoadState } from "./api";
+import {
+  comparable,
+  recordingColor,
+  seriesColor,
+  showsAllNodes,
+  type Overlay,
+} from "./chart_data";
+import type { Cursor } from "./cursor";
+import { formatTime, nodeName, recordingName } from "./format";
+import type { Store } from "./store";
+
+interface Props {
+  store: Store;
+  cursor: Cursor;
+}
+
+/** Links to the first event that differs from a related recording. */
+function FirstDifference({ store, cursor, other }: Props & { other: number }) {
+  const { recording, recordings, run } = store.state;
+  const [found, setFound] = useState<{
+    event: number | null;
+    time: number | null;
+  } | null>(null);
+  useEffect(() => {
+    let active = true;
+    setFound(null);
+    if (run.state === LoadState.complete)
+      request<typeof found>("apart", { recording, other })
+        .then((x) => active && setFound(x))
+        .catch(() => undefined); // the runs are not comparable
+    return () => {
+      active = false;
+    };
+  }, [run, other]);
+  // Even unrelated runs share their startup events.
+  const startupEnd = run.first + 2 * run.nodes.length;
+  if (!found || (found.event !== null && found.event < startupEnd)) return null;
+  const name = recordingName(recordings, other);
+  if (found.event === null) return <span>identical to {name}</span>;
+  if (found.time === null) return <span>ends before {name}</span>;
+  return (
+    <button
+      type="button"
+      class="link"
+      title={`Go to the first event that differs from ${name}`}
+      onClick={() => void cursor.go(`goto ${found.event}`)}
+    >
+      first difference at {formatTime(found.time)}
+    </button>
+  );
+}
+
+/** Links to the branch point of a fork and lists its overrides. */
+function BranchPoint({ store, cursor }: Props) {
+  const { recording, recordings } = store.state;
+  const fork = recordings[recording]?.fork;
+  if (!fork) return null;
+  const settings = fork.settings.join(", ");
+  return (
+    <span class="branch-point" title={settings}>
+      <button
+        type="button"
+        class="link"
+        title={`Go to event ${fork.event}, the last one shared with the parent`}
+        onClick={() => void cursor.go(`goto ${fork.event}`)}
+      >
+        forked at {formatTime(fork.time)}
+      </button>
+      {fork.parent === null && " (parent not found)"}
+      {settings && `: ${settings}`}
+    </span>
+  );
+}
+
+/** Names the lines of all charts. Its entries select a node or hide a run. */
+export function ChartLegend({
+  store,
+  cursor,
+  overlay,
+  hidden,
+  setHidden,
+}: Props & {
+  overlay: Overlay;
+  hidden: number[];
+  setHidden: (recordings: number[]) => void;
+}) {
+  const { state } = store;
+  const { run, node, recording, recordings } = state;
+  const others = comparable(state);
+  const swatch = (background: string) => <i style={{ background }} />;
+  const toggle = (i: number) =>
+    setHidden(
+      hidden.includes(i) ? hidden.filter((x) => x !== i) : [...hidden, i],
+    );
+  const selected = node === null ? undefined : run.nodes[node];
+  return (
+    <div class="chart-legend">
+      {overlay.recordings.length > 1 && (
+        <span>
+          {swatch(seriesColor(0))} {recordingName(recordings, recording)}
+        </span>
+      )}
+      {others.map((i) => (
+        <button
+          type="button"
+          class={hidden.includes(i) ? "off" : ""}
+          title={`Show or hide ${recordings[i]?.file}`}
+          onClick={() => toggle(i)}
+        >
+          {swatch(recordingColor(state, i))} {recordingName(recordings, i)}
+          {i === recordings[recording]?.fork?.parent && " (parent)"}
+        </button>
+      ))}
+      {showsAllNodes(state, overlay) ? (
+        run.nodes.map((x, i) => (
+          <button
+            type="button"
+            aria-current={i === node}
+            onClick={() => store.set({ node: i === node ? null : i })}
+          >
+            {swatch(seriesColor(i))} {nodeName(x)}
+          </button>
+        ))
+      ) : (
+        <span>
+          {selected ? nodeName(selected) : "median"} and range of all nodes
+        </span>
+      )}
+      <BranchPoint store={store} cursor={cursor} />
+      {others[0] !== undefined && (
+        <FirstDifference store={store} cursor={cursor} other={others[0]} />
+      )}
+    </div>
+  );
+}

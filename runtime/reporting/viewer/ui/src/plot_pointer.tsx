@@ -1,0 +1,102 @@
+import { useState } from "preact/hooks";
+import type { Line } from "./chart_data";
+import type { Cursor } from "./cursor";
+import { formatNumber, formatTime } from "./format";
+import { useStore } from "./hooks";
+import { xOf, type PlotFrame } from "./plot";
+import type { Store } from "./store";
+
+/** A shorter drag is a click, in CSS pixels. */
+const minDrag = 4;
+
+/** Returns the value of a line that is closest in time. */
+function valueNear({ times, values }: Line, time: number): number | null {
+  let best: number | null = null;
+  let distance = Number.POSITIVE_INFINITY;
+  values.forEach((value, i) => {
+    const d = Math.abs((times[i] ?? 0) - time);
+    if (value !== null && d < distance) [best, distance] = [value, d];
+  });
+  return best;
+}
+
+/** The layer above a plot: shows the playhead, the timeline's window and the
+ * values under the pointer. A click seeks, and a drag sets the window. */
+export function PlotPointer({
+  store,
+  cursor,
+  frame,
+  lines,
+}: {
+  store: Store;
+  cursor: Cursor;
+  frame: PlotFrame;
+  lines: Line[];
+}) {
+  const { time, window, hover } = useStore(store, "time", "window", "hover");
+  const [dragStart, setDragStart] = useState<number | null>(null);
+  const [inside, setInside] = useState(false);
+  const { left, right, top, bottom, end } = frame;
+  const x = (at: number) => xOf(frame, at) - left;
+  const timeAt = (e: PointerEvent) =>
+    Math.min(Math.max(e.offsetX / (right - left), 0), 1) * end;
+  const span = (a: number, b: number) => ({
+    left: x(Math.min(a, b)),
+    width: Math.max(2, Math.abs(x(b) - x(a))),
+  });
+  const release = (e: PointerEvent) => {
+    if (dragStart === null) return;
+    const at = timeAt(e);
+    setDragStart(null);
+    if (Math.abs(x(at) - x(dragStart)) >= minDrag)
+      return cursor.window([Math.min(at, dragStart), Math.max(at, dragStart)]);
+    store.set({ playing: false });
+    cursor.scrub(at);
+    cursor.show(at);
+  };
+  return (
+    <div
+      class="plot-area"
+      style={{ left, top, width: right - left, height: bottom - top }}
+      onPointerDown={(e) => {
+        if (e.button !== 0) return;
+        e.currentTarget.setPointerCapture(e.pointerId);
+        setDragStart(timeAt(e));
+      }}
+      onPointerMove={(e) => {
+        setInside(true);
+        store.set({ hover: timeAt(e) });
+      }}
+      onPointerUp={release}
+      onPointerCancel={() => setDragStart(null)}
+      onPointerLeave={() => {
+        setInside(false);
+        store.set({ hover: null });
+      }}
+    >
+      {(window[0] > 0 || window[1] < end) && (
+        <div class="window" style={span(...window)} />
+      )}
+      {dragStart !== null && (
+        <div class="selection" style={span(dragStart, hover ?? dragStart)} />
+      )}
+      {hover !== null && <div class="hover" style={{ left: x(hover) }} />}
+      <div class="playhead" style={{ translate: `${x(time)}px` }} />
+      {inside && hover !== null && dragStart === null && (
+        <div
+          class="readout"
+          style={hover > end / 2 ? { left: 4 } : { right: 4 }}
+        >
+          <span>{formatTime(hover)}</span>
+          <span />
+          {[...lines].reverse().map((line) => [
+            <span>
+              <i style={{ background: line.color }} /> {line.label}
+            </span>,
+            <span class="number">{formatNumber(valueNear(line, hover))}</span>,
+          ])}
+        </div>
+      )}
+    </div>
+  );
+}
