@@ -52,6 +52,9 @@ public:
   /// The parameters, optimizer and step.
   training_state& training() noexcept { return parts_.training; }
 
+  /// See `node_stepper::completed_job`.
+  const gradient_job* completed_job() const { return stepper_.completed_job(); }
+
   /// Returns the node's pending waits, for deadlock diagnostics.
   std::vector<waiting> waits() const;
 

@@ -57,9 +57,7 @@ void node_status::crash(const std::string& text) {
 }
 
 std::string node_status::divergence_text(const std::string& cause) const {
-  return fmt::format(
-    "node {} diverged: its {}; a smaller optimizer.lr usually helps", id_,
-    cause);
+  return fmt::format("node {} diverged: its {}", id_, cause);
 }
 
 void node_status::visit_state(state_visitor& visitor) {

@@ -40,9 +40,11 @@ caps_sources(recording GROUP replay
   merge/merge.cpp
   merge/shard_stream.cpp
   merge/snapshot_translation.cpp
+  replay/diagnose_run.cpp
   replay/divergence.cpp
   replay/fork.cpp
   replay/fork_parent.cpp
+  replay/job_replay.cpp
   replay/kernel_selection.cpp
   replay/pending_deliveries.cpp
   replay/race.cpp
@@ -56,7 +58,18 @@ caps_sources(recording GROUP replay
   replay/resimulation.cpp
   replay/run_extension.cpp)
 
+caps_sources(recording GROUP diagnosis
+  debugger/attribution.cpp
+  debugger/diagnosis/buffer_anomaly.cpp
+  debugger/diagnosis/diagnosis.cpp
+  debugger/diagnosis/experiments.cpp
+  debugger/diagnosis/finding.cpp
+  debugger/diagnosis/gradient_history.cpp
+  debugger/diagnosis/incidents.cpp
+  debugger/diagnosis/training_causes.cpp)
+
 caps_sources(recording GROUP debugger
+  debugger/commands/breakpoints.cpp
   debugger/commands/commands.cpp
   debugger/commands/events.cpp
   debugger/commands/layers.cpp

@@ -4,6 +4,7 @@ caps_library(run OPTIMIZE -Og PRECOMPILE
 
 caps_sources(run GROUP run
   execution.cpp
+  final_diagnosis.cpp
   fork_run.cpp
   json_channel.cpp
   optional_outputs.cpp

@@ -69,6 +69,11 @@ public:
     return marks_;
   }
 
+  /// Returns the conditions of the breakpoints by number.
+  std::map<int64_t, std::string>& breakpoints() noexcept {
+    return breakpoints_;
+  }
+
 private:
   recording_file& file_;
   node_states& states_;
@@ -76,6 +81,7 @@ private:
   std::unique_ptr<node_states> exact_;
   cursor cursor_;
   std::map<std::string, int64_t> marks_;
+  std::map<int64_t, std::string> breakpoints_;
   std::chrono::nanoseconds time_ = std::chrono::minutes{10};
 };
 

@@ -1,5 +1,7 @@
 #include "runtime/recording/format/node_states.hpp"
 
+#include "messages/base/errors.hpp"
+
 namespace caps {
 
 std::string_view to_text(state_kind kind) {
@@ -16,6 +18,10 @@ std::string_view to_text(state_kind kind) {
       return "state";
   }
   return "";
+}
+
+std::unique_ptr<replayed_gradient> node_states::gradient_of(int64_t) {
+  throw input_error("batches are not recorded, and need a re-execution");
 }
 
 } // namespace caps

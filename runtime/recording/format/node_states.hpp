@@ -1,7 +1,10 @@
 #pragma once
 
+#include "runtime/recording/format/replayed_gradient.hpp"
+
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -60,6 +63,11 @@ public:
   /// @throws input_error if the implementation does not support `kind`
   virtual std::optional<node_state> find(state_kind kind, int64_t node,
                                          int64_t position) = 0;
+
+  /// Returns the computation that a `gradient_ready` event completed.
+  /// @throws input_error if the implementation does not re-execute the run, or
+  ///   the event has no batch
+  virtual std::unique_ptr<replayed_gradient> gradient_of(int64_t event);
 };
 
 } // namespace caps

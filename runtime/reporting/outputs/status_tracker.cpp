@@ -67,8 +67,7 @@ std::optional<std::string> status_tracker::consensus_warning() const {
     return std::nullopt;
   return fmt::format(
     "the consensus distance grew to {:.4g} (norm of the initial weights: "
-    "{:.3g}): the nodes do not agree on a model; lower optimizer.lr, or "
-    "exchange more often or with less delay",
+    "{:.3g}): the nodes do not agree on a model",
     consensus_distance_, initial);
 }
 
@@ -77,7 +76,7 @@ std::optional<std::string> status_tracker::loss_warning() const {
       || last_loss_ <= loss_growth_max * std::max(1.0, std::abs(*first_loss_)))
     return std::nullopt;
   return fmt::format("the test loss grew from {:.4g} to {:.4g}: training is "
-                     "diverging; lower optimizer.lr",
+                     "diverging",
                      *first_loss_, last_loss_);
 }
 
@@ -160,17 +159,16 @@ void status_tracker::notify(const run_event& event) {
 void status_tracker::check_row(const metrics_row& row) {
   auto check = [&](const char* split, std::optional<double> loss) {
     if (divergence_.empty() && loss && !std::isfinite(*loss))
-      divergence_ = fmt::format(
-        "node {0} diverged: its {1} loss is {2} at step {3}; lower "
-        "optimizer.lr, or check the {1} data for extreme values",
-        row.node, split, to_text(*loss), row.step);
+      divergence_
+        = fmt::format("node {0} diverged: its {1} loss is {2} at step {3}",
+                      row.node, split, to_text(*loss), row.step);
   };
   check("validation", row.validation.get(loss_metric));
   check("test", row.test.get(loss_metric));
   if (auto loss = row.mean_model.get(loss_metric);
       divergence_.empty() && loss && !std::isfinite(*loss))
     divergence_ = fmt::format("the mean model diverged: its test loss is {} at "
-                              "step {}; lower optimizer.lr",
+                              "step {}",
                               to_text(*loss), row.step);
   if (auto loss = row.test.get(loss_metric)) {
     first_loss_ = first_loss_.value_or(*loss);

@@ -76,6 +76,7 @@ CASES = {
     "evaluate": Case("evaluate . --threads 1"),
     "view": Case("view . --threads 1"),
     "replay": Case("replay . " + " ".join(f"--command={x}" for x in EXPORTS)),
+    "diagnose": Case("diagnose . --threads 1"),
     "diff": Case("diff . ."),
     "race": Case("race . --node 0 --threads 1"),
     "verify": Case("verify part-0.caps", "killed"),

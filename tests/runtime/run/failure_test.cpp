@@ -56,16 +56,15 @@ TEST_CASE("a diverged run reports the step and keeps its outputs",
   // On the real clock any node may be the first.
   CHECK_THAT(got.err, contains("error: node "));
   CHECK_THAT(got.err, contains(" diverged: its training loss is "));
-  CHECK_THAT(got.err, contains(" at step 2; a smaller optimizer.lr usually "
-                               "helps\n"));
+  CHECK_THAT(got.err, contains(" at step 2\n") && contains("optimizer.lr"));
   if (more.size() == 4)
-    CHECK(got.err
-          == "error: node 0 diverged: its training loss is nan at step 2; a "
-             "smaller optimizer.lr usually helps\n");
+    CHECK(got.err.starts_with(
+      "error: node 0 diverged: its training loss is nan at step 2\n"));
   auto summary
     = nlohmann::json::parse(read_text(sandbox / "out" / "summary.json"));
   CHECK(summary["exit_code"] == 4);
-  CHECK("error: " + summary["error"].get<std::string>() + "\n" == got.err);
+  CHECK(got.err.starts_with("error: " + summary["error"].get<std::string>()
+                            + "\n"));
   auto table = read_csv(sandbox / "out" / "metrics.csv");
   REQUIRE(table.rows.size() == 3);
   // Others may not have made their first update yet.

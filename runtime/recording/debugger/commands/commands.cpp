@@ -50,8 +50,8 @@ completion_list complete_state(const session&) {
 }
 
 completion_list complete_node(const session& s) {
-  completion_list result{"weights", "buffers", "grad",   "optimizer",
-                         "state",   "inbox",   "options"};
+  completion_list result{"weights", "buffers", "grad",  "optimizer",
+                         "state",   "batch",   "inbox", "options"};
   add_nodes(s, result);
   return result;
 }
@@ -104,13 +104,20 @@ Columns:
   digest, state    hash of the message; hash of the receiver's new parameters,
                    if they changed
   node_step        receiver's step count after the event
-  loss, norm       batch loss; gradient norm
+  loss, norm       one batch's loss and gradient norm; the metric train_loss is
+                   the mean loss between two evaluations
   cause, sent      event that sent the message; send time
   epoch            epoch of the reported metrics
   global_step      replaces epoch in a run that counts steps or rounds
 )";
 
 constexpr std::array commands{
+  replay_command{"diagnose", "diagnose",
+                 "Find out why the run diverged or degraded, and move there.",
+                 "Moves to the first abnormal event, if any. Turns 'exact' on "
+                 "if there are batches\n"
+                 "or gradients to examine.",
+                 diagnose_command, nullptr},
   replay_command{"step", "step [n] [event|step|round|epoch]",
                  "Move forward by n events, steps, rounds or epochs.",
                  "The default is one event: one message handled by one node. A "
@@ -139,6 +146,17 @@ constexpr std::array commands{
                  "Move to the previous event that matches a condition.",
                  "See 'help conditions'.", until_back_command,
                  complete_condition},
+  replay_command{"break", "break [condition]",
+                 "Set a breakpoint on a condition, or list the breakpoints.",
+                 "See 'help conditions'.", break_command, complete_condition},
+  replay_command{"delete", "delete [n]", "Delete a breakpoint, or all of them.",
+                 "", delete_command, nullptr},
+  replay_command{"continue", "continue",
+                 "Move to the next breakpoint, or to the end.", "",
+                 continue_command, nullptr},
+  replay_command{"reverse-continue", "reverse-continue",
+                 "Move to the previous breakpoint, or to the start.", "",
+                 reverse_continue_command, nullptr},
   replay_command{
     "bisect", "bisect <state condition>",
     "Find the first event after which parameters meet a condition.",
@@ -160,13 +178,17 @@ constexpr std::array commands{
                  nodes_command, nullptr},
   replay_command{
     "show",
-    "show <node> [weights|buffers|grad|optimizer|state [layer]|inbox|options]",
+    "show <node> [weights|buffers|grad|optimizer|state "
+    "[layer]|batch|inbox|options]",
     "Inspect the state of a node.",
     "Values come from the latest snapshot up to the current position; the "
     "output\n"
     "names its event. For values at the current event, and for gradients,\n"
     "optimizer state and the protocol's declared state, see 'help exact'. The\n"
-    "inbox lists messages that were sent to the node but not yet handled.",
+    "inbox lists messages that were sent to the node but not yet handled.\n"
+    "'batch' lists the samples of the node's last gradient, each with its own "
+    "loss and\n"
+    "gradient norm at that gradient's parameters. It turns 'exact' on.",
     show_command, complete_node},
   replay_command{"diff", "diff <node> <node>",
                  "Compare the weights of two nodes, layer by layer.", "",
@@ -195,18 +217,16 @@ constexpr std::array commands{
     "takes effect when each node reaches the listed step (-1: immediately).",
     views_command, nullptr},
   replay_command{"blame", "blame <node> <layer> [last <n>]",
-                 "Attribute the changes in a node's layer to message senders.",
+                 "Attribute the changes in a node's layer to their sources.",
                  "Examines the node's last n events (default 100) up to the "
-                 "current position. The\n"
-                 "L2 norm of each event's change to the layer is attributed to "
-                 "the sender of its\n"
-                 "message; the node's own gradients have a separate row. A "
-                 "buffered message\n"
-                 "changes nothing: the event that applies it is counted "
-                 "instead. 'writes' is the\n"
-                 "number of events that changed the layer, and 'net' is the "
-                 "norm of the sum of\n"
-                 "their changes. Turns 'exact' on.",
+                 "current position. An\n"
+                 "update that combines several messages and the node's own "
+                 "gradient is split by\n"
+                 "least squares, which is exact for weighted means with SGD. "
+                 "'moved' sums the L2\n"
+                 "norms of a source's changes, 'net' is the norm of their sum, "
+                 "and 'writes' is\n"
+                 "their number. Turns 'exact' on.",
                  blame_command, complete_node},
   replay_command{
     "exact", "exact [on|off]",

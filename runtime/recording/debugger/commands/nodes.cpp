@@ -106,6 +106,39 @@ answer show_inbox(session& s, int64_t node) {
   return result;
 }
 
+/// Shows the samples of a node's last gradient.
+answer show_batch(session& s, int64_t node) {
+  query last{s.file(),
+             fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
+                         "destination = ? AND kind = 'gradient_ready' ORDER BY "
+                         "sequence DESC LIMIT 1",
+                         event_columns)};
+  if (!last.bind(s.place().position()).bind(node).next())
+    throw input_error(fmt::format(
+      "node {} has computed no gradient up to this position", node));
+  auto event = event_of(last);
+  s.exact(true);
+  auto gradient = s.states().gradient_of(event.sequence);
+  auto samples = gradient->samples();
+  table rows{{"sample", "label", "loss", "norm"}};
+  for (auto sample : samples) {
+    auto label = gradient->label(sample);
+    // Batch normalization needs two samples.
+    auto alone = gradient->evaluate(
+      std::vector(std::min<size_t>(samples.size(), 2), sample));
+    rows.add({sample, label ? nlohmann::ordered_json(*label) : nullptr,
+              alone.loss, alone.norm});
+  }
+  answer result;
+  result.text = fmt::format("batch of node {} at step {} (event #{})\n{}", node,
+                            event.step + 1, event.sequence, rows.text());
+  result.json = {{"node", node},
+                 {"sequence", event.sequence},
+                 {"step", event.step + 1},
+                 {"samples", rows.json()}};
+  return result;
+}
+
 /// Shows the scenario settings that affect a node.
 answer show_options(session& s, int64_t node) {
   auto scenario
@@ -179,6 +212,8 @@ answer show_command(session& s, words& in) {
   if (in.done())
     return show_summary(s, node);
   auto property = in.word("node property");
+  if (property == "batch")
+    return show_batch(s, node.id);
   if (property == "inbox")
     return show_inbox(s, node.id);
   if (property == "options")
@@ -186,10 +221,11 @@ answer show_command(session& s, words& in) {
   for (auto kind : state_kinds)
     if (property == to_text(kind))
       return show_state(s, kind, node.id, in);
-  throw input_error(fmt::format("unknown node property '{}': expected weights, "
-                                "buffers, grad, optimizer, state, inbox or "
-                                "options",
-                                property));
+  throw input_error(
+    fmt::format("unknown node property '{}': expected weights, "
+                "buffers, grad, optimizer, state, batch, inbox or "
+                "options",
+                property));
 }
 
 answer exact_command(session& s, words& in) {

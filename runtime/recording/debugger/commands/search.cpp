@@ -1,10 +1,12 @@
-// The `bisect` and `blame` commands. Both need node states at every event, so
-// they re-execute the recording as `exact on` does.
+// The `diagnose`, `bisect` and `blame` commands. They need node states at every
+// event, so they re-execute the recording as `exact on` does.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/recording/debugger/attribution.hpp"
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
+#include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/debugger/state_condition.hpp"
 #include "runtime/recording/debugger/table.hpp"
@@ -128,12 +130,10 @@ private:
 
 constexpr int64_t blamed_events_default = 100;
 
-/// Returns the source that an event is attributed to: the sending node, or the
-/// kind of local event.
-std::string blame_source(const event_row& x) {
-  if (is_between_nodes(x))
-    return fmt::format("node {}", x.source);
-  return x.kind == "gradient_ready" ? "own gradient" : x.kind;
+/// Returns infinity instead of NaN, so that norms can be sorted.
+double norm_of(const std::vector<double>& x) {
+  auto norm = statistics_of(x).norm;
+  return std::isnan(norm) ? HUGE_VAL : norm;
 }
 
 /// The effect of one source's events on a layer.
@@ -145,10 +145,32 @@ struct blame {
   int64_t largest_at = 0;
   /// The sum of all changes.
   std::vector<double> change;
+
+  void add(const std::vector<double>& next, int64_t event) {
+    change.resize(next.size());
+    std::ranges::transform(change, next, change.begin(), std::plus{});
+    auto norm = norm_of(next);
+    writes += norm > 0 ? 1 : 0;
+    moved += norm;
+    if (norm > largest) {
+      largest = norm;
+      largest_at = event;
+    }
+  }
 };
 
-double norm_of(const std::vector<double>& x) {
-  return statistics_of(x).norm;
+/// Returns the events of a node in the three writes before `event`, whose
+/// messages the node may not have applied yet.
+std::vector<event_row> events_before(session& s, const event_row& event) {
+  query q{s.file(), fmt::format("SELECT {} FROM event WHERE sequence < ? AND "
+                                "destination = ? ORDER BY sequence DESC",
+                                event_columns)};
+  q.bind(event.sequence).bind(int64_t{event.destination});
+  std::vector<event_row> result;
+  for (int writes = 0; writes < 3 && q.next();)
+    writes += result.emplace_back(event_of(q)).state ? 1 : 0;
+  std::ranges::reverse(result);
+  return result;
 }
 
 /// Returns a node's last `n` events up to the current position, oldest first.
@@ -166,6 +188,22 @@ std::vector<event_row> last_events_of(session& s, int64_t node, int64_t n) {
 }
 
 } // namespace
+
+answer diagnose_command(session& s, words& in) {
+  in.finish();
+  auto found = diagnose(s.file(), {[&]() -> node_states& {
+                          s.exact(true);
+                          return s.states();
+                        }});
+  answer result{found.text(), found.json()};
+  if (!found.findings.empty()) {
+    s.place().to_event(found.findings.front().event);
+    auto position = describe_position(s);
+    result.text += position.text;
+    result.json.update(position.json);
+  }
+  return result;
+}
 
 answer bisect_command(session& s, words& in) {
   expect_events(s);
@@ -211,40 +249,23 @@ answer blame_command(session& s, words& in) {
       "node {} has no events up to this position, or the requested count is 0",
       node.id));
   s.exact(true);
-  auto values_at = [&](int64_t event) {
-    auto state = s.states().find(state_kind::weights, node.id, event);
-    if (!state)
-      throw input_error(
-        fmt::format("no weights are available for node {}", node.id));
-    return part_of(*state, layer).values;
-  };
-  auto begin = values_at(events.front().sequence - 1);
-  auto before = begin;
+  part_of(state_of(s, state_kind::weights, node.id), layer);
+  change_attribution changes{s.file(), s.states(), node.id};
+  for (const auto& event : events_before(s, events.front()))
+    changes.add(event);
   std::map<std::string, blame> all;
-  double path = 0;
+  blame total;
   for (const auto& event : events) {
-    auto& own = all[blame_source(event)];
-    ++own.events;
+    ++all[source_of(event)].events;
+    changes.add(event);
     if (!event.state)
       continue;
-    auto after = values_at(event.sequence);
-    own.change.resize(after.size());
-    double squares = 0;
-    for (size_t i = 0; i < after.size(); ++i) {
-      auto d = after[i] - before[i];
-      own.change[i] += d;
-      squares += d * d;
-    }
-    before = std::move(after);
-    auto moved = std::sqrt(squares);
-    own.writes += squares > 0 ? 1 : 0;
-    own.moved += moved;
-    path += moved;
-    if (moved > own.largest) {
-      own.largest = moved;
-      own.largest_at = event.sequence;
+    for (const auto& [source, change] : changes.split(layer)) {
+      all[source].add(change, event.sequence);
+      total.add(change, event.sequence);
     }
   }
+  auto path = total.moved;
   std::vector<std::pair<std::string, blame>> rows{all.begin(), all.end()};
   std::ranges::stable_sort(rows, [](const auto& x, const auto& y) {
     return x.second.moved > y.second.moved;
@@ -252,13 +273,12 @@ answer blame_command(session& s, words& in) {
   table source_table{
     {"by", "events", "writes", "moved", "share", "net", "largest", "at event"}};
   for (const auto& [name, x] : rows)
-    source_table.add({name, x.events, x.writes, x.moved,
-                      path > 0 ? json(x.moved / path) : json(nullptr),
-                      norm_of(x.change), x.largest,
-                      x.writes > 0 ? json(x.largest_at) : json(nullptr)});
-  for (size_t i = 0; i < begin.size(); ++i)
-    begin[i] = before[i] - begin[i];
-  auto net = norm_of(begin);
+    source_table.add(
+      {name, x.events, x.writes, x.moved,
+       path > 0 ? json(x.moved == path ? 1 : x.moved / path) : json(nullptr),
+       norm_of(x.change), x.largest,
+       x.writes > 0 ? json(x.largest_at) : json(nullptr)});
+  auto net = norm_of(total.change);
   answer result;
   result.text
     = fmt::format("{} of node {} in its {} events from #{} to #{}:\n"

@@ -24,8 +24,10 @@ class scripted_states final : public node_states {
 public:
   explicit scripted_states(const changes& all) : all_(all) {}
 
-  std::optional<node_state> find(state_kind, int64_t node,
+  std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override {
+    if (kind != state_kind::weights)
+      return std::nullopt;
     node_state result{node, position, 0, true, {}};
     std::vector<double> a(2);
     for (const auto& [where, change] : all_)
@@ -151,12 +153,14 @@ TEST_CASE_METHOD(fixture, "blame sums the changes per sender", "[search]") {
   moves = {{{1, 14}, {3, 4}}, {{1, 23}, {-3, -4}}, {{1, 32}, {0, 2}}};
   ask("goto end");
   auto got = ask("blame 1 a last 12");
-  CHECK(got["moved"] == 12);
-  CHECK(got["net"] == 2);
+  CHECK(got["moved"].get<double>() == Approx(12));
+  CHECK(got["net"].get<double>() == Approx(2));
   auto first = got["by"][0];
   CHECK(first["by"] == "own gradient");
-  CHECK(first["writes"] == 3);
-  CHECK(first["moved"] == 12);
+  CHECK(first["moved"].get<double>() == Approx(7));
+  // The second change returns to the parameters of both neighbors.
+  CHECK(got["by"][1]["moved"].get<double>() == Approx(2.5));
+  CHECK(got["by"][2]["moved"].get<double>() == Approx(2.5));
   CHECK(first["largest"] == 5);
   CHECK(first["at event"] == 14);
   int64_t events = 0;

@@ -1,0 +1,64 @@
+"""The result of `Run.diagnose`. The program computes it (runtime/recording/debugger/diagnosis)."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A cause of divergence or degradation, with the first abnormal event that it led to.
+
+    Attributes:
+        cause: "data", "byzantine", "staleness", "learning_rate", "partition", "node_failure", or
+            "unknown" if the evidence points to no single cause.
+        summary: One sentence.
+        event: The first abnormal event, as an index of `Run.events`.
+        node: Its node, if known.
+        step: Its step, counted from 1.
+        layer: The parameter whose gradient is largest, wrong or not finite.
+        batch: The samples of its batch, as indices into the training set; may be empty.
+        samples: Those of them that are at fault.
+        message: The columns of the event whose message is at fault or first passed the damage on.
+        evidence: Sentences that support the summary.
+        spread: Sentences on how the damage spread.
+        advice: What to do; may be empty.
+        command: The shell command that opens the debugger at the event.
+    """
+
+    cause: str
+    summary: str
+    event: int
+    node: int | None
+    step: int | None
+    layer: str | None
+    batch: list[int]
+    samples: list[int]
+    message: dict[str, Any] | None
+    evidence: list[str]
+    spread: list[str]
+    advice: str
+    command: str
+
+
+@dataclass(frozen=True, repr=False)
+class Diagnosis:
+    """Why a run diverged or degraded. It prints as the command `diagnose` does.
+
+    Attributes:
+        findings: In event order; empty for a healthy run.
+        remark: Why the diagnosis is incomplete, if it is.
+        text: All of it, for reading.
+    """
+
+    findings: list[Finding]
+    remark: str | None
+    text: str
+
+    @classmethod
+    def _from_json(cls, fields: dict[str, Any]) -> Diagnosis:
+        return cls([Finding(**x) for x in fields["findings"]], fields["remark"], fields["text"])
+
+    def __repr__(self) -> str:
+        return self.text.rstrip()

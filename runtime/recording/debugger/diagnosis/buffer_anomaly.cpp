@@ -1,0 +1,93 @@
+#include "runtime/recording/debugger/diagnosis/buffer_anomaly.hpp"
+
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/stored_snapshot.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <map>
+
+namespace caps {
+
+namespace {
+
+/// Buffers explode if their largest magnitude grows by this factor.
+constexpr double buffer_growth_max = 100;
+
+double larger_magnitude(double magnitude, double x) {
+  return std::isnan(x) ? HUGE_VAL : std::max(magnitude, std::abs(x));
+}
+
+/// Returns at least 1, the initial variance, and infinity for NaN.
+template <class Real>
+double stored_magnitude(const std::string& bytes) {
+  double result = 1;
+  for (size_t i = 0; i + sizeof(Real) <= bytes.size(); i += sizeof(Real)) {
+    Real x{};
+    std::memcpy(&x, &bytes[i], sizeof(Real));
+    result = larger_magnitude(result, x);
+  }
+  return result;
+}
+
+/// The same for a node's buffers after an event.
+double buffer_magnitude(node_states& states, int64_t node, int64_t event) {
+  double result = 1;
+  if (auto buffers = states.find(state_kind::buffers, node, event))
+    for (const auto& part : buffers->parts)
+      for (auto x : part.values)
+        result = larger_magnitude(result, x);
+  return result;
+}
+
+} // namespace
+
+std::optional<buffer_anomaly> find_buffer_anomaly(recording_file& file) {
+  // The snapshots of the nodes differ in time, so each has its own history.
+  struct snapshot {
+    int64_t event = 0;
+    double magnitude = 0;
+  };
+  std::map<int64_t, snapshot> previous;
+  query rows{file, "SELECT id FROM snapshot WHERE kind = 'buffers' "
+                   "ORDER BY sequence"};
+  while (rows.next()) {
+    auto x = read_snapshot(file, rows.integer(0).value_or(0));
+    snapshot next{x.sequence, x.content == "float64"
+                                ? stored_magnitude<double>(x.bytes)
+                                : stored_magnitude<float>(x.bytes)};
+    auto& last = previous.try_emplace(x.node, next).first->second;
+    if (next.magnitude > buffer_growth_max * last.magnitude)
+      return buffer_anomaly{last.event, next.event};
+    last = next;
+  }
+  query failure{file, "SELECT node, sequence FROM note WHERE text LIKE '%: its "
+                      "buffers%are not finite%' ORDER BY sequence"};
+  if (!failure.next())
+    return std::nullopt;
+  return buffer_anomaly{previous[failure.integer(0).value_or(0)].event,
+                        failure.integer(1).value_or(0)};
+}
+
+std::optional<buffer_jump> find_buffer_jump(const gradient_history& history,
+                                            node_states& states,
+                                            const buffer_anomaly& anomaly) {
+  const auto& records = history.records();
+  auto first
+    = static_cast<size_t>(std::ranges::lower_bound(records, anomaly.after, {},
+                                                   &gradient_record::event)
+                          - records.begin());
+  // The damage may have begun at another node, a few steps earlier.
+  for (auto i = first - std::min(first, 4 * history.block());
+       i < records.size() && records[i].event <= anomaly.until; ++i) {
+    const auto& x = records[i];
+    auto before = buffer_magnitude(states, x.node, x.event - 1);
+    auto after = buffer_magnitude(states, x.node, x.event);
+    if (auto limit = buffer_growth_max * before; after > limit)
+      return buffer_jump{i, before, after, limit};
+  }
+  return std::nullopt;
+}
+
+} // namespace caps

@@ -1,0 +1,114 @@
+#include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
+
+#include "runtime/recording/debugger/diagnosis/incidents.hpp"
+#include "runtime/recording/debugger/diagnosis/training_causes.hpp"
+#include "runtime/recording/debugger/recorded_event.hpp"
+#include "runtime/recording/format/printable.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Indexed by `cause_kind`.
+constexpr std::array cause_names{"data",          "byzantine", "staleness",
+                                 "learning_rate", "partition", "node_failure",
+                                 "unknown"};
+
+/// The text shows only the start of a larger batch.
+constexpr size_t batch_shown_max = 32;
+
+std::string debugger_command(const diagnosis& run, const finding& x) {
+  return fmt::format("{} --at {}", run.command("replay"), x.event);
+}
+
+std::string finding_text(const diagnosis& run, const finding& x) {
+  auto result = x.summary + "\n";
+  auto add = [&](const char* label, const std::vector<std::string>& lines) {
+    for (const auto& line : lines)
+      if (!line.empty())
+        result += fmt::format("  {:<10}{}\n", std::exchange(label, ""), line);
+  };
+  add("evidence:", x.evidence);
+  if (!x.batch.empty())
+    add("batch:", {listed("sample", x.batch, batch_shown_max)});
+  add("spread:", x.spread);
+  add("advice:", {x.advice});
+  add("debug:", {debugger_command(run, x)});
+  return result;
+}
+
+} // namespace
+
+std::string diagnosis::command(const std::string& name) const {
+  std::string path = recording.string().starts_with('-') ? "./" : "";
+  for (unsigned char c : recording.string()) {
+    if (c < 128 && std::isalnum(c) == 0
+        && std::string_view{"/._-+=,:@"}.find(static_cast<char>(c))
+             == std::string_view::npos)
+      path += '\\';
+    path += static_cast<char>(c);
+  }
+  return fmt::format("caps_runtime {} {}", name, path);
+}
+
+std::string diagnosis::text() const {
+  std::string result;
+  if (findings.size() > 1)
+    result = fmt::format("There is no single cause, but {} findings.\n",
+                         findings.size());
+  for (const auto& x : findings)
+    result += finding_text(*this, x);
+  if (!remark.empty())
+    result += remark + "\n";
+  return result.empty() ? "No abnormal event was found.\n"
+                        : printable_lines(std::move(result));
+}
+
+nlohmann::ordered_json diagnosis::json() const {
+  using object = nlohmann::ordered_json;
+  auto nullable = [](const auto& x) { return x ? object(*x) : object(); };
+  auto unless_empty
+    = [](const std::string& x) { return x.empty() ? object() : object(x); };
+  auto all = object::array();
+  for (const auto& x : findings)
+    all.push_back({{"cause", cause_names.at(static_cast<size_t>(x.cause))},
+                   {"summary", x.summary},
+                   {"event", x.event},
+                   {"node", nullable(x.node)},
+                   {"step", nullable(x.step)},
+                   {"layer", unless_empty(x.layer)},
+                   {"batch", x.batch},
+                   {"samples", x.samples},
+                   {"message", x.message ? to_json(*x.message) : object()},
+                   {"evidence", x.evidence},
+                   {"spread", x.spread},
+                   {"advice", x.advice},
+                   {"command", debugger_command(*this, x)}});
+  return {{"findings", std::move(all)},
+          {"remark", unless_empty(remark)},
+          {"text", text()}};
+}
+
+diagnosis diagnose(recording_file& file, const diagnosis_options& options) {
+  diagnosis result{file.path()};
+  if (file.events() == 0) {
+    result.remark = "A diagnosis needs recorded events; repeat the run with "
+                    "--record events.";
+    return result;
+  }
+  add_training_causes(file, options, result);
+  add_incidents(file, result.findings);
+  std::ranges::stable_sort(result.findings, {}, &finding::event);
+  return result;
+}
+
+} // namespace caps

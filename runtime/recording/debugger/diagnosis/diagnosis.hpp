@@ -1,0 +1,50 @@
+#pragma once
+
+#include "runtime/recording/debugger/diagnosis/finding.hpp"
+#include "runtime/recording/format/node_states.hpp"
+#include "runtime/recording/format/recording_file.hpp"
+
+#include <nlohmann/json_fwd.hpp>
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Why a recorded run diverged or degraded.
+struct diagnosis {
+  std::filesystem::path recording;
+  /// In event order; empty for a healthy run.
+  std::vector<finding> findings{};
+  /// Why the diagnosis is incomplete, as a sentence; usually empty.
+  std::string remark{};
+
+  /// Returns the shell command that applies a subcommand to the recording.
+  std::string command(const std::string& name) const;
+
+  /// Returns newline-terminated lines that are safe to print.
+  std::string text() const;
+
+  /// See runtime/recording/debugger/README.md for the fields.
+  nlohmann::ordered_json json() const;
+};
+
+struct diagnosis_options {
+  /// Returns exact states, for examining batches and gradients. It is called at
+  /// most once, and only after an anomaly was found. Its errors, and those of
+  /// the states, become the remark.
+  std::function<node_states&()> reexecute;
+  /// Whether to examine nodes with unusually large gradients even if the loss
+  /// falls. Healthy runs on non-IID data may have such nodes.
+  bool verifies_outliers = true;
+};
+
+/// Finds the first abnormal events of a run and their causes. It uses what the
+/// nodes computed, sent and logged, and never the scenario's list of faults. A
+/// healthy run costs one pass over its events.
+/// @throws data_error if the recording is corrupt
+diagnosis diagnose(recording_file& file, const diagnosis_options& options);
+
+} // namespace caps

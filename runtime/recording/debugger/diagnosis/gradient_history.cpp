@@ -1,0 +1,245 @@
+#include "runtime/recording/debugger/diagnosis/gradient_history.hpp"
+
+#include "runtime/recording/format/query.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <map>
+#include <set>
+
+namespace caps {
+
+namespace {
+
+constexpr double not_known = std::numeric_limits<double>::quiet_NaN();
+constexpr double not_finite = std::numeric_limits<double>::infinity();
+
+/// A spike exceeds all earlier values by these factors, in a harmed run and in
+/// one that recovered.
+constexpr batch_result spike_factors{10, 10};
+constexpr batch_result harmless_spike_factors{20, 100};
+
+/// The maximum of fewer values than this is no bound on normal ones.
+constexpr size_t early_records = 24;
+
+/// A median loss is elevated if it exceeds the normal one by this factor.
+constexpr double elevation = 1.5;
+
+/// A median loss of this multiple of the initial one is abnormal even if the
+/// run recovers. Clients with skewed data begin their rounds below it.
+constexpr double explosion = 5;
+
+/// A run is harmed if it loses this fraction of its reduction in loss.
+constexpr double lost_progress_max = 0.6;
+
+/// An outlier's norms exceed the median of all nodes by this factor, in this
+/// many consecutive steps.
+constexpr double outlier_factor = 1.8;
+constexpr size_t outlier_steps = 6;
+
+/// Returns the lower median of the values that are not NaN, or NaN.
+double lower_median(std::vector<double> values) {
+  std::erase_if(values, [](double x) { return std::isnan(x); });
+  if (values.empty())
+    return not_known;
+  auto middle = values.begin() + (std::ssize(values) - 1) / 2;
+  std::ranges::nth_element(values, middle);
+  return *middle;
+}
+
+batch_result larger_of(const batch_result& x, const batch_result& y) {
+  return {std::fmax(std::abs(x.loss), std::abs(y.loss)),
+          std::fmax(x.norm, y.norm)};
+}
+
+std::vector<gradient_record> read_gradients(recording_file& file) {
+  // A node logs a non-finite result instead of recording it.
+  std::set<int64_t> rejected;
+  for (query notes{file, "SELECT sequence FROM note WHERE text LIKE '%: its "
+                         "training loss is %' OR text LIKE '%: its gradient is "
+                         "not finite%'"};
+       notes.next();)
+    rejected.insert(notes.integer(0).value_or(0));
+  std::vector<gradient_record> result;
+  auto has_norms = false;
+  query rows{file,
+             "SELECT loss, norm, sequence, cause, destination, step + 1 "
+             "FROM event WHERE kind = 'gradient_ready' ORDER BY sequence"};
+  while (rows.next()) {
+    auto number = [&](int column) { return rows.integer(column).value_or(0); };
+    gradient_record x{
+      {rows.real(0).value_or(not_known), rows.real(1).value_or(not_known)},
+      number(2),
+      number(3),
+      number(4),
+      number(5)};
+    has_norms = has_norms || !std::isnan(x.norm);
+    if (rejected.contains(x.event))
+      x.loss = x.norm = not_finite;
+    else if (has_norms && std::isnan(x.norm) && !std::isnan(x.loss))
+      x.norm = not_finite; // SQLite stores NaN as NULL
+    else if (x.loss == 0 && x.norm > 0)
+      x.loss = not_known; // not reported
+    result.push_back(x);
+  }
+  return result;
+}
+
+} // namespace
+
+double excess_over(const batch_result& x, const batch_result& reference) {
+  auto ratio = [](double value, double normal) {
+    if (std::isinf(value))
+      return not_finite;
+    return normal > 0 && value > 0 ? value / normal : 0;
+  };
+  return std::max({ratio(x.loss, reference.loss), ratio(x.norm, reference.norm),
+                   ratio(x.buffers, reference.buffers)});
+}
+
+gradient_history::gradient_history(recording_file& file)
+  : records_(read_gradients(file)) {
+  while (initial_ < records_.size()
+         && (initial_ == 0 || records_[initial_].cause < records_[0].event))
+    ++initial_;
+  block_ = std::max<size_t>(initial_, 8);
+  window_ = std::max(2 * block_, records_.size() / 10);
+  find_trend();
+  rise_ = find_rise();
+  spike_ = find_spike(spike_factors);
+  auto is_harmed = rise_ || !trend_.has_fallen()
+                   || find_spike({not_finite, not_finite}).has_value();
+  if (!is_harmed && spike_)
+    spike_ = find_spike(harmless_spike_factors);
+}
+
+double gradient_history::median(double batch_result::* field, size_t begin,
+                                size_t end) const {
+  std::vector<double> values;
+  for (auto i = begin; i < std::min(end, records_.size()); ++i)
+    values.push_back(records_[i].*field);
+  return lower_median(std::move(values));
+}
+
+double gradient_history::early_noise(double batch_result::* field) const {
+  // Differences remove the trend, even that of an explosion.
+  std::vector<double> changes;
+  for (size_t i = 1; i < std::min(early_records, records_.size()); ++i)
+    changes.push_back(std::log(records_[i].*field / records_[i - 1].*field));
+  auto drift = lower_median(changes);
+  for (auto& x : changes)
+    x = std::abs(x - drift);
+  auto deviation = lower_median(std::move(changes));
+  return std::isfinite(deviation) ? 1.4826 * deviation / std::sqrt(2.0) : 0;
+}
+
+batch_result gradient_history::normal_before(size_t position) const {
+  batch_result result{std::abs(median(&batch_result::loss, 0, initial_)),
+                      median(&batch_result::norm, 0, initial_)};
+  for (size_t i = 0; position >= initial_ && i < position; ++i)
+    result = larger_of(result, records_[i]);
+  return result;
+}
+
+std::optional<size_t> gradient_history::find_spike(batch_result factors) const {
+  auto normal = normal_before(0);
+  batch_result noise{
+    normal.loss * std::exp(4 * early_noise(&batch_result::loss)),
+    normal.norm * std::exp(4 * early_noise(&batch_result::norm))};
+  for (size_t i = 0; i < records_.size(); ++i) {
+    if (i == initial_)
+      normal = normal_before(i);
+    batch_result limit{normal.loss * factors.loss, normal.norm * factors.norm};
+    if (i < std::max(early_records, initial_))
+      limit = larger_of(limit, noise);
+    if (excess_over(records_[i], limit) > 1)
+      return i;
+    if (i >= initial_)
+      normal = larger_of(normal, records_[i]);
+  }
+  return std::nullopt;
+}
+
+void gradient_history::find_trend() {
+  auto size = records_.size();
+  trend_.initial = trend_.best = median(&batch_result::loss, 0, initial_);
+  // In a short run, the last window must not reach back to the start.
+  trend_.last
+    = median(&batch_result::loss, size - std::min(window_, size / 2), size);
+  for (size_t i = 0; i + window_ <= size; i += window_)
+    if (auto level = median(&batch_result::loss, i, i + window_);
+        level < trend_.best) {
+      trend_.best = level;
+      best_window_ = i;
+    }
+}
+
+std::optional<size_t> gradient_history::find_rise() const {
+  const auto& [initial, best, last] = trend_;
+  auto size = records_.size();
+  auto level
+    = [&](size_t i) { return median(&batch_result::loss, i, i + block_); };
+  auto first_above = [&](size_t i, double limit) {
+    while (i < size && !(level(i) > limit))
+      i += block_;
+    return i;
+  };
+  // The initial loss is the median of few values.
+  auto noise = std::exp(3 * early_noise(&batch_result::loss)
+                        / std::sqrt(static_cast<double>(initial_)));
+  auto has_regressed = best * std::max(elevation, noise) < last
+                       && last - best > lost_progress_max * (initial - best);
+  auto has_exploded = first_above(initial_, initial * explosion * noise) < size;
+  if (!(best > 0) || (trend_.has_fallen() && !has_regressed && !has_exploded))
+    return std::nullopt;
+  auto begin = first_above(initial_, initial * std::max(elevation, noise));
+  if (begin >= size && has_regressed)
+    begin = first_above(best_window_, (best + last) / 2);
+  if (begin >= size)
+    return std::nullopt;
+  // Go back to the last block with a normal loss.
+  auto limit = elevation * (best_window_ < begin ? best : initial);
+  while (begin >= block_ && level(begin - block_) > limit)
+    begin -= block_;
+  while (begin + 1 < size && !(records_[begin].loss > limit))
+    ++begin;
+  return begin;
+}
+
+std::vector<size_t> gradient_history::outliers() const {
+  struct series {
+    std::vector<size_t> positions;
+    std::vector<double> ratios;
+  };
+  std::map<int64_t, series> nodes;
+  double level = 0;
+  for (size_t i = 0; i < records_.size(); ++i) {
+    if (i % block_ == 0)
+      level = median(&batch_result::norm, i, i + block_);
+    auto& own = nodes[records_[i].node];
+    own.positions.push_back(i);
+    own.ratios.push_back(records_[i].norm / level);
+  }
+  std::vector<size_t> result;
+  for (const auto& [node, own] : nodes)
+    for (size_t i = 0; i + outlier_steps <= own.ratios.size(); ++i) {
+      auto first = own.ratios.begin() + static_cast<ptrdiff_t>(i);
+      auto stays_above = [&](double limit) {
+        return std::all_of(first, first + outlier_steps,
+                           [&](double x) { return x > limit; });
+      };
+      auto earlier = static_cast<ptrdiff_t>(std::min(i, outlier_steps));
+      if (stays_above(outlier_factor)
+          && (i == 0
+              || stays_above(outlier_factor
+                             * lower_median({first - earlier, first})))) {
+        result.push_back(own.positions[i]);
+        break;
+      }
+    }
+  std::ranges::sort(result);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,90 @@
+#pragma once
+
+#include "runtime/recording/format/recording_file.hpp"
+#include "runtime/recording/format/replayed_gradient.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// A gradient computation in a recording.
+struct gradient_record : batch_result {
+  /// The events that ended and started it.
+  int64_t event = 0;
+  int64_t cause = 0;
+  int64_t node = 0;
+  /// Counted from 1.
+  int64_t step = 0;
+};
+
+/// Returns the largest ratio of corresponding values, ignoring unknown ones:
+/// infinity if `x` is not finite, and 0 without any ratio.
+double excess_over(const batch_result& x, const batch_result& reference);
+
+/// The median training loss at three points of a run; NaN if it is unknown.
+struct loss_trend {
+  /// At the initial parameters.
+  double initial = 0;
+  /// In the best and in the last tenth of the run.
+  double best = 0;
+  double last = 0;
+
+  bool has_fallen() const { return last < 0.9 * initial; }
+};
+
+/// The losses and gradient norms of all nodes in event order, and their
+/// anomalies. Positions are indices into `records`.
+///
+/// A single value is compared with the maximum before it, because small batches
+/// have heavy tails. Trends are medians over all nodes, so that a minority of
+/// nodes or batches cannot move them.
+class gradient_history {
+public:
+  explicit gradient_history(recording_file& file);
+
+  const std::vector<gradient_record>& records() const { return records_; }
+
+  /// The number of records that amounts to about one step of all active nodes.
+  size_t block() const { return block_; }
+
+  const loss_trend& trend() const { return trend_; }
+
+  /// The first value that is not finite, or far above all earlier ones. Unless
+  /// the run was harmed, only an extreme value counts.
+  std::optional<size_t> spike() const { return spike_; }
+
+  /// Where the median loss began to rise, if the run ended worse for it.
+  std::optional<size_t> rise() const { return rise_; }
+
+  /// Returns the largest loss and norm before `position`; for a gradient at the
+  /// initial parameters, the median of those.
+  batch_result normal_before(size_t position) const;
+
+  /// Returns, for each node whose gradient norms jump to a multiple of the
+  /// others' and stay there, the position of the jump, in ascending order.
+  std::vector<size_t> outliers() const;
+
+private:
+  /// Returns the median of the known values in [begin, end), or NaN.
+  double median(double batch_result::* field, size_t begin, size_t end) const;
+  /// Estimates the standard deviation of the logarithm of the first values.
+  double early_noise(double batch_result::* field) const;
+  std::optional<size_t> find_spike(batch_result factors) const;
+  void find_trend();
+  std::optional<size_t> find_rise() const;
+
+  std::vector<gradient_record> records_;
+  /// The number of first records, which all used the initial parameters.
+  size_t initial_ = 0;
+  size_t block_ = 0;
+  /// A tenth of the records, but at least two blocks.
+  size_t window_ = 0;
+  size_t best_window_ = 0;
+  loss_trend trend_;
+  std::optional<size_t> spike_;
+  std::optional<size_t> rise_;
+};
+
+} // namespace caps

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// The loss of a batch and the L2 norm of its gradient. Infinity stands for any
+/// non-finite result, and NaN for a value that is not known.
+struct batch_result {
+  double loss = 0;
+  double norm = 0;
+  /// The largest magnitude in the buffers afterward; 0 if it is not known.
+  double buffers = 0;
+};
+
+/// How the gradient that a node used differs from the gradient of its batch.
+struct gradient_mismatch {
+  /// Of the used gradient's norm to the correct one's.
+  double norm_ratio = 0;
+  double cosine = 0;
+  /// The layer with the largest difference.
+  std::string layer;
+};
+
+/// A recorded gradient computation, recovered by re-execution. It holds the
+/// parameters at which the gradient was computed, and is valid as long as the
+/// `node_states` that returned it. Errors of the task propagate.
+class replayed_gradient {
+public:
+  virtual ~replayed_gradient() = default;
+
+  /// The batch, as indices into the training set or positions in a stream.
+  virtual std::vector<int64_t> samples() const = 0;
+
+  /// The class of a sample, if the dataset has classes.
+  virtual std::optional<int64_t> label(int64_t sample) const = 0;
+
+  /// Describes a sample's most extreme values after normalization, such as
+  /// "input 1e+18 at index 3, target 1". Empty if only a Python task can read
+  /// it.
+  virtual std::string describe(int64_t sample) const = 0;
+
+  /// The first layer whose gradient is not finite, or else the one with the
+  /// largest gradient norm.
+  virtual std::string layer() const = 0;
+
+  /// Computes the gradient of other samples at the same parameters.
+  virtual batch_result evaluate(std::span<const int64_t> samples) const = 0;
+
+  /// Computes the gradient again, and compares it with the one that the node
+  /// used. Returns `nullopt` if they agree, or if the task has its own training
+  /// step, whose result also depends on the optimizer.
+  virtual std::optional<gradient_mismatch> verify() const = 0;
+};
+
+} // namespace caps

@@ -1,0 +1,29 @@
+#include "runtime/recording/replay/diagnose_run.hpp"
+
+#include "runtime/recording/replay/rerun_states.hpp"
+
+#include <optional>
+
+namespace caps {
+
+diagnosis diagnose_run(const std::filesystem::path& recording,
+                       const reexecution_options& options) {
+  recording_file file{recording};
+  // With its own connection, the time limit ends only the re-execution.
+  std::optional<recording_file> limited;
+  std::optional<run_plan> plan;
+  std::optional<rerun_states> states;
+  auto reexecute = [&]() -> node_states& {
+    plan.emplace(options.plan(limited.emplace(recording)));
+    limited->guard().watch(options.canceled);
+    limited->guard().limit(options.time_limit);
+    return states.emplace(
+      *limited, *plan,
+      rerun_states::options{.threads = options.threads,
+                            .memory = 0,
+                            .snapshot_memory = size_t{1} << 27});
+  };
+  return diagnose(file, {reexecute, options.verifies_outliers});
+}
+
+} // namespace caps

@@ -1,0 +1,288 @@
+"""The diagnosis finds planted faults and stays quiet on healthy runs; `blame` and `break`."""
+
+import json
+import shlex
+
+import numpy as np
+import pytest
+
+import caps_runtime as caps
+from report_pages import elements, texts
+
+BLOBS = """
+nodes.count = 4
+data = { name = "npz", path = "clean.npz", mean = [0.0], std = [1.0] }
+model = { name = "mlp", hidden = [32] }
+training = { steps = 60, batch_size = 16 }
+optimizer = { lr = 0.05, momentum = 0.9 }
+"""
+TASK = """
+nodes.count = 4
+task.python = "flawed.py:make"
+training = { steps = 20, batch_size = 8 }
+optimizer.lr = 0.05
+"""
+PROTOCOLS = {
+    "peers": [],
+    "server": ["protocol.name=sync_sgd"],
+    "federated": [
+        "protocol={name='fedavg', local_steps=5}",
+        "training.steps=0",
+        "training.rounds=12",
+    ],
+    "all-reduce": ["protocol.name=allreduce_sgd"],
+    "asynchronous": ["protocol.name=async_sgd", "optimizer.momentum=0"],
+    "local steps": ["protocol={name='local_sgd', local_steps=5}"],
+}
+CORRUPT = 777
+
+
+def variants(test):
+    """Peers, a server and clients by default. The seed and node count differ in each case."""
+    cases = [
+        pytest.param(
+            [*settings, f"seed={seed + i}", f"nodes.count={3 + (seed + i) % 4}"],
+            id=f"{name}, {seed}",
+            marks=[pytest.mark.long] if seed > 0 or i > 2 else [],
+        )
+        for seed in (0, 10, 21)
+        for i, (name, settings) in enumerate(PROTOCOLS.items())
+    ]
+    return pytest.mark.parametrize("settings", cases)(test)
+
+
+@pytest.fixture(scope="module")
+def blobs(shared_sandbox):
+    """Ten Gaussian classes. In huge.npz and large.npz, one sample is scaled."""
+    random = np.random.default_rng(0)
+    y = random.integers(0, 10, 1200)
+    x = (0.8 * random.normal(size=(10, 16))[y] + random.normal(size=(1200, 16))).astype("float32")
+    for name, factor in {"clean": 1, "large": -1e4, "huge": -1e18}.items():
+        train = x[:1000].copy()
+        train[CORRUPT] *= factor
+        file = shared_sandbox.path / f"{name}.npz"
+        np.savez(file, x_train=train, y_train=y[:1000], x_test=x[1000:], y_test=y[1000:])
+    (shared_sandbox.path / "blobs.toml").write_text(BLOBS)
+    (shared_sandbox.path / "task.toml").write_text(TASK)
+    return shared_sandbox
+
+
+def train(sandbox, *settings, scenario="blobs", flags=()):
+    """Returns the output of a run that succeeds or diverges."""
+    arguments = [f"--scenario={scenario}.toml", "--out=out", "--force", *flags]
+    with sandbox.start(*arguments, *(f"--set={x}" for x in settings)) as process:
+        output = process.communicate(timeout=300)[0]
+    assert process.returncode in (0, 4), output
+    return output
+
+
+def diagnose(sandbox, trust=False):
+    return caps.load(sandbox.path / "out", trust=trust).diagnose(threads=1)
+
+
+def only_finding(sandbox, cause, trust=False):
+    result = diagnose(sandbox, trust)
+    assert [x.cause for x in result.findings] == [cause], result
+    assert result.remark is None
+    return result.findings[0]
+
+
+def debug(sandbox, *commands, opening=("replay", "out")):
+    output = sandbox.command(*opening, "--json", *(f"--command={x}" for x in commands))
+    return [json.loads(line) for line in output.splitlines()]
+
+
+def byzantine(node, attack="sign_flip", scale=8, at="150ms"):
+    return f"fault=[{{kind='byzantine', node={node}, attack='{attack}', scale={scale}, at='{at}'}}]"
+
+
+# -- planted faults -------------------------------------------------------------------------------
+
+
+@variants
+def test_corrupt_sample(blobs, settings):
+    output = train(blobs, *settings, "data.path=huge.npz")
+    found = only_finding(blobs, "data")
+    assert found.samples == [CORRUPT]
+    assert found.layer in ("fc1.weight", "fc2.weight")
+    assert found.message["source"] == found.node
+    assert found.summary in output
+    assert "optimizer.lr" not in output
+    opening = shlex.split(found.command)[1:]
+    where, batch = debug(blobs, "where", f"show {found.node} batch", opening=opening)
+    assert (where["position"], batch["step"]) == (found.event, found.step)
+    assert [x["sample"] for x in batch["samples"]] == found.batch
+    assert max(batch["samples"], key=lambda x: x["loss"])["sample"] == CORRUPT
+
+
+@variants
+def test_learning_rate(blobs, settings):
+    output = train(blobs, *settings, "optimizer.lr=30")
+    found = only_finding(blobs, "learning_rate")
+    assert found.step <= 3
+    assert found.summary in output
+
+
+@variants
+def test_byzantine_node(blobs, settings):
+    train(blobs, *settings, byzantine(2))
+    found = only_finding(blobs, "byzantine")
+    assert (found.node, found.message["source"]) == (2, 2)
+    assert found.step == 16  # the first that starts at 150 ms
+    assert "8 times the norm and cosine similarity -1.00" in found.evidence[1]
+
+
+@variants
+def test_partition(blobs, settings):
+    train(blobs, *settings, "fault=[{kind='partition', nodes=[1], at='155ms', duration='2s'}]")
+    found = only_finding(blobs, "partition")
+    assert found.node == 1
+    assert 1 in (found.message["source"], found.message["destination"])
+    assert 100e6 <= found.message["time"] <= 155e6
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ["protocol.name=async_sgd", "nodes.count=16"],
+        ["protocol.name=ad_psgd", "link.latency=80ms", "nodes.count=6", "optimizer.lr=0.8"],
+        pytest.param(
+            [
+                *PROTOCOLS["federated"],
+                "protocol={name='fedbuff', local_steps=5, buffer_size=1}",
+                "training.rounds=100",
+                "optimizer.lr=0.2",
+                "nodes.count=16",
+            ],
+            marks=pytest.mark.long,
+        ),
+    ],
+    ids=["server", "peers", "federated"],
+)
+def test_stale_updates(blobs, settings):
+    train(blobs, *settings)
+    found = only_finding(blobs, "staleness")
+    assert found.message["staleness"] >= 4
+    assert f"from node {found.message['source']}" in found.summary
+
+
+@pytest.mark.parametrize(
+    ("options", "layer"),
+    [("factor='nan'", "0.weight"), ("factor=-1e6, batch_norm=true", None)],
+    ids=["NaN", "hidden by batch normalization"],
+)
+def test_corrupt_sample_of_a_python_task(blobs, options, layer):
+    output = train(blobs, f"task.options={{sample=101, {options}}}", scenario="task")
+    assert "The cause is training sample 101 " in output
+    found = only_finding(blobs, "data", trust=True)
+    assert (found.samples, found.layer) == ([101], layer)
+    assert "--trust" in diagnose(blobs).remark
+
+
+def test_without_reexecution_the_event_is_named_but_not_the_cause(blobs):
+    train(blobs, "task.options={sample=101, factor=-1e9}", scenario="task")
+    (found,) = diagnose(blobs).findings
+    assert (found.cause, found.samples) == ("unknown", [])
+    assert found.event == only_finding(blobs, "data", trust=True).event
+
+
+def test_attack_that_keeps_the_norm(blobs):
+    attack = "fault=[{kind='byzantine', nodes=[1, 2, 4], at='200ms'}]"
+    train(blobs, "nodes.count=5", "protocol.name=sync_sgd", attack)
+    found = only_finding(blobs, "byzantine")
+    assert "nodes 1, 2, 4" in found.summary
+    assert found.step == 21
+
+
+def test_two_causes(blobs):
+    output = train(blobs, "data.path=large.npz", "fault=[{node=1, at='500ms'}]")
+    assert "no single cause" in output
+    assert [x.cause for x in diagnose(blobs).findings] == ["data", "node_failure"]
+
+
+def test_run_without_events_says_how_to_record_them(blobs):
+    assert "--record events" in train(blobs, "optimizer.lr=1e30", flags=["--record=metrics"])
+    assert "--record events" in diagnose(blobs).remark
+
+
+# -- healthy runs ---------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        [],
+        ["training.batch_size=1", "optimizer.lr=0.005", "training.steps=300"],
+        [*PROTOCOLS["federated"], "partition={kind='dirichlet', alpha=0.1}", "nodes.count=8"],
+        ["protocol.name=async_sgd", "nodes.count=8", "optimizer.momentum=0"],
+        ["protocol={name='local_sgd', local_steps=20}", "partition={kind='dirichlet', alpha=0.1}"],
+        ["optimizer.lr=1e-6"],
+        ["training.steps=2"],
+    ],
+    ids=["peers", "noisy", "non-IID clients", "asynchronous", "local steps", "stalled", "short"],
+)
+def test_healthy_run(blobs, settings):
+    assert "debug:" not in train(blobs, *settings)
+    assert str(diagnose(blobs)) == "No abnormal event was found."
+
+
+# -- the debugger ---------------------------------------------------------------------------------
+
+
+def test_diagnose_break_and_continue(blobs):
+    train(blobs, "data.path=large.npz")
+    found = only_finding(blobs, "data")
+    answers = debug(
+        blobs,
+        *["diagnose", "goto start", "break norm > 100", "break sequence = 9"],
+        *["continue", "continue", "reverse-continue", "delete", "continue"],
+    )
+    assert answers[0]["position"] == found.event
+    stops = [(x["position"], x["breakpoint"]) for x in answers[4:7]]
+    assert stops == [(9, 2), (found.event, 1), (9, 2)]
+    assert answers[-1]["note"] == "the recording ends here"
+
+
+@pytest.mark.parametrize("mix", ["last", "fresh"])
+def test_blame_recovers_the_mixing_weights(blobs, mix):
+    train(blobs, f"protocol.mix={mix}", "training.steps=8")
+    events = caps.load(blobs.path / "out").events
+    write = events[events.state.notna() & (events.destination == 3)].index[-3]
+    blame = debug(blobs, f"goto {write}", "blame 3 fc1.weight last 1")[1]
+    received = events[(events.kind == "parameters") & (events.destination == 3)].loc[:write]
+    step = events.node_step[write] - (mix == "last")
+
+    def weights(node, event):
+        shown = debug(blobs, "exact on", f"goto {event}", f"show {node} weights fc1.weight")
+        return np.array(shown[2]["values"])
+
+    for sender in (0, 2):
+        messages = received[received.source == sender]
+        sent = messages[messages.step <= step].cause.iloc[-1]
+        expected = np.linalg.norm(weights(sender, int(sent)) - weights(3, write - 1)) / 3
+        (row,) = (x for x in blame["by"] if x["by"] == f"node {sender}")
+        assert row["moved"] == pytest.approx(expected, rel=1e-3)
+
+
+@pytest.mark.parametrize("name", ["peers", "server", "all-reduce", "federated"])
+def test_blame_names_the_source_of_the_damage(blobs, name):
+    train(blobs, *PROTOCOLS[name], byzantine(2, "scaling", 1e4, "0s"))
+    victim = 4 if name in ("server", "federated") else 1
+    until = f"until node = {victim} and node_step = 2 and state is not null"
+    blame = debug(blobs, until, f"blame {victim} fc2.weight")[1]
+    assert blame["by"][0]["by"] == "node 2"
+
+
+# -- the report -----------------------------------------------------------------------------------
+
+
+def test_report_leads_with_the_finding(blobs):
+    train(blobs, "data.path=huge.npz", "nodes.count=12")
+    found = only_finding(blobs, "data")
+    result = blobs.command("report", "out", "--json", "--charts=charts", "--classify=none")
+    assert json.loads(result)["runs"][0]["findings"][0]["samples"] == [CORRUPT]
+    first = elements((blobs.path / "out/report.html").read_text(), "section")[0]
+    assert found.summary in "".join(first.itertext())
+    assert f"node {found.node} (outlier)" in texts(
+        (blobs.path / "charts/step_loss.svg").read_text()
+    )
