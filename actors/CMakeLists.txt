@@ -68,7 +68,8 @@ caps_sources(actors GROUP federated
   protocols/federated/scaffold.cpp
   protocols/presets/federated_algorithm.cpp
   protocols/presets/federated_nodes.cpp
-  protocols/presets/federated_roles.cpp)
+  protocols/presets/federated_roles.cpp
+  protocols/presets/private_rounds.cpp)
 
 caps_sources(actors GROUP ring
   protocols/groups/ring/bucketed_allreduce.cpp
@@ -140,6 +141,9 @@ caps_sources(actors GROUP node
   node/batch_metrics.cpp
   node/event_tracer.cpp
   node/gradient_runner.cpp
+  node/privacy_budget.cpp
+  node/privacy_ledger.cpp
+  node/private_gradient.cpp
   node/initial_weights.cpp
   node/join_state.cpp
   node/message_digest.cpp

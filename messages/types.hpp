@@ -93,6 +93,10 @@ struct node_snapshot {
   int64_t compute_time = 0;
   /// Mini-batches that the node has trained on since then.
   int64_t batches = 0;
+  /// The node's privacy steps so far; negative if it adds no noise.
+  int64_t privacy_steps = -1;
+  /// Whether its privacy budget allows no further one.
+  bool is_budget_spent = false;
 };
 
 /// The parameters of a peer, sent to the evaluator every `report_every`
@@ -255,14 +259,14 @@ typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
-  return f(caf::meta::type_name("node_snapshot"), snapshot.stamp,
-           snapshot.position, snapshot.final, snapshot.crashed, snapshot.time,
-           double_bits{snapshot.train_loss},
-           double_bits{snapshot.train_accuracy},
-           double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
-           snapshot.messages_sent, snapshot.edges, snapshot.weights,
-           snapshot.buffers, snapshot.train_samples, snapshot.train_metrics,
-           snapshot.compute_time, snapshot.batches);
+  return f(
+    caf::meta::type_name("node_snapshot"), snapshot.stamp, snapshot.position,
+    snapshot.final, snapshot.crashed, snapshot.time,
+    double_bits{snapshot.train_loss}, double_bits{snapshot.train_accuracy},
+    double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
+    snapshot.messages_sent, snapshot.edges, snapshot.weights, snapshot.buffers,
+    snapshot.train_samples, snapshot.train_metrics, snapshot.compute_time,
+    snapshot.batches, snapshot.privacy_steps, snapshot.is_budget_spent);
 }
 
 template <class Inspector>

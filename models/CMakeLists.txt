@@ -91,6 +91,7 @@ caps_sources(models GROUP nets
   training/confusion.cpp
   training/evaluation.cpp
   training/finite.cpp
+  training/gaussian_mechanism.cpp
   training/gradient.cpp
   training/landscape/directions.cpp
   training/landscape/plane_losses.cpp

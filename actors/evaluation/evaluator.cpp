@@ -60,6 +60,9 @@ metrics_row row_of(const node_snapshot& snapshot) {
   row.bytes_sent = snapshot.bytes_sent;
   row.messages_sent = snapshot.messages_sent;
   row.crashed = snapshot.crashed;
+  if (snapshot.privacy_steps >= 0)
+    row.privacy.set(privacy_steps_metric,
+                    static_cast<double>(snapshot.privacy_steps));
   return row;
 }
 
@@ -129,6 +132,12 @@ metric_set to_metric_set(const evaluation& x) {
 
 void evaluator_state::take(node_snapshot snapshot) {
   add_earlier_traffic(snapshot);
+  if (snapshot.privacy_steps >= 0)
+    config.observer->notify(privacy_spent{
+      snapshot.stamp.source, snapshot.privacy_steps, snapshot.final});
+  if (snapshot.is_budget_spent)
+    budget_spent_at = std::min(snapshot.position,
+                               budget_spent_at.value_or(snapshot.position));
   if (!config.servers.empty())
     handle_centralized_snapshot(std::move(snapshot));
   else if (!stopped_at)
@@ -201,6 +210,9 @@ bool evaluator_state::stops_after(const std::vector<metrics_row>& rows,
   if (config.stopping.options.is_enabled())
     report.reason
       = rule.add(config.stopping, metrics, report.position, report.step);
+  if (report.reason.empty() && budget_spent_at
+      && report.position >= *budget_spent_at)
+    report.reason = "epsilon";
   if (report.reason.empty() && config.finish_requested != nullptr
       && *config.finish_requested)
     report.reason = "callback";
@@ -604,6 +616,9 @@ void evaluator_state::visit_state(state_visitor& visitor,
   sent("offline", offline);
   visit_map(visitor, "last_sent", last_sent, visit_traffic);
   visit_map(visitor, "sent_before_reset", sent_before_reset, visit_traffic);
+  auto spent_at = budget_spent_at.value_or(-1);
+  visit_value(visitor, "budget_spent_at", spent_at);
+  budget_spent_at = spent_at < 0 ? std::nullopt : std::optional{spent_at};
   visit_added(visitor, "stopping", [&] { rule.visit_state(visitor); });
 }
 

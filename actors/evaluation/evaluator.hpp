@@ -149,6 +149,8 @@ struct evaluator_state {
   stopping_rule rule;
   /// The position at which the run was stopped early. Later models are ignored.
   std::optional<int64_t> stopped_at;
+  /// The first position at which a node's privacy budget was spent.
+  std::optional<int64_t> budget_spent_at;
 
   /// Each node's latest traffic counters, and its totals before the last
   /// counter reset, which are added to all later reports.

@@ -39,9 +39,11 @@ std::optional<snapshot_frequency> event_tracer::snapshots() const {
   return sink_ != nullptr ? sink_->snapshots() : std::nullopt;
 }
 
-void event_tracer::add_gradient(double loss, const at::Tensor& values) {
+void event_tracer::add_gradient(std::optional<double> loss,
+                                const at::Tensor& values) {
   event_->loss = loss;
-  event_->norm = caps::norm(values, {0, values.numel()});
+  if (loss)
+    event_->norm = caps::norm(values, {0, values.numel()});
   if (role_ == node_role::peer) {
     // Bypass the cache: a peer does not send its gradient, and reuses the
     // memory for the next one.

@@ -79,8 +79,9 @@ public:
 
   // -- annotations of a traced event ------------------------------------------
 
-  /// Records a locally computed gradient.
-  void add_gradient(double loss, const at::Tensor& values);
+  /// Records a locally computed gradient. Without a loss, as in a private run,
+  /// it records only the digest.
+  void add_gradient(std::optional<double> loss, const at::Tensor& values);
 
   /// Records the loss of a received gradient.
   void add_loss(double loss) { event_->loss = loss; }

@@ -81,8 +81,13 @@ void gradient_job::run() {
     shared_gradient
       = std::exchange(tensors.gradient,
                       weights.new_empty({weights.numel() + personal->numel()}));
-  summary = accumulate_gradient(
-    tensors, batches.size(), environment->model->describe().sums_loss, compute);
+  summary = private_batch
+              ? private_batch->compute(*environment, tensors)
+              : accumulate_gradient(tensors, batches.size(),
+                                    environment->model->describe().sums_loss,
+                                    compute);
+  if (environment->privacy && !private_batch) // even a token count is data
+    summary = {.samples = std::ssize(batches.front().samples)};
   if (environment->max_grad_norm > 0)
     clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
   if (shared_gradient.defined())
@@ -153,8 +158,12 @@ void gradient_job::visit_state(state_visitor& visitor,
 
 gradient_runner::gradient_runner(
   std::shared_ptr<const node_environment> environment, node_id id,
-  bool has_data, std::vector<int64_t> shard)
+  bool has_data, std::vector<int64_t> shard, privacy_budget* privacy)
   : environment_(std::move(environment)), id_(id),
+    privacy_(privacy != nullptr
+                 && privacy->config().mode == privacy_mode::gradients
+               ? privacy
+               : nullptr),
     time_stream_(environment_->seed, id, "compute time"),
     dropout_stream_(environment_->seed, id, "dropout") {
   if (const auto& shared = environment_->shared)
@@ -301,7 +310,9 @@ gradient_runner::start(caf::scheduled_actor* self, parameter_vector& parameters,
   // does not depend on when or where the job runs.
   pending_ = acquire_job();
   const auto& job = pending_;
-  draw_batches(job->batches);
+  draw_batches(job->batches); // under DP-SGD, only their number matters
+  if (privacy_ != nullptr)
+    job->private_batch.emplace(*privacy_, sampler_->samples(), id_);
   // A target's step is not shortened by the end of a pass over the proxy's
   // data.
   job->batch_count = environment_->target ? environment_->accumulation_steps
@@ -355,7 +366,7 @@ void gradient_runner::visit_state(state_visitor& visitor,
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
   visit_random(visitor, "dropout stream", dropout_stream_);
-  if (sampler_ && environment_->train->is_private())
+  if (sampler_ && environment_->train->is_private() && !environment_->privacy)
     visit_data_digest(visitor, *environment_->train, id_);
   if (environment_->shared)
     visitor.integers("members", members_);

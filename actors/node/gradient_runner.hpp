@@ -2,6 +2,7 @@
 
 #include "actors/compute/compute_model.hpp"
 #include "actors/node/node_config.hpp"
+#include "actors/node/private_gradient.hpp"
 #include "messages/base/random_stream.hpp"
 #include "models/data/sampler.hpp"
 #include "models/optim/custom_step.hpp"
@@ -41,6 +42,8 @@ struct gradient_job {
   uint64_t buffers_version = 0;
   /// More than one with gradient accumulation.
   std::vector<mini_batch> batches;
+  /// Replaces `batches` under DP-SGD.
+  std::optional<private_gradient> private_batch;
   /// Their number, which a restored job also has.
   int64_t batch_count = 0;
   /// What a custom training step advances; see `custom_step_optimizer::lend`.
@@ -82,8 +85,10 @@ struct gradient_job {
 class gradient_runner {
 public:
   /// @param shard the node's sample indices; unused unless `has_data`
+  /// @param privacy null, or the node's budget, which must outlive this object
   gradient_runner(std::shared_ptr<const node_environment> environment,
-                  node_id id, bool has_data, std::vector<int64_t> shard);
+                  node_id id, bool has_data, std::vector<int64_t> shard,
+                  privacy_budget* privacy);
 
   /// Redistributes the samples of absent nodes for a new view
   /// (`training_config::shared`). A changed assignment takes effect after the
@@ -182,6 +187,8 @@ private:
 
   std::shared_ptr<const node_environment> environment_;
   node_id id_;
+  /// Null unless the node runs DP-SGD.
+  privacy_budget* privacy_;
   /// Absent at a node without data.
   std::optional<sampler> sampler_;
   /// Only a hint for prefetching, and therefore not part of the state.

@@ -25,6 +25,7 @@ class initial_weights;
 class message_projection;
 class network_topology;
 struct node_config;
+struct privacy_config;
 struct target_model;
 
 /// The data needed to redistribute the samples of absent nodes.
@@ -104,6 +105,8 @@ struct training_config {
   std::shared_ptr<const message_projection> projection;
   /// Whether `model` computes no gradients, so that losses mean nothing.
   bool is_timing_only = false;
+  /// Null without differential privacy.
+  std::shared_ptr<const privacy_config> privacy;
 
   /// Optimizer steps of each training node in the whole run.
   int64_t steps_total() const noexcept {

@@ -69,6 +69,7 @@ public:
   std::vector<int64_t> shard_weights() const {
     return training_.shard_weights();
   }
+  privacy_budget* privacy() noexcept { return training_.privacy(); }
   int64_t step() const noexcept { return training_.step(); }
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }

@@ -125,6 +125,10 @@ void node_membership::enter(const node_view& view) {
   parts_.status.guarded([&] {
     parts_.protocol->neighbors_changed(changes);
     stop_waiting();
+    // Within a round, a client's model has no noise.
+    if (const auto* privacy = stepper_.privacy();
+        privacy != nullptr && privacy->config().mode != privacy_mode::gradients)
+      return;
     for (auto to : view.receivers)
       parts_.messenger.send_transfer(to,
                                      parts_.joining.make_transfer(view.number));

@@ -1,6 +1,7 @@
 #include "actors/node/node_reporter.hpp"
 
 #include "actors/node/payload_tensor.hpp"
+#include "actors/node/privacy_budget.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/membership.hpp"
 #include "models/tensor/state_values.hpp"
@@ -79,7 +80,8 @@ tensor_payload node_reporter::weights_payload() {
   return training_.idles() ? tensor_payload{} : to_payload(own);
 }
 
-void node_reporter::send_results(trigger when, batch_metrics& batches) {
+void node_reporter::send_results(trigger when, batch_metrics& batches,
+                                 privacy_budget* privacy) {
   const auto& links = messenger_.links();
   node_snapshot snapshot;
   snapshot.stamp = messenger_.next_stamp();
@@ -91,7 +93,11 @@ void node_reporter::send_results(trigger when, batch_metrics& batches) {
   snapshot.crashed = when == trigger::crash;
   snapshot.time = messenger_.now().count();
   batches.move_to(snapshot, environment_.train->shape());
-  if (environment_.is_timing_only) {
+  if (privacy != nullptr && privacy->mechanism().noise_multiplier > 0) {
+    snapshot.privacy_steps = privacy->steps();
+    snapshot.is_budget_spent = privacy->is_spent();
+  }
+  if (environment_.is_timing_only || privacy != nullptr) {
     snapshot.train_loss = snapshot.train_accuracy
       = std::numeric_limits<double>::quiet_NaN();
     snapshot.train_metrics.clear();

@@ -48,7 +48,9 @@ public:
   // -- to the evaluator -------------------------------------------------------
 
   /// Sends the model, training metrics and traffic counters. Resets `batches`.
-  void send_results(trigger when, batch_metrics& batches);
+  /// @param privacy null without differential privacy
+  void send_results(trigger when, batch_metrics& batches,
+                    privacy_budget* privacy);
 
   /// Whether a client's round needs a report. A client may train twice in one
   /// round, and the final report covers the run's last round.

@@ -15,11 +15,23 @@
 
 namespace caps {
 
+namespace {
+
+std::optional<privacy_budget> budget_of(const node_environment& environment,
+                                        node_id id) {
+  if (environment.privacy == nullptr)
+    return std::nullopt;
+  return privacy_budget{environment.privacy, environment.seed, id};
+}
+
+} // namespace
+
 node_stepper::node_stepper(caf::scheduled_actor& self, node_parts& parts,
                            std::function<void()> between_steps)
   : self_(self), parts_(parts), between_steps_(std::move(between_steps)),
+    privacy_(budget_of(*parts.environment, parts.id())),
     gradients_(parts.environment, parts.id(), parts.config.duties.has_data,
-               std::move(parts.config.shard)),
+               std::move(parts.config.shard), privacy()),
     stream_(parts.environment->seed, parts.id(), "protocol") {}
 
 std::unique_ptr<optimizer> node_stepper::make_task_outer_optimizer() {
@@ -104,12 +116,16 @@ std::optional<std::string> node_stepper::complete_computation() {
     return fmt::format("training loss is {} at step {}", to_text(summary.loss),
                        step() + 1);
   if (const auto& values = job->tensors.gradient;
-      parts_.environment->is_elastic
+      parts_.environment->is_elastic && !privacy_
       && !std::isfinite(caps::norm(values, {0, values.numel()})))
     return fmt::format("gradient is not finite at step {}", step() + 1);
   auto count = job->count();
   optimizer().missing_gradients(std::move(job->tensors.missing));
   auto trains = parts_.protocol->trains_on_gradient();
+  if (privacy_ && !trains)
+    throw input_error("the protocol evaluates the loss on training data, which "
+                      "[privacy] withholds; use a protocol that needs only "
+                      "gradients");
   batch_metrics_.add_computation(elapsed, trains ? job->batch_count : 0);
   job->commit(parameters(), trains);
   if (auto personal = std::move(job->personal_gradient);
@@ -120,7 +136,9 @@ std::optional<std::string> node_stepper::complete_computation() {
                       parameters().gradient().read());
   gradients_.recycle(std::move(job));
   if (parts_.events.is_traced())
-    parts_.events.add_gradient(summary.loss, parameters().gradient().read());
+    parts_.events.add_gradient(privacy_ ? std::nullopt
+                                        : std::optional{summary.loss},
+                               parameters().gradient().read());
   if (trains)
     batch_metrics_.add(summary);
   parts_.protocol->process_gradient(
@@ -144,7 +162,7 @@ void node_stepper::inherit_samples(const node_view& view) {
 
 void node_stepper::count_gradient(double loss, int64_t correct,
                                   int64_t samples) {
-  if (parts_.events.is_traced())
+  if (parts_.events.is_traced() && !privacy_)
     parts_.events.add_loss(loss);
   batch_metrics_.add({loss, correct, samples});
 }
@@ -223,7 +241,7 @@ bool node_stepper::ensure_finite(const std::string& when) {
 // -- reports and snapshots ----------------------------------------------------
 
 void node_stepper::report_results(node_reporter::trigger when) {
-  parts_.reporter.send_results(when, batch_metrics_);
+  parts_.reporter.send_results(when, batch_metrics_, privacy());
   if (when == node_reporter::trigger::start)
     return; // the protocol has not started
   std::vector<metric_value> metrics;
@@ -245,6 +263,8 @@ void node_stepper::visit_state(state_visitor& visitor) {
   visit_random(visitor, "protocol stream", stream_);
   gradients_.visit_state(visitor, parts_.messenger.system(), parameters());
   batch_metrics_.visit_state(visitor);
+  if (privacy_)
+    privacy_->visit_state(visitor);
 }
 
 } // namespace caps

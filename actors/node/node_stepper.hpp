@@ -77,6 +77,9 @@ public:
   std::vector<int64_t> shard_weights() const override {
     return gradients_.shard_weights();
   }
+  privacy_budget* privacy() noexcept override {
+    return privacy_ ? &*privacy_ : nullptr;
+  }
   int64_t step() const noexcept override { return parts_.step(); }
   int64_t steps_total() const noexcept override {
     return parts_.training.steps_total();
@@ -122,6 +125,7 @@ private:
   caf::scheduled_actor& self_;
   node_parts& parts_;
   std::function<void()> between_steps_;
+  std::optional<privacy_budget> privacy_;
   gradient_runner gradients_;
   batch_metrics batch_metrics_;
   /// For the protocol's own decisions.

@@ -16,6 +16,7 @@
 
 namespace caps {
 
+class privacy_budget;
 struct compute_model;
 
 /// A computation of a node that runs a user's program instead of the task.
@@ -68,6 +69,10 @@ public:
   /// training samples count equally, indexed by node id. Accounts for samples
   /// redistributed from absent nodes in the current view.
   virtual std::vector<int64_t> shard_weights() const = 0;
+
+  /// Null without differential privacy. With it, the node withholds the loss
+  /// and the accuracy of its batches: they are 0.
+  virtual privacy_budget* privacy() noexcept { return nullptr; }
 
   // -- progress ---------------------------------------------------------------
 

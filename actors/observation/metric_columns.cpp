@@ -18,6 +18,8 @@ constexpr std::array column_prefixes{
 std::optional<metric_column> parse_metric_column(const std::string& name) {
   if (name == "train_samples")
     return std::nullopt;
+  if (name == epsilon_metric || name == privacy_steps_metric)
+    return metric_column{&metrics_row::privacy, name};
   for (auto [prefix, split] : column_prefixes)
     if (name.starts_with(prefix))
       return metric_column{split, name.substr(std::strlen(prefix))};
@@ -30,6 +32,7 @@ metric_columns(const metrics_row& row) {
   for (auto [prefix, split] : column_prefixes)
     for (const auto& [name, value] : row.*split)
       result.emplace_back(prefix + name, value);
+  result.insert(result.end(), row.privacy.begin(), row.privacy.end());
   return result;
 }
 

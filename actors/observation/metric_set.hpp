@@ -15,6 +15,11 @@ inline constexpr auto accuracy_metric = "acc";
 /// The exponential of the mean loss.
 inline constexpr auto perplexity_metric = "perplexity";
 
+/// The columns of a private run, which belong to no split. A privacy step is
+/// one use of a node's Gaussian mechanism.
+inline constexpr auto epsilon_metric = "epsilon";
+inline constexpr auto privacy_steps_metric = "privacy_steps";
+
 /// Mark a node's own metrics that are not training metrics.
 inline constexpr std::string_view test_metric_prefix = "test:";
 inline constexpr std::string_view validation_metric_prefix = "val:";

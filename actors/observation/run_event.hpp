@@ -48,6 +48,8 @@ struct metrics_row {
   /// See `node_snapshot`. These two are not in metrics.csv.
   std::chrono::nanoseconds compute_time{0};
   int64_t batches = 0;
+  /// `epsilon_metric` and `privacy_steps_metric`, in a private run.
+  metric_set privacy{};
 
   /// Becomes the node's next row, but keeps the training metrics if the node
   /// has not trained since.
@@ -185,13 +187,23 @@ struct best_evaluation {
 /// The outcome of [stopping] or of a callback's request to stop; at most one
 /// per run.
 struct stopping_report {
-  /// "patience", "target" or "callback"; empty if the run went on to its end.
+  /// "patience", "target", "epsilon" or "callback"; empty if the run went on to
+  /// its end.
   std::string reason;
   /// With a reason: the evaluation whose models are the results of the run.
   /// Its driver must now stop the nodes.
   int64_t position = 0;
   int64_t step = 0;
   std::optional<best_evaluation> best;
+};
+
+/// A node's privacy steps so far, also after the results of the run are final.
+/// Not replayed on resume.
+struct privacy_spent {
+  node_id node = no_node;
+  int64_t steps = 0;
+  /// Whether the node takes no more.
+  bool is_final = false;
 };
 
 /// Anything that a run reports to its observer; `run_end` comes last. The
@@ -201,6 +213,6 @@ using run_event
   = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
                  node_failure, node_event, node_metrics, node_snapshot,
                  snapshot_evaluated, metrics_row, edge_row, round_row, view_row,
-                 link_report, stopping_report, run_end>;
+                 link_report, stopping_report, privacy_spent, run_end>;
 
 } // namespace caps

@@ -22,16 +22,29 @@ folder_entries(const std::filesystem::path& folder) {
   return result;
 }
 
-std::filesystem::path cache_folder() {
+namespace {
+
+std::filesystem::path xdg_folder(const char* variable_name,
+                                 const char* in_home) {
   auto variable = [](const char* name) -> std::filesystem::path {
     auto value = std::getenv(name);
     return value == nullptr ? "" : value;
   };
-  if (auto own = variable("XDG_CACHE_HOME"); own.is_absolute())
+  if (auto own = variable(variable_name); own.is_absolute())
     return own / "caps";
   if (auto home = variable("HOME"); home.is_absolute())
-    return home / ".cache" / "caps";
+    return home / in_home / "caps";
   return {};
+}
+
+} // namespace
+
+std::filesystem::path cache_folder() {
+  return xdg_folder("XDG_CACHE_HOME", ".cache");
+}
+
+std::filesystem::path state_folder() {
+  return xdg_folder("XDG_STATE_HOME", ".local/state");
 }
 
 } // namespace caps

@@ -30,4 +30,7 @@ folder_entries(const std::filesystem::path& folder);
 /// set. The directory need not exist.
 std::filesystem::path cache_folder();
 
+/// Likewise for $XDG_STATE_HOME/caps or ~/.local/state/caps.
+std::filesystem::path state_folder();
+
 } // namespace caps

@@ -8,6 +8,7 @@
 #include "models/training/gradient.hpp"
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -36,6 +37,8 @@ struct task_description {
   /// Whether `task::gradient` steps the task's optimizer and returns a
   /// pseudo-gradient; see `custom_step_optimizer`.
   bool has_custom_step = false;
+  /// Whether `task::gradient` honors `gradient_request::clip_norm`.
+  bool clips_per_sample = false;
 };
 
 /// A batch that a node will request later.
@@ -58,6 +61,9 @@ struct gradient_request {
   int64_t node = -1;
   /// The node's next `loading_options::lookahead` batches.
   std::span<const upcoming_batch> upcoming{};
+  /// If positive, a task that `clips_per_sample` returns the sum of the
+  /// samples' gradients, each clipped to this L2 norm, and no summary.
+  double clip_norm = 0;
 
   /// Gathers the augmented batch with the dtype and device of `tensor_options`.
   batch gather(const at::TensorOptions& tensor_options) const {
@@ -146,6 +152,12 @@ private:
   task_description description_;
 };
 
+/// The settings of DP-SGD that a task has given to Opacus.
+struct task_privacy {
+  double noise_multiplier = 0;
+  double clip_norm = 0;
+};
+
 /// A task with the datasets that it accepts.
 struct loaded_task {
   std::shared_ptr<const task> model;
@@ -153,6 +165,7 @@ struct loaded_task {
   /// Whether the model has float64 parameters, which overrides `model.dtype`.
   bool needs_float64 = false;
   task_optimizers optimizers{};
+  std::optional<task_privacy> privacy{};
 };
 
 } // namespace caps

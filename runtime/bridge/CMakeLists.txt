@@ -46,7 +46,7 @@ set(worker_files
   declarations.py errors.py fork_request.py fork_server.py generators.py
   handlers.py hidden_state.py inventory.py loader.py loading.py loss_scaling.py
   node_link.py objective.py optimizer_state.py optimizer_trial.py optimizers.py
-  prefetch.py protocol_worker.py reproducibility.py request_loop.py roles.py
+  per_sample.py prefetch.py protocol_worker.py reproducibility.py request_loop.py roles.py
   samplers.py schedulers.py slots.py streams.py tensors.py torchscript.py
   vectors.py whole_set.py wire.py worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)

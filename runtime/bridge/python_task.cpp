@@ -54,6 +54,8 @@ worker_message training_request(const gradient_request& request,
                     [&] { return request.gather(options.device(at::kCPU)); });
   if (request.node >= 0)
     result.fields["node"] = request.node;
+  if (request.clip_norm > 0)
+    result.fields["clip_norm"] = request.clip_norm;
   for (const auto& x : request.upcoming)
     result.fields["upcoming"].push_back({x.samples, x.dropout_seed});
   return result;
@@ -267,7 +269,8 @@ task_description describe_worker_task(const python_worker& worker,
           .is_dynamic = true,
           .is_fork_safe = false,
           .has_whole_set_metrics = fields.at("has_whole_set_metrics"),
-          .has_custom_step = fields.at("has_custom_step")};
+          .has_custom_step = fields.at("has_custom_step"),
+          .clips_per_sample = fields.at("clips_per_sample")};
 }
 
 python_worker_config common_worker_config(const scenario& scenario) {
@@ -311,12 +314,15 @@ loaded_task start_python_task(const scenario& scenario) {
   config.settings["node_sizes"] = scenario.node_sizes;
   config.settings["drop_last"] = scenario.drop_last;
   config.settings["accumulation_steps"] = scenario.accumulation_steps;
+  config.settings["privacy_level"] = scenario.privacy.level;
   auto first = start_python_worker(config);
   auto description = first->description();
   auto result = adopt_worker(scenario, std::move(first), std::move(config), {});
   auto model = std::static_pointer_cast<const python_task>(result.model);
   result.optimizers = python_optimizers(
     description, std::bind_front(&python_task::run_optimizer, model));
+  if (const auto& own = description.fields.at("privacy"); !own.is_null())
+    result.privacy = {own.at("noise_multiplier"), own.at("clip_norm")};
   remote_dataset::requests requests;
   requests.batches = std::bind_front(&python_task::batches, model);
   if (!scenario.node_sizes.empty())

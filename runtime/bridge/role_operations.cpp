@@ -173,7 +173,8 @@ void offer_operations(method_call& call, role& owner,
   attributes["is_late_joiner"] = owner.is_late_joiner();
 }
 
-nlohmann::json bind_event(method_call& call, const event& cause) {
+nlohmann::json bind_event(method_call& call, const event& cause,
+                          bool is_private) {
   auto result = bind_message(call, "event", cause);
   auto& received = result["received"] = nlohmann::json::array();
   for (const auto& content : cause.received)
@@ -186,7 +187,9 @@ nlohmann::json bind_event(method_call& call, const event& cause) {
   result["samples"] = cause.batches.samples;
   result["correct"] = cause.batches.correct;
   // JSON has no infinity or NaN.
-  call.bind("event.loss", [&cause] {
+  call.bind("event.loss", [&cause, is_private] {
+    if (is_private)
+      throw input_error("[privacy] withholds the training loss");
     return named_values::field{"", cause.batches.loss()}.value;
   });
   return result;

@@ -103,6 +103,15 @@ void add_policy_options(CLI::App& app, join_options& options) {
            "execute; repeatable [none]");
   add("--scenario", allowed.scenario,
       "Serve only runs of this scenario (TOML) [any]");
+  auto budget = add("--max-epsilon", allowed.max_epsilon,
+                    "Serve only private runs, until all of them together have "
+                    "spent this epsilon on this host [no limit]")
+                  ->type_name("EPSILON")
+                  ->check(CLI::Range(1e-6, 1e3));
+  add("--delta", allowed.delta, "The delta of --max-epsilon [1e-5]")
+    ->type_name("DELTA")
+    ->check(CLI::Range(1e-12, 0.999))
+    ->needs(budget);
 }
 
 void declare_join(CLI::App& app, join_options& options) {

@@ -46,6 +46,7 @@ caps_sources(cluster GROUP agents
   control/control_plane.cpp
   control/fork_server.cpp
   control/host_monitor.cpp
+  control/host_budget.cpp
   control/host_policy.cpp
   control/launch_spec.cpp
   control/shard_transfer.cpp

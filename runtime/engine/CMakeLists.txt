@@ -35,6 +35,10 @@ caps_sources(engine GROUP engine
   virtual_compute.cpp
   virtual_run.cpp)
 
+caps_sources(engine GROUP privacy
+  accountant.cpp
+  privacy_plan.cpp)
+
 caps_sources(engine GROUP network
   network_matrix.cpp
   network_plan.cpp

@@ -3,6 +3,7 @@
 #include "actors/protocols/groups/clients/hierarchy.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/privacy_plan.hpp"
 #include "runtime/engine/ring_plan.hpp"
 #include "runtime/engine/target_timeout.hpp"
 #include "runtime/scenario/node_count.hpp"
@@ -154,6 +155,7 @@ plan_communication(scenario& scenario, const source_map& locations) {
 }
 
 void normalize_scenario(loaded_scenario& loaded) {
+  resolve_privacy(loaded.scenario, loaded.locations);
   plan_communication(loaded.scenario, loaded.locations);
 }
 

@@ -26,8 +26,10 @@ file_metadata data_metadata(const run_plan& plan) {
   const auto& data = plan.data;
   if (data.transform != nullptr)
     result[preprocessing_key] = data.transform->json(plan.scenario.data_path);
-  if (!plan.scenario.task.python.empty()
-      || plan.scenario.data.factory()->reads_files())
+  // A digest would confirm a guess of the data.
+  if (plan.training.privacy == nullptr
+      && (!plan.scenario.task.python.empty()
+          || plan.scenario.data.factory()->reads_files()))
     result[data_digest_key]
       = fmt::format("{}-{}", split_digest(data.train, data.clients.train),
                     split_digest(data.test));

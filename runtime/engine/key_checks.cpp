@@ -5,6 +5,8 @@
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/engine/plan.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -143,6 +145,11 @@ void throw_duplicate_entry(std::string_view table,
   throw input_error(
     fmt::format("{}: {}: duplicate [[{}]] for {}; the first is at {}",
                 place(second), table, table, description, place(first)));
+}
+
+std::string compressor_name(const scenario& scenario) {
+  return parse_toml(to_toml(scenario), "scenario")["protocol"]["compressor"]
+    .value_or(std::string{"none"});
 }
 
 int64_t schedule_units(const run_plan& plan, schedule_unit unit) {

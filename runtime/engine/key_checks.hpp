@@ -28,6 +28,9 @@ void reset_unused_keys(scenario& scenario, const used_settings& used,
                                         size_t first, size_t second,
                                         const source_map& locations);
 
+/// Returns `protocol.compressor`; "none" if the protocol has no such key.
+std::string compressor_name(const scenario& scenario);
+
 /// Length of the run in learning rate schedule units; at least 1.
 int64_t schedule_units(const run_plan& plan, schedule_unit unit);
 

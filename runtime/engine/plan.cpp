@@ -19,6 +19,7 @@
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/optimizer_plan.hpp"
 #include "runtime/engine/parameter_shards.hpp"
+#include "runtime/engine/privacy_plan.hpp"
 #include "runtime/engine/program_plan.hpp"
 #include "runtime/engine/target_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
@@ -592,11 +593,14 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_arithmetic(x, locations);
   begin(uses_python(x) ? "loading the task" : "loading the data");
   auto runs_program = x.protocol.factory()->program().has_value();
-  auto [model, data, needs_float64, optimizers]
+  auto [model, data, needs_float64, optimizers, privacy]
     = runs_program ? load_program(x, locations) : load_task(x, locations);
   result.model = std::move(model);
   result.data = std::move(data);
   result.optimizers = std::move(optimizers);
+  if (privacy)
+    adopt_task_privacy(result, *privacy);
+  resolve_privacy(x, locations);
   plan_timing_only(result, locations);
   auto requested_dtype = x.dtype;
   if (needs_float64)
@@ -648,6 +652,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.training.communication.loses_messages = loses_messages(result);
   check_batch_size(result, locations);
   check_protocol(result, locations);
+  plan_privacy(result, locations);
   plan_compute(result, locations);
   for (auto& text : find_ineffective_keys(result, locations))
     result.warnings.push_back(std::move(text));

@@ -79,9 +79,9 @@ public:
     : scenario_(x), locations_(locations) {}
 
   void run() const {
-    for (auto table :
-         {"task", "data", "partition", "model", "target", "training",
-          "optimizer", "lr_schedule", "topology", "stopping", "checkpoint"})
+    for (auto table : {"task", "data", "partition", "model", "target",
+                       "training", "optimizer", "lr_schedule", "topology",
+                       "stopping", "privacy", "checkpoint"})
       refuse_changed(table, "the program decides this");
     for (const auto& key : locations_.changed_in("evaluation"))
       if (key != "evaluation.every_steps")

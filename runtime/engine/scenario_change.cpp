@@ -205,6 +205,10 @@ change_schedule::change_schedule(const std::string& scenario_text,
   for (const auto& change : changes) {
     check(change.settings);
     check_program_change(original.scenario, change.settings);
+    if (original.scenario.privacy.level == "client")
+      reject_settings(change.settings, {"protocol.clients_per_round"},
+                      "the sampling rate of [privacy] cannot change during a "
+                      "run");
     settings.insert(settings.end(), change.settings.begin(),
                     change.settings.end());
     auto plan = make_plan(

@@ -3,6 +3,7 @@
 #include "actors/node/message_projection.hpp"
 #include "models/compression/selection.hpp"
 #include "models/training/timing_task.hpp"
+#include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/parameter_shards.hpp"
 #include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -24,10 +25,6 @@ template <class T>
 T protocol_key(const scenario& x, std::string_view key, T fallback) {
   return parse_toml(to_toml(x), "scenario")["protocol"][key].value_or(
     std::move(fallback));
-}
-
-std::string compressor_name(const scenario& x) {
-  return protocol_key(x, "compressor", std::string{});
 }
 
 std::map<node_id, message_projection::part>

@@ -7,9 +7,14 @@
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+
+#include <sys/socket.h>
 
 namespace caps {
 
@@ -128,6 +133,36 @@ std::string run_python_command(const std::string& command,
                 static_cast<exit_code>(result.code));
   print_diagnostic("{}", result.err);
   return result.out;
+}
+
+python_service::python_service(std::string command)
+  : command_(std::move(command)),
+    sockets_(make_socket_pair(SOCK_STREAM, "start " + command_)),
+    process_(
+      python_command_line(find_command_interpreter(command_), command_, {}),
+      {.files = {sockets_.remote.get()},
+       .environment = python_command_environment()}) {
+  sockets_.remote = {};
+}
+
+std::string python_service::ask(const std::string& request) {
+  auto check = [this](ssize_t count) {
+    if (count == 0 || (count < 0 && errno != EINTR))
+      throw error(fmt::format("the Python command {} has ended; see its "
+                              "message above",
+                              command_));
+    return static_cast<size_t>(std::max<ssize_t>(0, count));
+  };
+  auto socket = sockets_.local.get();
+  for (auto rest = request + '\n'; !rest.empty();)
+    rest.erase(0,
+               check(::send(socket, rest.data(), rest.size(), MSG_NOSIGNAL)));
+  std::string reply;
+  for (std::array<char, 256> block; !reply.ends_with('\n');)
+    reply.append(block.data(),
+                 check(::recv(socket, block.data(), block.size(), 0)));
+  reply.pop_back();
+  return reply;
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
+#include "runtime/os/subprocess.hpp"
 
 #include <string>
 #include <string_view>
@@ -36,5 +37,22 @@ exec_python_command(const std::string& command,
 std::string run_python_command(const std::string& command,
                                const std::vector<std::string>& arguments,
                                std::string_view input = {});
+
+/// A command of the Python package that keeps running, and answers each line on
+/// its descriptor 3 with one line.
+class python_service {
+public:
+  /// @throws missing_python_error
+  explicit python_service(std::string command);
+
+  /// Blocks until the reply is complete. Neither line includes its newline.
+  /// @throws error if the command has ended
+  std::string ask(const std::string& request);
+
+private:
+  std::string command_;
+  unix_socket_pair sockets_;
+  subprocess process_;
+};
 
 } // namespace caps

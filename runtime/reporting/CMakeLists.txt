@@ -20,6 +20,7 @@ caps_sources(reporting GROUP outputs
   outputs/sample.cpp
   outputs/status_tracker.cpp
   outputs/straggler_bias.cpp
+  outputs/privacy_report.cpp
   outputs/summary.cpp
   outputs/throughput.cpp
   tensorboard/event_file.cpp

@@ -21,6 +21,7 @@
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/csv_outputs.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/run_log.hpp"
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
@@ -338,7 +339,8 @@ recording_shard_paths plan_recording_shards(const run_plan& plan,
 
 std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
                                               const launch_spec& spec) {
-  if (spec.part.empty())
+  // The head chooses `part`, and must not get a client's model without noise.
+  if (spec.part.empty() || plan.scenario.privacy.level == "client")
     return nullptr;
   auto recorder_settings = recording_options(plan);
   auto processes = spec.placement.processes();
@@ -399,6 +401,10 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     log->warn("{}", text);
     all.warn(text);
   }
+  std::optional<privacy_report> privacy;
+  if (plan.training.privacy != nullptr
+      && !privacy.emplace(plan, all).warning().empty())
+    all.warn(privacy->warning());
   watch_faults(plan, all);
   watch_stragglers(plan, all);
   auto& earlier
@@ -435,6 +441,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   const auto& rates = all.add<throughput>(describe_throughput(plan));
   auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   outcome.attach(rates);
+  if (privacy)
+    outcome.attach(*privacy);
   if (recording != nullptr)
     outcome.attach(*recording);
   if (availability_stats != nullptr)
@@ -451,10 +459,12 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
       terminal.attach(*availability_stats);
     if (models_throughput(plan))
       terminal.attach(rates);
+    if (privacy)
+      terminal.attach(*privacy);
     terminal.attach(memory);
     terminal.print_header(out);
   }
-  run_services services{all};
+  run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};
   // The head of a multi-process run has no nodes, but its coordinator and
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))

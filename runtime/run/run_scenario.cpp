@@ -1,5 +1,6 @@
 #include "runtime/run/run_scenario.hpp"
 
+#include "runtime/cluster/control/host_budget.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/engine/metric_probe.hpp"
@@ -55,6 +56,7 @@ exit_code run_with_launch_spec(const run_options& options,
     omit_test_set(loaded.scenario);
   auto plan = make_plan(std::move(loaded), &setup);
   if (joins) {
+    auto ledger_lock = apply_host_budget(plan, spec);
     setup.end();
     return run_launched_worker(plan, settings, spec, options.scenario);
   }

@@ -5,6 +5,7 @@
 #include "models/tensor/memory.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/network_plan.hpp"
@@ -129,11 +130,8 @@ traffic charged_traffic(const run_plan& plan) {
 
 /// Qualifies `charged_traffic` if the protocol sends less.
 std::string_view compression_note(const run_plan& plan) {
-  auto tables = toml::parse(to_toml(plan.scenario));
-  auto compressor
-    = tables["protocol"]["compressor"].value_or(std::string{"none"});
   auto first = setting_of(plan, plan.nodes.front(), 0);
-  auto compresses = compressor != "none"
+  auto compresses = compressor_name(plan.scenario) != "none"
                     || plan.training.protocol->memory(first).compression < 1;
   return compresses ? ", before compression" : "";
 }

@@ -8,6 +8,7 @@ caps_sources(scenario GROUP scenario
   network_options.cpp
   overrides.cpp
   plugin/loader.cpp
+  privacy_options.cpp
   reader.cpp
   scenario.cpp
   target_options.cpp

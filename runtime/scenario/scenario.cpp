@@ -410,6 +410,8 @@ void scenario::visit(scenario_visitor& visitor) {
                 "Early stopping. The models of the evaluation that meets a "
                 "condition are the results of the run.",
                 [this](option_visitor& v) { stopping.describe(v); });
+  visitor.table("privacy", "Differential privacy; see scenarios/privacy.md.",
+                [this](option_visitor& v) { privacy.describe(v); });
   visitor.table(
     "recording", "Contents of the recording, run.caps.",
     [this](option_visitor& v) {

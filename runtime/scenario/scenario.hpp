@@ -12,6 +12,7 @@
 #include "runtime/scenario/component.hpp"
 #include "runtime/scenario/network_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
+#include "runtime/scenario/privacy_options.hpp"
 #include "runtime/scenario/target_options.hpp"
 #include "runtime/scenario/task_options.hpp"
 
@@ -178,6 +179,7 @@ struct scenario {
   double client_holdout = 0;
 
   stopping_options stopping;
+  privacy_options privacy;
 
   std::string recording = "events";
   int64_t recording_snapshots = 1;

@@ -17,6 +17,9 @@ import caps_runtime as caps
 
 HOSPITALS = ("cleveland", "hungarian", "switzerland", "va")
 METHODS = {"FedAvg": {}, "FedAdam": {"task.options.fedadam": True, "optimizer.lr": 0.01}}
+# FLamby's experiment with DP-SGD at each hospital. It needs Opacus and dp-accounting.
+DP_SGD = {"privacy.level": "sample", "privacy.clip_norm": 1.1, "privacy.delta": 1e-4}
+PRIVATE_METHODS = {f"epsilon {x}": {**DP_SGD, "privacy.target_epsilon": x} for x in (5, 1, 0.1)}
 SEEDS = range(42, 47)
 
 
@@ -74,19 +77,21 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, help="directory of the data")
     parser.add_argument("--out", type=Path, default="runs/heart_disease", help="[%(default)s]")
+    parser.add_argument("--private", action="store_true", help="run FedAvg with DP-SGD instead")
     args = parser.parse_args()
+    methods = PRIVATE_METHODS if args.private else METHODS
 
     def mean_accuracy(method, seed):
         run = caps.run(
             Path(__file__).with_suffix(".toml"),
-            overrides={"seed": seed, "task.options.folder": str(args.folder), **METHODS[method]},
-            out=args.out / f"{method}-{seed}",
+            overrides={"seed": seed, "task.options.folder": str(args.folder), **methods[method]},
+            out=args.out / f"{method}-{seed}".replace(" ", "-"),
             force=True,
             quiet=True,
         )
         return pd.read_csv(run.folder / "clients.csv")["test_acc"].mean()
 
-    for method in METHODS:
+    for method in methods:
         percent = pd.Series([100 * mean_accuracy(method, seed) for seed in SEEDS])
         print(f"{method}: {percent.mean():.1f} ± {percent.std():.1f} %")
 

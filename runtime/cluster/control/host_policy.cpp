@@ -5,6 +5,8 @@
 #include "messages/types.hpp"
 #include "models/data/private_data.hpp"
 #include "models/data/published_data.hpp"
+#include "runtime/cluster/control/host_budget.hpp"
+#include "runtime/engine/accountant.hpp"
 #include "runtime/engine/built_in_components.hpp"
 #include "runtime/engine/communication_setup.hpp"
 #include "runtime/engine/membership_plan.hpp"
@@ -242,7 +244,8 @@ void withhold_text_of(caf::message& content, F summary) {
 } // namespace
 
 host_policy make_host_policy(const host_permissions& permissions,
-                             const std::vector<fs::path>& secrets) {
+                             const std::vector<fs::path>& secrets,
+                             const fs::path& ledger_folder) {
   host_policy result{.is_enforced = true, .code = permissions.code};
   std::vector<fs::path> readable{permissions.readable.begin(),
                                  permissions.readable.end()};
@@ -257,6 +260,12 @@ host_policy make_host_policy(const host_permissions& permissions,
   for (const auto& path : secrets)
     if (auto secret = resolved_path(path); !path.empty() && !secret.empty())
       result.secrets.push_back(secret);
+  if (permissions.max_epsilon > 0) {
+    accountant{"rdp", permissions.delta}.epsilon({}); // fails if it is missing
+    result.max_epsilon = permissions.max_epsilon;
+    result.delta = permissions.delta;
+    result.ledger_folder = fs::absolute(ledger_folder);
+  }
   if (!permissions.scenario.empty())
     result.scenario = resolve_approved_scenario(permissions.scenario, result);
   return result;
@@ -273,6 +282,7 @@ void check_host_scenario(scenario& received, const launch_spec& spec,
                          const components& registry) {
   if (!spec.policy.is_enforced)
     return;
+  check_host_privacy(received, spec.policy);
   if (reads_node_files(received) && received.node_sizes.empty())
     throw policy_refusal("data.node_sizes: a head must send this key");
   // Servers have no data. The plan rejects a wrong number of sizes.
@@ -287,6 +297,7 @@ void check_host_scenario(scenario& received, const launch_spec& spec,
     = parse_scenario(spec.policy.scenario, "--scenario", {}, registry).scenario;
   // The head determines these unless the scenario does.
   approved.name = received.name;
+  approved.privacy.ledger = received.privacy.ledger;
   if (reads_node_files(approved) && approved.data_schema.empty())
     approved.data_schema = received.data_schema;
   if (reads_node_files(approved) && approved.node_sizes.empty())

@@ -25,9 +25,13 @@ struct host_permissions {
   std::vector<std::string> code;
   /// The only scenario that may run; empty for any.
   std::filesystem::path scenario;
+  /// The privacy budget of all runs together; 0 for none.
+  double max_epsilon = 0;
+  double delta = 1e-5;
 
   bool empty() const {
-    return readable.empty() && code.empty() && scenario.empty();
+    return readable.empty() && code.empty() && scenario.empty()
+           && max_epsilon == 0;
   }
 };
 
@@ -40,9 +44,12 @@ public:
 
 /// Resolves the permissions, and loads the approved scenario.
 /// @param secrets files and directories that no run may read
-/// @throws input_error if the scenario is invalid or needs other code
+/// @param ledger_folder where the host counts what it has spent of its budget
+/// @throws input_error if the scenario is invalid or needs other code, or if a
+///   budget cannot be enforced
 host_policy make_host_policy(const host_permissions& permissions,
-                             const std::vector<std::filesystem::path>& secrets);
+                             const std::vector<std::filesystem::path>& secrets,
+                             const std::filesystem::path& ledger_folder);
 
 /// Returns `registry` with the policy of `spec`, if it has one. Parsing a
 /// scenario then throws `policy_refusal`.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/double_bits.hpp"
 #include "runtime/cluster/control/placement.hpp"
 #include "runtime/os/file_descriptors.hpp"
 
@@ -42,6 +43,10 @@ struct host_policy {
   std::vector<std::string> code{};
   /// The resolved text of the approved scenario; empty for any.
   std::string scenario{};
+  /// The host's privacy budget, 0 for none, and the ledger that counts it.
+  double max_epsilon = 0;
+  double delta = 0;
+  std::string ledger_folder{};
 };
 
 /// The configuration that a launcher passes to a worker process, in an
@@ -74,7 +79,8 @@ struct launch_spec {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, host_policy& x) {
-  return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario);
+  return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario,
+           double_bits{x.max_epsilon}, double_bits{x.delta}, x.ledger_folder);
 }
 
 template <class Inspector>

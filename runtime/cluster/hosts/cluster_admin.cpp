@@ -78,7 +78,8 @@ void serve_head(const join_options& options, host_service_settings settings) {
     settings.election = &election.emplace(std::move(url));
   }
   if (!options.trust)
-    settings.policy = make_host_policy(options.permissions, secrets);
+    settings.policy = make_host_policy(options.permissions, secrets,
+                                       settings.identity / "privacy");
   if (!options.token_file.empty()) {
     auto token = read_host_token(options.token_file);
     if (election) {
@@ -174,8 +175,9 @@ exit_code join_cluster(const join_options& options) {
                         "scheduler job, where hosts "
                         "create their identity from --cluster");
     if (!options.permissions.empty())
-      settings.policy
-        = make_host_policy(options.permissions, {options.cluster_folder});
+      settings.policy = make_host_policy(
+        options.permissions, {options.cluster_folder},
+        options.cluster_folder / "privacy" / scheduler_job->own);
     serve_job(*scheduler_job, options, settings);
   } else {
     serve_head(options, settings);

@@ -68,6 +68,7 @@ struct reported_results {
   bool has_sites = false;
   bool has_tokens = false;
   bool has_target = false;
+  bool has_privacy = false;
 
   void add(const run_plan& plan) {
     if (!plan.training.is_timing_only) {
@@ -79,6 +80,7 @@ struct reported_results {
     has_throughput |= models_throughput(plan);
     has_sites |= !sites_of_nodes(*plan.training.network).empty();
     has_tokens |= tokens.per_batch + tokens.per_sample > 0;
+    has_privacy |= plan.training.privacy != nullptr;
     has_target |= plan.training.target != nullptr;
   }
 };
@@ -105,6 +107,8 @@ std::vector<compared_metric> compared_metrics(const reported_results& any) {
   };
   if (!primary.empty())
     add("consensus_distance", "consensus distance", format_scaled(1, 4));
+  if (any.has_privacy)
+    add("epsilon", "epsilon", format_scaled(1, 3));
   add("bytes_sent", "sent", format_mean_bytes);
   if (any.has_sites)
     add("bytes_between_sites", "between sites", format_mean_bytes);

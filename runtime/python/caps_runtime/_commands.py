@@ -30,6 +30,7 @@ _COMMANDS = {
     "draw-series": (".figures.series", ["matplotlib"]),
     "draw-topologies": (".figures.graph", ["matplotlib"]),
     "draw-utilization": (".figures.utilization", ["matplotlib"]),
+    "accountant": ("._accountant", ["dp_accounting"]),
     "target-shapes": ("._target", ["torch"]),
 }
 _INTERRUPTED = 130
@@ -81,10 +82,11 @@ def _run(command: str, arguments: list[str]) -> int | None:
 def _check_libraries(command: str) -> None:
     _, libraries = _COMMANDS[command]
     if missing := [library for library in libraries if not find_spec(library)]:
+        packages = " ".join(f"python3-{library}" for library in missing)
+        debian = "" if command == "accountant" else f"or on Debian `sudo apt install {packages}`, "
         raise RunError(
             f"{sys.executable} lacks {', '.join(missing)}; run "
-            f"`{sys.executable} -m pip install {' '.join(missing)}`, or on Debian "
-            f"`sudo apt install {' '.join(f'python3-{library}' for library in missing)}`, "
+            f"`{sys.executable} -m pip install {' '.join(missing)}`, {debian}"
             "or set CAPS_PYTHON to another interpreter"
         )
 

@@ -59,6 +59,12 @@ run_plan plan_of(recording_file& file, const components& registry,
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
   auto plan = plan_without_events_of(file, registry, setup);
+  if (plan.training.privacy != nullptr && plan.scenario.clock == "real")
+    throw input_error(fmt::format(
+      "{}: cannot re-execute a private run on the real clock, because its "
+      "noise "
+      "and batches were not recorded; simulate it with --clock virtual",
+      file.path().string()));
   for (auto& text : load_all_node_data(plan))
     plan.warnings.push_back(std::move(text));
   return plan;

@@ -81,6 +81,12 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
       "--set training.{}: cannot extend {}, whose length was set by "
       "training.epochs; start a new run from its weights with model.init_from",
       unit, path));
+  if (plan.scenario.privacy.target_epsilon > 0)
+    throw input_error(fmt::format(
+      "--set training.{}: cannot extend {}, because it has spent "
+      "privacy.target_epsilon; set privacy.noise_multiplier in a run that may "
+      "be extended",
+      unit, path));
   auto loaded
     = parse_recorded_scenario(file.meta("scenario").value_or(""),
                               path + " (scenario)", settings, registry);

@@ -3,6 +3,7 @@
 #include "actors/observation/metric_aggregate.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
+#include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 
 #include <fmt/format.h>
@@ -180,6 +181,8 @@ void console::finish(const run_end& end) {
                       human_bytes(static_cast<double>(memory_->peak_bytes()))));
   if (run_.target && !last_.empty())
     print("\n" + run_.target->note + "\n");
+  if (privacy_ != nullptr)
+    print("\n" + privacy_->text());
   print_status(end);
 }
 
@@ -254,6 +257,11 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
     text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
   text += progress_metrics(metrics);
+  std::optional<double> epsilon;
+  for (const auto& row : rows)
+    epsilon = std::max(epsilon, row.privacy.get(epsilon_metric));
+  if (epsilon)
+    text += fmt::format("  epsilon {:.4g}", *epsilon);
   auto is_trained = !run_.target || !run_.target->timing_only;
   if (run_.servers == 0 && is_trained && first.consensus_distance)
     text

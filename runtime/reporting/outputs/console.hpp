@@ -15,6 +15,7 @@
 namespace caps {
 
 class memory_meter;
+class privacy_report;
 class throughput;
 
 /// Prints a run's progress: one line per evaluation and a final table of the
@@ -39,6 +40,9 @@ public:
   /// Adds utilization and throughput, under the same conditions.
   void attach(const throughput& x) { throughput_ = &x; }
 
+  /// Adds the privacy guarantee, under the same conditions.
+  void attach(const privacy_report& x) { privacy_ = &x; }
+
   /// Adds the peak memory to the final output on a terminal. `x` must outlive
   /// this observer.
   void attach(const memory_meter& x) { memory_ = &x; }
@@ -61,6 +65,7 @@ private:
   std::FILE* out_;
   const availability* availability_ = nullptr;
   const throughput* throughput_ = nullptr;
+  const privacy_report* privacy_ = nullptr;
   const memory_meter* memory_ = nullptr;
   run_description run_;
   bool terminal_;

@@ -15,6 +15,7 @@
 #include <iterator>
 #include <sstream>
 
+#include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 #include <time.h>
 #include <unistd.h>
@@ -239,6 +240,10 @@ void summary::finish(const run_end& end) {
   out["primary_metric"] = to_json(run_.selection.primary(metrics.names));
   for (const auto& [key, value] : metrics.fields(run_.selection))
     out[key] = to_json(value);
+  if (privacy_ != nullptr) {
+    out["privacy"] = privacy_->json();
+    out["epsilon"] = json_object(out["privacy"]["epsilon"]);
+  }
   if (stopping_)
     out["stopping"] = to_json(*stopping_, run_.unit);
   out["nodes"] = nodes;

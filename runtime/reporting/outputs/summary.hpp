@@ -17,6 +17,7 @@
 namespace caps {
 
 class client_report;
+class privacy_report;
 class throughput;
 
 /// Collects a run's results and writes summary.json at the end. Also provides
@@ -38,6 +39,9 @@ public:
 
   /// Includes utilization and throughput, under the same conditions.
   void attach(const throughput& x) { throughput_ = &x; }
+
+  /// Includes the privacy guarantee, under the same conditions.
+  void attach(const privacy_report& x) { privacy_ = &x; }
 
   /// Updates the finished summary after the recording shards were merged.
   void set_merged_recording(const recording_outcome& x);
@@ -81,6 +85,7 @@ private:
   const recorder* recording_ = nullptr;
   const availability* availability_ = nullptr;
   const throughput* throughput_ = nullptr;
+  const privacy_report* privacy_ = nullptr;
 };
 
 /// Seconds since process start, including library loading, at 10 ms resolution.

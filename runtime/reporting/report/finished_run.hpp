@@ -81,6 +81,8 @@ struct finished_run {
   std::map<std::string, double> throughput;
   /// Which results are projected to a target model; empty without one.
   std::string target_note;
+  /// The guarantee of a private run, if it was computed.
+  std::optional<double> epsilon;
   /// Whether settings changed during the run, as in a fork.
   bool has_scenario_changes = false;
 

@@ -212,6 +212,7 @@ json_object metrics_json(const finished_run& run) {
           {"primary_metric", results.primary.name},
           {"final", final_json(run, results)},
           {"throughput", run.throughput},
+          {"epsilon", json_real(run.epsilon)},
           {"target_note", run.target_note},
           {"rows", rows_json(run)},
           {"means", means_json(run)},

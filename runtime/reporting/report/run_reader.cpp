@@ -193,6 +193,7 @@ void read_summary(const fs::path& folder, finished_run& to) {
   to.version = x->version;
   to.arithmetic = x->arithmetic;
   to.wall_seconds = x->wall_seconds;
+  to.epsilon = x->number("epsilon");
   to.processes = std::llround(x->number("processes").value_or(1));
   for (auto key :
        {"compute_utilization", "tokens_per_second", "bytes_between_sites"})

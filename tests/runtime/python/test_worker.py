@@ -340,15 +340,6 @@ def test_eval_mode_is_kept_unless_it_comes_from_loading(wrapper, base, is_traini
     assert ("'0' is in eval mode" in client.warnings) == warns
 
 
-def test_a_model_for_opacus_is_refused():
-    wrapped = type("GradSampleModule", (nn.Sequential,), {})(nn.Linear(3, 1))
-    hooked = nn.Linear(3, 1)
-    hooked.weight.grad_sample = None
-    for model in wrapped, nn.Sequential(wrapped), hooked:
-        with pytest.raises(TaskError, match="NOT be differentially private"):
-            loading._check(Task(model, Rows()), "make_task")
-
-
 @pytest.mark.parametrize("share_data", [False, True])
 def test_a_file_must_agree_on_tied_tensors(share_data):
     model = nn.Sequential(nn.Embedding(4, 2), nn.Linear(2, 4, bias=False))

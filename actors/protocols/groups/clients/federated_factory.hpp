@@ -28,6 +28,9 @@ public:
 
   const federated_options& common_options() const noexcept { return common_; }
 
+  /// Sets `protocol.weighting = "uniform"`.
+  void weight_uniformly() { common_.weighting = "uniform"; }
+
   void describe(option_visitor& visitor) override;
   server_requirements servers() const override;
   std::optional<double> outer_optimizer_vectors() const override;

@@ -39,6 +39,7 @@ class Settings:
     node_sizes: Sequence[int] = ()
     drop_last: bool = False
     accumulation_steps: int = 1
+    privacy_level: str = "none"
     #: Whether checkpoints include the frozen tensors.
     saves_frozen: bool = True
     #: Arguments of `ScriptObjective`, if there is no entry point.
@@ -137,12 +138,6 @@ def _check(task: Any, function: str) -> None:
     check_version(version, Task.protocol_version)
     if not isinstance(task.model, torch.nn.Module):
         raise TaskError(f"Task.model is {type(task.model).__name__}, expected a torch.nn.Module")
-    if _records_per_sample_gradients(task.model):
-        raise TaskError(
-            "Task.model is prepared for Opacus, whose optimizer needs per-sample gradients; the "
-            "runtime has none, so training would NOT be differentially private. "
-            "DP-SGD is not supported; to train without privacy, pass the model without make_private"
-        )
     for field in ("loss", "predict", "collate", "count"):
         value = getattr(task, field)
         if value is not None and not callable(value):
@@ -178,14 +173,6 @@ def _check_optimizer_fields(task: Task) -> None:
         )
     if task.scheduler_interval != "step" and task.scheduler is None:
         raise TaskError("Task.scheduler_interval needs Task.scheduler")
-
-
-def _records_per_sample_gradients(model: torch.nn.Module) -> bool:
-    """Opacus wraps the model, or only adds hooks and marks the parameters."""
-    classes = {x.__name__ for module in model.modules() for x in type(module).__mro__}
-    return any("GradSampleModule" in x for x in classes) or any(
-        hasattr(x, "grad_sample") for x in model.parameters()
-    )
 
 
 def source_code(module: ModuleType, root: str) -> list[bytes]:

@@ -66,6 +66,11 @@ class Objective:
         is_default = self.task.loss is None and self.task.step is None
         return _count_labels(batch[1]) if is_default else samples
 
+    def tolerance(self) -> float:
+        """Returns a relative error that rounding in a gradient stays well below."""
+        is_half = any(x.element_size() < 4 for x in self.model.parameters())
+        return 0.05 if is_half or self._autocast != "none" else 1e-3
+
     def training_scores(self, batch: Any) -> Scores:
         with torch.enable_grad(), self._precision():
             return self._scores(batch, top=1)

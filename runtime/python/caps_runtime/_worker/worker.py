@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 import torch
 
+from ..task import Task
 from . import checkpoint, loss_scaling
 from .arena import Arena
 from .data import (
@@ -29,6 +30,7 @@ from .loading import Settings, load_task
 from .objective import Objective, Scores, foreign_parameters
 from .optimizer_trial import OptimizerTrial
 from .optimizers import OPTIMIZER_FIELDS, Loan, TaskOptimizer
+from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .prefetch import Request
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .roles import ParameterUses, autograd_nodes, parameter_roles
@@ -57,6 +59,9 @@ class Worker(RequestHandler):
         #: From the first trial pass; TorchScript fuses operations in later ones.
         self._uses: ParameterUses | None = None
         self._uses_float16 = False
+        #: The settings that the task has given to Opacus.
+        self._privacy: dict[str, float] | None = None
+        self._clipper: PerSampleClipper | None = None
 
     def load(self, _: Tensors, **fields: Any) -> Reply:
         """Builds the model and the datasets."""
@@ -67,7 +72,7 @@ class Worker(RequestHandler):
                 settings.autocast, settings.dtype, **settings.torchscript
             )
         else:
-            task, self._source_code = load_task(settings)
+            task = self._load_task()
             self._objective = Objective(task, settings.autocast)
             self._splits = open_splits(task, settings, self._objective.device)
             self._loader = Loader(task, self._splits["train"], settings)
@@ -91,6 +96,7 @@ class Worker(RequestHandler):
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
         optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
+        self._prepare_clipper()
         self._guard = ConstantGuard(self._inventory)
         fields, tensors = self._describe_data() if self._splits else ({}, {})
         roles = parameter_roles(self._model, parameters, self._uses)
@@ -105,6 +111,8 @@ class Worker(RequestHandler):
             **self._inventory.describe_policies(),
             has_whole_set_metrics=bool(self._whole_set),
             has_custom_step=self._task.step is not None,
+            clips_per_sample=self._clipper is not None,
+            privacy=self._privacy,
             optimizers=optimizers,
             warnings=list(dict.fromkeys(self._warnings)),
         )
@@ -128,21 +136,23 @@ class Worker(RequestHandler):
         split: str = "",
         samples: Sequence[int] = (),
         loan: dict[str, Any] | None = None,
+        clip_norm: float = 0,
         **origin: Any,
     ) -> Reply:
-        """Updates the shared vectors and returns the means over a batch."""
+        """Updates the shared vectors and returns the means over a batch.
+
+        With `clip_norm`, the gradient is the sum of the samples' clipped ones.
+        """
         self._vectors.load()
         batch, count = self._training_batch(tensors, seed, split, samples, **origin)
         if self._task.step is not None:
             return self._custom_step(batch, count, loan)
-        scores = self._objective.training_scores(batch)
-        if not scores.loss.requires_grad:
-            raise TaskError("the loss has no gradient; is it detached from the model?")
-        if self._uses_float16:
-            missing = loss_scaling.scaled_backward(scores.loss, self._model, self._vectors)
+        if clip_norm and self._clipper is not None:
+            self._clipper.set_clipped_sum(batch, len(samples), count, clip_norm)
+            scores, missing = Scores(torch.zeros(())), self._vectors.store_gradient()
         else:
-            scores.loss.backward()
-            missing = self._vectors.store_gradient()
+            scores = self._objective.training_scores(batch)
+            missing = self._backward(scores.loss)
         self._guard.check()
         self._vectors.store()
         if count == 0:  # a mean of no terms is 0 / 0
@@ -226,6 +236,55 @@ class Worker(RequestHandler):
             self._guard = ConstantGuard(self._inventory)
         self._vectors.store()
         return {}, {}
+
+    def _backward(self, loss: torch.Tensor) -> list[bool]:
+        """Returns the result of `SharedVectors.store_gradient`."""
+        if not loss.requires_grad:
+            raise TaskError("the loss has no gradient; is it detached from the model?")
+        if self._uses_float16:
+            return loss_scaling.scaled_backward(loss, self._model, self._vectors)
+        loss.backward()
+        return self._vectors.store_gradient()
+
+    def _load_task(self) -> Task:
+        def build() -> Task:
+            seed_generators(self._settings.seed)
+            task, self._source_code = load_task(self._settings)
+            return task
+
+        task = build()
+        if not is_prepared_by_opacus(task.model):
+            return task
+        task, self._privacy = unwrap_opacus(build)
+        if self._privacy is None and self._settings.privacy_level == "none":
+            raise TaskError(
+                "Task.model is prepared for Opacus, but not with one noise multiplier and "
+                "clipping norm, so training would NOT be differentially private; set [privacy]"
+            )
+        return task
+
+    def _prepare_clipper(self) -> None:
+        if is_prepared_by_opacus(self._model):
+            raise TaskError(
+                "Task.optimizer prepares the model for Opacus; return the plain optimizer, and "
+                'set privacy.level = "sample"'
+            )
+        level = self._settings.privacy_level
+        is_per_sample = level == "sample" or (level == "none" and self._privacy is not None)
+        # The program explains why it refuses the others.
+        if not is_per_sample or self._task.step is not None or self._inventory.state:
+            return
+        name = "test" if self._settings.node_sizes else "train"
+        if isinstance(self._splits[name], StreamSplit) or self._task.batch_sampler is not None:
+            return
+        if self._uses_float16:
+            raise TaskError('DP-SGD has no loss scaling for float16; use "bfloat16" or float32')
+
+        def read(samples: Sequence[int]) -> tuple[Any, float]:
+            return self._batch({}, 0, name, list(samples))
+
+        self._clipper = PerSampleClipper(self._objective)
+        self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
     def _custom_step(self, batch: Any, count: float, loan: dict[str, Any] | None) -> Reply:
         """Runs ``Task.step``. The weights stay, and the gradient is the old minus the new ones."""

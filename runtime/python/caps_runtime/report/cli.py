@@ -187,6 +187,7 @@ def _run_json(run: RunData) -> dict[str, Any]:
         "train_loss": final["mean_train_loss"],
         **final,
         **run.throughput,
+        "epsilon": run.epsilon,
         "target_note": run.target_note or None,
         "assumes_step_time": run.assumes_step_time,
         "classification": classification,

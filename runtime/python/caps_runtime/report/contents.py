@@ -121,6 +121,11 @@ class RunReport:
                 yield name, metric.text(value) + metric.unit
         if (distance := run.final["consensus_distance"]) is not None:
             yield "consensus distance", significant(distance)
+        if run.epsilon is not None:
+            settings = dict(run.settings)
+            simulated = "" if settings.get("clock.kind") == '"real"' else " (simulated)"
+            delta = settings.get("privacy.delta")
+            yield f"epsilon at delta {delta}{simulated}", f"{run.epsilon:.4g}"
         yield "sent", size(run.final["bytes_sent"])
         planned = f" of {run.planned_length}" if run.planned_length else ""
         yield f"{run.unit}s", f"{run.length}{planned}"

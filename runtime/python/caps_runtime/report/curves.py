@@ -68,6 +68,7 @@ def quantities(runs: Sequence[RunData]) -> list[Quantity]:
     return [
         *(quantity("test", metric) for metric in dict.fromkeys(primary + metrics)),
         *(quantity(split, metric) for split in ("train", "val") for metric in metrics),
+        Quantity("epsilon", "epsilon", "Privacy loss", Axis("epsilon")),
         Quantity("lr", "learning_rate", "Learning rate", Axis("rate", "log")),
         Quantity(
             "bytes_sent", "bytes_sent", "Cumulative bytes sent per node", Axis("sent", "bytes")

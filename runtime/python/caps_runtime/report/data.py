@@ -103,6 +103,8 @@ class RunData:
     throughput: Record
     #: Which results are projected to a target model; empty without one.
     target_note: str
+    #: The guarantee of a private run, if it was computed.
+    epsilon: float | None
     #: node, position, step, time, bytes_sent, lr, consensus_distance, and the columns of
     #: metrics.csv that were measured, such as test_acc.
     rows: list[Record]

@@ -1,0 +1,74 @@
+#include "actors/node/private_gradient.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <ATen/ops/empty_like.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+private_gradient::private_gradient(privacy_budget& budget,
+                                   std::span<const int64_t> shard, node_id node)
+  : random_(budget.spend()),
+    expected_size_(budget.mechanism().sampling_rate
+                   * static_cast<double>(shard.size())),
+    noise_multiplier_(budget.mechanism().noise_multiplier),
+    clip_norm_(budget.config().clip_norm), node_(node) {
+  if (random_)
+    batch_ = random_->sample(shard, budget.mechanism().sampling_rate);
+}
+
+gradient_summary private_gradient::compute(const training_config& training,
+                                           gradient_tensors& tensors) {
+  const auto& model = training.model->describe();
+  clipped_sum sum{tensors.gradient, clip_norm_};
+  // If this function throws, a snapshot must find no gradient without noise.
+  gradient_tensors raw{tensors.weights, at::empty_like(tensors.gradient),
+                       tensors.buffers};
+  // Gradient accumulation splits the batch, to limit the memory. The margin
+  // keeps most batches from needing one more pass.
+  auto part_size = model.clips_per_sample
+                     ? static_cast<size_t>(std::ceil(
+                         1.25 * expected_size_
+                         / static_cast<double>(training.accumulation_steps)))
+                     : 1;
+  for (std::span<const int64_t> rest{batch_}; !rest.empty();) {
+    auto part = rest.first(std::min(part_size, rest.size()));
+    rest = rest.subspan(part.size());
+    compute_for(part, training, raw);
+    if (model.clips_per_sample)
+      sum.add_clipped(raw.gradient);
+    else
+      sum.add(raw.gradient);
+  }
+  tensors.missing.clear();
+  if (random_)
+    tensors.gradient.copy_(std::move(sum).release(
+      noise_multiplier_, model.sums_loss ? 1 : expected_size_, *random_));
+  else
+    tensors.gradient.zero_();
+  return {.samples = std::llround(expected_size_)};
+}
+
+/// The seeds are secret too: with known dropout masks, one more sample would
+/// shift those of all later ones.
+void private_gradient::compute_for(std::span<const int64_t> samples,
+                                   const training_config& training,
+                                   gradient_tensors& tensors) {
+  auto weights = tensors.weights;
+  training.model->gradient(tensors, {.data = *training.train,
+                                     .samples = samples,
+                                     .augmentation = training.augmentation,
+                                     .augmentation_seed = random_->next(),
+                                     .dropout_seed = random_->next(),
+                                     .node = node_,
+                                     .clip_norm = clip_norm_});
+  if (!tensors.weights.is_same(weights))
+    throw input_error("the forward pass modified the parameters (as Embedding "
+                      "does with max_norm), which would reveal the batch; "
+                      "change the model, or remove [privacy]");
+}
+
+} // namespace caps

@@ -1,0 +1,123 @@
+#include "actors/protocols/presets/private_rounds.hpp"
+
+#include "actors/protocols/groups/clients/round_fields.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <ATen/ops/zeros_like.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+constexpr auto clip_norm_field = "privacy.clip_norm";
+/// 1/2 if the update needed no clipping and otherwise -1/2, plus noise.
+constexpr auto vote_field = "privacy.vote";
+
+/// Keep the noise from underflowing or overflowing.
+constexpr double clip_norm_min = 1e-30;
+constexpr double clip_norm_max = 1e30;
+
+/// The votes take a part of the budget (Andrew et al. 2021, theorem 1).
+double update_noise_multiplier(const privacy_budget& budget) {
+  auto total = budget.mechanism().noise_multiplier;
+  const auto& adaptive = budget.config().adaptive;
+  if (adaptive.quantile == 0)
+    return total;
+  return total / std::sqrt(1 - std::pow(total / (2 * adaptive.count_noise), 2));
+}
+
+double vote(bool is_unclipped) {
+  return is_unclipped ? 0.5 : -0.5;
+}
+
+at::Tensor only_delta(const named_values& upload) {
+  if (upload.fields().size() != 1 || !upload.contains("delta"))
+    throw error("client-level privacy needs an upload with the single field "
+                "\"delta\"; change the protocol, or use privacy.level = "
+                "\"sample\"");
+  return upload["delta"];
+}
+
+} // namespace
+
+private_aggregator::private_aggregator(privacy_budget& budget, int64_t clients)
+  : budget_(budget), expected_clients_(budget.config().client_rate
+                                       * static_cast<double>(clients)),
+    clip_norm_(budget.config().clip_norm) {}
+
+std::vector<node_id>
+private_aggregator::sample(const std::vector<node_id>& available,
+                           int64_t round) const {
+  return budget_.random("clients", round)
+    .sample(available, budget_.config().client_rate);
+}
+
+void private_aggregator::extend(named_values& broadcast) const {
+  if (budget_.config().mode == privacy_mode::clients)
+    broadcast.set({clip_norm_field, clip_norm_});
+}
+
+at::Tensor private_aggregator::aggregate(std::span<const message> uploads,
+                                         const at::Tensor& weights) {
+  const auto& adaptive = budget_.config().adaptive;
+  auto result = at::zeros_like(weights);
+  double votes = 0;
+  if (budget_.config().mode == privacy_mode::clients) {
+    for (const auto& upload : uploads) {
+      require_like(upload["delta"], weights, "message field 'delta'");
+      result.add_(upload["delta"], 1 / expected_clients_);
+      votes += adaptive.quantile > 0 ? upload.values.scalar(vote_field) : 0;
+    }
+  } else if (auto random = budget_.spend()) {
+    clipped_sum sum{weights, clip_norm_};
+    for (const auto& upload : uploads) {
+      auto delta = only_delta(own_fields(upload.values));
+      require_like(delta, weights, "message field 'delta'");
+      votes += vote(sum.add(delta));
+    }
+    result = std::move(sum).release(update_noise_multiplier(budget_),
+                                    expected_clients_, *random);
+    votes += adaptive.count_noise * random->normal();
+  }
+  if (adaptive.quantile > 0 && std::isfinite(votes)) {
+    auto excess = votes / expected_clients_ + 0.5 - adaptive.quantile;
+    clip_norm_
+      = std::clamp(clip_norm_ * std::exp(-adaptive.learning_rate * excess),
+                   clip_norm_min, clip_norm_max);
+  }
+  return result;
+}
+
+void private_aggregator::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "clip_norm", clip_norm_);
+}
+
+named_values privatize_upload(privacy_budget& budget,
+                              const named_values& broadcast,
+                              named_values upload) {
+  if (budget.config().mode != privacy_mode::clients)
+    return upload;
+  auto delta = only_delta(upload);
+  // The noise grows with the clipping norm, so the server may choose it.
+  auto clip_norm = broadcast.scalar(clip_norm_field);
+  if (!(clip_norm >= clip_norm_min && clip_norm <= clip_norm_max))
+    throw error("the server sent a clipping norm that is out of range");
+  const auto& adaptive = budget.config().adaptive;
+  named_values result{{"delta", at::zeros_like(delta)}};
+  double noised_vote = 0;
+  if (auto random = budget.spend()) {
+    clipped_sum sum{delta, clip_norm};
+    noised_vote
+      = vote(sum.add(delta)) + adaptive.count_noise * random->normal();
+    result.set({"delta", std::move(sum).release(update_noise_multiplier(budget),
+                                                1, *random)});
+  }
+  if (adaptive.quantile > 0)
+    result.set({vote_field, noised_vote});
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,85 @@
+#include "models/training/gaussian_mechanism.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <ATen/ops/zeros.h>
+
+#include <cerrno>
+#include <cmath>
+#include <cstring>
+#include <numbers>
+#include <span>
+#include <string>
+#include <utility>
+
+#include <sys/random.h>
+
+namespace caps {
+
+namespace {
+
+std::vector<uint64_t> read_system_generator() {
+  std::vector<uint64_t> result(512);
+  for (auto rest = std::as_writable_bytes(std::span{result}); !rest.empty();) {
+    auto count = ::getrandom(rest.data(), rest.size(), 0);
+    if (count >= 0)
+      rest = rest.subspan(static_cast<size_t>(count));
+    else if (errno != EINTR)
+      throw error(std::string{"cannot draw private noise: getrandom: "}
+                  + std::strerror(errno));
+  }
+  return result;
+}
+
+} // namespace
+
+uint64_t private_random::next() {
+  if (seeded_)
+    return seeded_->next();
+  if (unused_bits_.empty())
+    unused_bits_ = read_system_generator();
+  auto result = unused_bits_.back();
+  unused_bits_.pop_back();
+  return result;
+}
+
+double private_random::uniform() {
+  return static_cast<double>((next() >> 11) + 1) * 0x1p-53;
+}
+
+/// The Box-Muller transform, which yields two values at a time.
+double private_random::normal() {
+  if (unused_normal_)
+    return *std::exchange(unused_normal_, std::nullopt);
+  auto radius = std::sqrt(-2 * std::log(uniform()));
+  auto angle = 2 * std::numbers::pi * uniform();
+  unused_normal_ = radius * std::sin(angle);
+  return radius * std::cos(angle);
+}
+
+clipped_sum::clipped_sum(const at::Tensor& like, double clip_norm)
+  : sum_(at::zeros({like.numel()}, at::kDouble)), options_(like.options()),
+    clip_norm_(clip_norm) {}
+
+bool clipped_sum::add(const at::Tensor& term) {
+  auto values = term.to(sum_.options());
+  auto norm = values.norm().item().toDouble();
+  if (std::isfinite(norm))
+    sum_.add_(values, norm > clip_norm_ ? clip_norm_ / norm : 1);
+  return norm <= clip_norm_;
+}
+
+void clipped_sum::add_clipped(const at::Tensor& terms) {
+  sum_.add_(terms.to(sum_.options()));
+}
+
+at::Tensor clipped_sum::release(double noise_multiplier, double denominator,
+                                private_random& random) && {
+  auto deviation = noise_multiplier * clip_norm_;
+  for (auto& value :
+       std::span{sum_.data_ptr<double>(), static_cast<size_t>(sum_.numel())})
+    value = (value + deviation * random.normal()) / denominator;
+  return sum_.to(options_);
+}
+
+} // namespace caps

@@ -1,0 +1,70 @@
+#include "runtime/engine/accountant.hpp"
+
+#include "runtime/os/python_command.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <limits>
+#include <map>
+#include <mutex>
+
+namespace caps {
+
+namespace {
+
+nlohmann::json events_json(const std::vector<privacy_event>& events) {
+  auto result = nlohmann::json::array();
+  for (const auto& event : events)
+    result.push_back(
+      {event.noise_multiplier, event.sampling_rate, event.steps});
+  return result;
+}
+
+/// Calls a method of `Accountant` in caps_runtime/_accountant.py.
+nlohmann::json ask_accountant(const accountant& settings, const char* method,
+                              const nlohmann::json& arguments) {
+  static std::mutex mutex;
+  static std::map<std::string, nlohmann::json> answers;
+  std::lock_guard lock{mutex};
+  auto request = nlohmann::json::array(
+                   {settings.method, settings.delta, method, arguments})
+                   .dump();
+  if (auto known = answers.find(request); known != answers.end())
+    return known->second;
+  static python_service service{"accountant"};
+  return answers[request] = nlohmann::json::parse(service.ask(request));
+}
+
+} // namespace
+
+double accountant::epsilon(const std::vector<privacy_event>& events) const {
+  auto result
+    = ask_accountant(*this, "epsilon", {{"events", events_json(events)}});
+  return result.is_null() ? std::numeric_limits<double>::infinity()
+                          : result.get<double>();
+}
+
+double accountant::noise_multiplier(double target, double sampling_rate,
+                                    int64_t steps) const {
+  auto result = ask_accountant(
+    *this, "noise_multiplier",
+    {{"target", target}, {"rate", sampling_rate}, {"steps", steps}});
+  if (result.is_null())
+    throw input_error(fmt::format("no noise achieves epsilon {} in {} steps; "
+                                  "increase privacy.target_epsilon",
+                                  target, steps));
+  return result.get<double>();
+}
+
+std::optional<int64_t>
+accountant::spare_steps(double limit, const std::vector<privacy_event>& growing,
+                        const std::vector<privacy_event>& fixed) const {
+  auto result = ask_accountant(*this, "spare_steps",
+                               {{"limit", limit},
+                                {"growing", events_json(growing)},
+                                {"fixed", events_json(fixed)}});
+  return result.is_null() ? std::nullopt : std::optional{result.get<int64_t>()};
+}
+
+} // namespace caps

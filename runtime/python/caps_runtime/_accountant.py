@@ -1,0 +1,106 @@
+"""Answers the program's questions about privacy loss with dp-accounting.
+
+Requests and replies are lines of JSON on a socket; see runtime/engine/accountant.hpp.
+"""
+
+from __future__ import annotations
+
+import collections
+import functools
+import json
+import logging
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import dp_accounting
+from dp_accounting.pld import privacy_loss_distribution
+
+#: The noise multiplier, sampling rate and steps of a Poisson-subsampled Gaussian mechanism.
+Event = Sequence[Any]
+
+_SOCKET = 3
+_NOISE_RESOLUTION = 10_000
+_MAX_NOISE = 10**6
+_MAX_STEPS = 10**12
+#: Beyond these, a privacy loss distribution takes gigabytes. RDP is a valid bound instead.
+_MAX_PLD_EPSILON = 200
+_MAX_PLD_STEPS = 10**8
+
+
+@dataclass(frozen=True)
+class Accountant:
+    """Accounts for adding or removing one unit, by the `method` "rdp" or "pld"."""
+
+    method: str
+    delta: float
+
+    def epsilon(self, events: Sequence[Event]) -> float:
+        steps: dict[tuple[float, float], int] = collections.Counter()
+        for noise, rate, count in events:
+            if count > 0:
+                steps[noise, rate] += count
+        if not steps:
+            return 0.0
+        rdp = sum(count * _rdp_of_step(*key).rdp for key, count in steps.items())
+        orders = _rdp_of_step(*next(iter(steps))).orders
+        bound = float(dp_accounting.rdp.compute_epsilon(orders, rdp, self.delta)[0])
+        is_tractable = bound <= _MAX_PLD_EPSILON and sum(steps.values()) <= _MAX_PLD_STEPS
+        if self.method == "rdp" or not is_tractable:
+            return bound
+        parts = [_pld_of_step(*key).self_compose(count) for key, count in steps.items()]
+        total = functools.reduce(lambda a, b: a.compose(b), parts)
+        return min(bound, float(total.get_epsilon_for_delta(self.delta)))
+
+    def noise_multiplier(self, target: float, rate: float, steps: int) -> float | None:
+        def suffices(units: int) -> bool:
+            return units > 0 and self.epsilon([(units / _NOISE_RESOLUTION, rate, steps)]) <= target
+
+        units = _smallest(suffices, _NOISE_RESOLUTION, _MAX_NOISE * _NOISE_RESOLUTION)
+        return None if units is None else units / _NOISE_RESOLUTION
+
+    def spare_steps(
+        self, limit: float, growing: Sequence[Event], fixed: Sequence[Event]
+    ) -> int | None:
+        def exceeds(extra: int) -> bool:
+            grown = [(noise, rate, steps + extra) for noise, rate, steps in growing]
+            return not self.epsilon([*fixed, *grown]) <= limit
+
+        if exceeds(0):
+            return None
+        return (_smallest(exceeds, 1, _MAX_STEPS) or _MAX_STEPS) - 1
+
+
+@functools.lru_cache(maxsize=4096)
+def _rdp_of_step(noise: float, rate: float) -> Any:
+    event = dp_accounting.PoissonSampledDpEvent(rate, dp_accounting.GaussianDpEvent(noise))
+    return dp_accounting.rdp.RdpAccountant().compose(event)
+
+
+@functools.lru_cache(maxsize=64)
+def _pld_of_step(noise: float, rate: float) -> Any:
+    return privacy_loss_distribution.from_gaussian_mechanism(noise, sampling_prob=rate)
+
+
+def _smallest(holds: Callable[[int], bool], guess: int, limit: int) -> int | None:
+    """Returns the positive integer from which on a predicate holds, unless that exceeds `limit`."""
+    low, high = 0, guess
+    while not holds(high):
+        if high > limit:
+            return None
+        low, high = high, 2 * high
+    while high - low > 1:
+        middle = (low + high) // 2
+        low, high = (low, middle) if holds(middle) else (middle, high)
+    return high
+
+
+def main(_: Sequence[str]) -> None:
+    logging.getLogger("absl").setLevel(logging.ERROR)  # it lists the RDP orders that it skips
+    with open(_SOCKET) as requests, open(_SOCKET, "w", closefd=False) as replies:
+        for line in requests:
+            method, delta, function, arguments = json.loads(line)
+            result = getattr(Accountant(method, delta), function)(**arguments)
+            is_number = result is not None and math.isfinite(result)
+            print(json.dumps(result if is_number else None), file=replies, flush=True)

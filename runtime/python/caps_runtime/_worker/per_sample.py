@@ -1,0 +1,174 @@
+"""Sums of clipped per-sample gradients, computed with Opacus. The program adds the noise."""
+
+from __future__ import annotations
+
+import contextlib
+import warnings
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+from unittest import mock
+
+import torch
+
+from ..task import Task
+from .errors import TaskError, format_error
+from .objective import Objective
+
+#: Returns a batch of the given positions among the trial samples, and its count.
+TrialReader = Callable[[Sequence[int]], "tuple[Any, float]"]
+
+_TRIAL_SAMPLES = 8
+
+
+def is_prepared_by_opacus(model: torch.nn.Module) -> bool:
+    """Opacus wraps the model, or only adds hooks and marks the parameters."""
+    classes = {x.__name__ for module in model.modules() for x in type(module).__mro__}
+    return any("GradSampleModule" in x for x in classes) or any(
+        hasattr(x, "grad_sample") for x in model.parameters()
+    )
+
+
+def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float] | None]:
+    """Builds a task that calls ``make_private``, and returns it with the plain model.
+
+    Also returns the noise multiplier and clipping norm, if it has created one DPOptimizer.
+    """
+    from opacus.optimizers import DPOptimizer
+
+    initialize = DPOptimizer.__init__
+    with mock.patch.object(DPOptimizer, "__init__", autospec=True, side_effect=initialize) as spy:
+        task = make_task()
+    while hasattr(task.model, "to_standard_module"):
+        task.model = task.model.to_standard_module()
+    for parameter in task.model.parameters():
+        vars(parameter).pop("grad_sample", None)
+    if is_prepared_by_opacus(task.model) or hasattr(task.model, "autograd_grad_sample_hooks"):
+        raise TaskError(
+            "Task.model has parts that Opacus has prepared; pass the plain model, and set "
+            'privacy.level = "sample"'
+        )
+    optimizers = {id(x.args[0]): x.args[0] for x in spy.call_args_list}
+    if len(optimizers) != 1 or type(only := optimizers.popitem()[1]) is not DPOptimizer:
+        return task, None
+    settings = {"noise_multiplier": only.noise_multiplier, "clip_norm": only.max_grad_norm}
+    is_valid = all(1e-30 <= x <= 1e6 for x in settings.values())
+    return task, {k: float(x) for k, x in settings.items()} if is_valid else None
+
+
+class PerSampleClipper:
+    """A sample's gradient is that of its terms in the loss, before the division by their count."""
+
+    def __init__(self, objective: Objective) -> None:
+        try:
+            from opacus import GradSampleModule
+            from opacus.validators import ModuleValidator
+        except ImportError as error:
+            raise TaskError(
+                f'privacy.level = "sample" needs Opacus for a Python task ({error}); run '
+                "`pip install opacus`"
+            ) from None
+        self._objective, self._model = objective, objective.model
+        for problem in ModuleValidator.validate(self._model, strict=False)[:1]:
+            raise TaskError(
+                f"Opacus rejects the model: {str(problem).rstrip('.')}. "
+                "opacus.validators.ModuleValidator.fix(model) replaces such layers"
+            )
+        self._parameters = {k: x for k, x in self._model.named_parameters() if x.requires_grad}
+        self._hooks = GradSampleModule(self._model, loss_reduction="sum", strict=False)
+        self._hooks.disable_hooks()
+
+    def set_clipped_sum(self, batch: Any, size: int, count: float, clip_norm: float) -> None:
+        """Sets the parameters' `grad`. A gradient that is not finite counts as zero."""
+        gradients = self._gradients(batch, size, count)
+        flat = [x.reshape(size, -1) for x in gradients.values()]
+        norms = torch.stack([x.norm(dim=1, dtype=torch.float64) for x in flat]).norm(dim=0)
+        factors = (clip_norm / norms).clamp(max=1).nan_to_num(0)
+        for name, values in gradients.items():
+            total = torch.tensordot(factors, values.double().nan_to_num(0, 0, 0), dims=1)
+            self._parameters[name].grad = total.to(self._parameters[name])
+
+    def check(self, read: TrialReader, available: int, seed: Callable[[int], None]) -> None:
+        """Raises TaskError unless trial samples have the same gradients alone and together.
+
+        Otherwise, one sample would change the others' gradients, and clipping would not bound it.
+        """
+
+        def gradients(positions: Sequence[int], random: int = 0) -> torch.Tensor:
+            batch, count = read(positions)
+            seed(random)
+            own = self._gradients(batch, len(positions), count)
+            for name, x in self._parameters.items():
+                if x.grad is not None and not (name in own and _close(own[name].sum(0), x.grad)):
+                    raise TaskError(
+                        f"Opacus misses a part of the gradient of '{name}', because it is used "
+                        "outside its own module; move a penalty to the optimizer's weight decay"
+                    )
+            rows = [
+                own[k] if k in own else x.new_zeros(len(positions), x.numel())
+                for k, x in self._parameters.items()
+            ]
+            return torch.cat([x.reshape(len(positions), -1).double() for x in rows], dim=1)
+
+        def _close(a: torch.Tensor, b: torch.Tensor) -> bool:
+            error, scale = (a.double() - b.double()).norm(), b.double().norm()
+            return not error > self._objective.tolerance() * scale + 1e-5
+
+        size = min(_TRIAL_SAMPLES, available)
+        with self._without_dropout():
+            together = gradients(range(size))
+            if _close(gradients(range(size), random=1), together):
+                apart = torch.cat([gradients([i]) for i in range(size)])
+            else:  # a random layer repeats its values only in a batch of the same size
+                together, apart = together[0], gradients([0] * size)[0]
+        self._model.zero_grad(set_to_none=True)
+        if not _close(apart, together):
+            raise TaskError(
+                "a sample's gradient depends on the other samples of its batch, which voids "
+                "DP-SGD. The loss must be a mean of terms that each depend on one sample; set "
+                "Task.count to its denominator if that is not the batch size"
+            )
+
+    def _gradients(self, batch: Any, size: int, count: float) -> dict[str, torch.Tensor]:
+        """Returns [size, ...] for each parameter that has a gradient."""
+        self._model.zero_grad(set_to_none=True)
+        self._hooks.enable_hooks()
+        try:
+            with warnings.catch_warnings():
+                warnings.filterwarnings("ignore", ".*[Ff]ull backward hook")
+                (self._objective.training_scores(batch).loss * count).backward()
+            result = {k: x.grad_sample for k, x in self._parameters.items()}
+        except (RuntimeError, ValueError, NotImplementedError) as error:
+            raise TaskError(f"in a step with per-sample gradients: {format_error(error)}") from None
+        finally:
+            self._hooks.disable_hooks()
+            self._reset()
+        result = {k: x for k, x in result.items() if x is not None}
+        for name, values in result.items():
+            if not torch.is_tensor(values) or len(values) != size:
+                raise TaskError(
+                    f"Opacus has no gradient of '{name}' for each sample; the first dimension of "
+                    "every layer's input must be the batch"
+                )
+        return result
+
+    def _reset(self) -> None:
+        """Also forgets forward passes whose outputs the loss did not use."""
+        for parameter in self._parameters.values():
+            parameter.grad_sample, parameter._forward_counter = None, 0
+            vars(parameter).pop("_current_grad_sample", None)
+        for module in self._model.modules():
+            for name in ("activations", "max_batch_len"):
+                if isinstance(vars(module).get(name), (list, int)):
+                    delattr(module, name)
+
+    @contextlib.contextmanager
+    def _without_dropout(self) -> Iterator[None]:
+        """Opacus sees only modules in training mode, so those with parameters stay in it."""
+        modes = {x: x.training for x in self._model.modules()}
+        for module in modes:
+            module.training &= next(module.parameters(recurse=False), None) is not None
+        try:
+            yield
+        finally:
+            for module, mode in modes.items():
+                module.training = mode

@@ -1,0 +1,85 @@
+"""Tasks for DP-SGD. `flaw` selects one that must be refused."""
+
+import torch
+from torch import nn
+from torch.nn import functional
+from torch.utils.data import DataLoader, TensorDataset
+
+import caps_runtime as caps
+
+
+def images():
+    generator = torch.Generator().manual_seed(0)
+    x = torch.randn(16, 1, 6, 6, generator=generator) * torch.logspace(-2, 1, 16).view(-1, 1, 1, 1)
+    return TensorDataset(x, torch.arange(16) % 3)
+
+
+def network(norm=None, dropout=0):
+    torch.manual_seed(0)
+    norm = norm or nn.GroupNorm(2, 4)
+    layers = nn.Conv2d(1, 4, 3), norm, nn.Tanh(), nn.Dropout(dropout), nn.Flatten()
+    return nn.Sequential(*layers, nn.Linear(64, 3))
+
+
+def classifier(flaw="", dropout=0):
+    data = images()
+    norms = {
+        "batch_norm": nn.BatchNorm2d(4),
+        "batch_statistics": nn.BatchNorm2d(4, track_running_stats=False),
+    }
+    losses = {
+        "centered": lambda m, b: functional.cross_entropy(m(b[0] - b[0].mean(0)), b[1]),
+        "sum": lambda m, b: functional.cross_entropy(m(b[0]), b[1], reduction="sum"),
+        "penalty": lambda m, b: functional.cross_entropy(m(b[0]), b[1]) + m[0].weight.norm(),
+    }
+    task = caps.Task(network(norms.get(flaw), dropout), data, data, loss=losses.get(flaw))
+    if flaw == "sampler":
+        task.sampler = torch.utils.data.SequentialSampler
+    if flaw == "step":
+        task.optimizer = lambda model: torch.optim.SGD(model.parameters(), lr=0.1)
+
+        def step(model, batch, optimizer):
+            loss = functional.cross_entropy(model(batch[0]), batch[1])
+            loss.backward()
+            optimizer.step()
+            return loss
+
+        task.step = step
+    return task
+
+
+def tokens():
+    """Sequences with different numbers of labels, and tied weights."""
+    torch.manual_seed(0)
+    model = nn.Sequential(nn.Embedding(7, 5), nn.LayerNorm(5), nn.Linear(5, 7))
+    model[2].weight = model[0].weight
+    x = torch.randint(7, (16, 6))
+    y = x.roll(1, 1).masked_fill(torch.arange(6) > torch.arange(16).view(-1, 1) % 6, -100)
+    data = TensorDataset(x, y)
+    return caps.Task(
+        model,
+        data,
+        data,
+        loss=lambda m, b: functional.cross_entropy(m(b[0]).transpose(1, 2), b[1]),
+        count=lambda b: (b[1] >= 0).sum(),
+    )
+
+
+def prepared(noise=100.0, clip=0.01):
+    import opacus
+
+    data, model = images(), network()
+    model, _, _ = opacus.PrivacyEngine().make_private(
+        module=model,
+        optimizer=torch.optim.SGD(model.parameters(), lr=0.1),
+        data_loader=DataLoader(data, batch_size=16),
+        noise_multiplier=noise,
+        max_grad_norm=clip,
+    )
+    return caps.Task(model, data, data)
+
+
+def wrapped():
+    import opacus
+
+    return caps.Task(opacus.GradSampleModule(network()), images())

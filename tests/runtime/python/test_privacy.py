@@ -1,0 +1,416 @@
+"""Differential privacy with built-in models. third_party/test_opacus.py has the Python tasks."""
+
+import contextlib
+import csv
+import json
+import signal
+import sqlite3
+import sys
+import time
+
+import dp_accounting
+import numpy as np
+import pytest
+import torch
+from safetensors.torch import load_file
+
+from conftest import reserved_address
+from test_policy import HERE, Pair
+
+NODES, ROWS, FEATURES, CLASSES = 4, 8, 500, 4
+SCENARIO = """
+nodes.count = 4
+model = { name = "logistic", dtype = "float64" }
+data = { name = "csv", path = "test.csv", node_path = "train-{node}.csv" }
+optimizer.lr = 1
+training.batch_size = 0
+"""
+NO_NOISE = "privacy.noise_multiplier=1e-13"
+ROUND = ["protocol.name=fedavg", "training.rounds=1", "protocol.local_steps=1"]
+SAMPLE = ["privacy.level=sample", "protocol.name=allreduce_sgd", "training.steps=1"]
+SERVER = ["privacy.level=client", *ROUND]
+CLIENTS = [*SERVER, "privacy.noise_at=clients"]
+
+
+def write_table(file, x, y):
+    header = ",".join([*(f"x{i}" for i in range(x.shape[1])), "y"])
+    np.savetxt(file, np.column_stack([x, y]), "%.9g", ",", header=header, comments="")
+
+
+class Lab:
+    """Random tables for four nodes. Runs have no accountant, whose import is slow, unless asked."""
+
+    def __init__(self, sandbox):
+        self.sandbox, self.path = sandbox, sandbox.path
+        sandbox.environment["XDG_STATE_HOME"] = str(self.path / "state")
+        (self.path / "s.toml").write_text(SCENARIO)
+        self.x = np.random.default_rng(0).normal(size=(NODES + 1, ROWS, FEATURES))
+        self.y = np.arange(ROWS) % CLASSES
+        for node in range(NODES):
+            self.write(node, self.x[node], self.y)
+        write_table(self.path / "test.csv", self.x[-1], self.y)
+
+    def write(self, node, x, y):
+        write_table(self.path / f"train-{node}.csv", x, y)
+
+    def train(self, *settings, accounts=False, flags=(), **options):
+        self.sandbox.environment["CAPS_PYTHON"] = sys.executable if accounts else "false"
+        return self.sandbox.train("s", *settings, flags=["--force", *flags], **options)
+
+    def weights(self, *settings, **options):
+        self.train(*settings, **options)
+        return flat(max(self.path.glob("out/*.safetensors")))
+
+    def summary(self, out="out"):
+        return json.loads((self.path / out / "summary.json").read_text())
+
+
+def flat(file):
+    return torch.cat([x.flatten() for _, x in sorted(load_file(file).items())])
+
+
+@pytest.fixture
+def lab(sandbox):
+    return Lab(sandbox)
+
+
+def rdp_epsilon(noise, rate, steps, delta=1e-5):
+    event = dp_accounting.PoissonSampledDpEvent(rate, dp_accounting.GaussianDpEvent(noise))
+    return dp_accounting.rdp.RdpAccountant().compose(event, steps).get_epsilon(delta)
+
+
+@pytest.mark.parametrize(
+    ("settings", "factor"),
+    [
+        (SAMPLE, 1 / ROWS / NODES**0.5),
+        ([*SAMPLE, "training.batch_size=2"], 1 / 2 / NODES**0.5),
+        ([*SAMPLE, "training.batch_size=2", "training.accumulation_steps=2"], 1 / 4 / NODES**0.5),
+        ([*SAMPLE, "clock.kind=real"], 1 / ROWS / NODES**0.5),
+        (SERVER, 1 / NODES),
+        ([*SERVER, "protocol.clients_per_round=1"], 1),
+        ([*SERVER, "privacy.clip_quantile=0.5", "privacy.clip_count_noise=1.25"], 1 / NODES / 0.6),
+        (CLIENTS, 1 / NODES**0.5),
+    ],
+)
+def test_the_noise_that_reaches_the_weights(lab, settings, factor):
+    settings = [*settings, "privacy.clip_norm=3"]
+    quiet = lab.weights(*settings, NO_NOISE)
+    noise = (lab.weights(*settings, "privacy.noise_multiplier=2") - quiet) / (2 * 3 * factor)
+    # Six standard errors of 2,004 values, because the real clock has no seed.
+    assert noise.std() == pytest.approx(1, abs=0.1)
+    assert abs(noise.mean()) < 0.14
+    assert (noise**4).mean() == pytest.approx(3, abs=1.4)
+
+
+@pytest.mark.parametrize(
+    ("settings", "rows", "share"),
+    [(SAMPLE, 1, 1 / ROWS / NODES), (SERVER, ROWS, 1 / NODES), (CLIENTS, ROWS, 1 / NODES)],
+)
+def test_the_largest_influence_of_a_sample_or_client(lab, settings, rows, share):
+    def influence(clip_norm, scale=1e4):
+        results = []
+        for sign in 1, -1:  # opposite outliers
+            x, y = lab.x[0].copy(), lab.y.copy()
+            x[:rows] = scale * sign * x[0]
+            y[:rows] = 0
+            lab.write(0, x, y)
+            results.append(lab.weights(*settings, NO_NOISE, f"privacy.clip_norm={clip_norm}"))
+        return (results[0] - results[1]).norm() / share
+
+    # Replacing a unit removes one and adds one.
+    assert 0.099 < influence(0.1) <= 0.2 * (1 + 1e-6)
+    assert influence(1e9) > 1000
+
+
+def test_a_client_with_a_large_shard_or_no_finite_update_has_no_more_influence(lab):
+    settings = [*SERVER, NO_NOISE, "privacy.clip_norm=0.1", "model.dtype=float32"]
+    before = lab.weights(*settings, "protocol.local_steps=3")
+    lab.write(0, np.tile(lab.x[0], (20, 1)) * 1e37, np.tile(lab.y, 20))
+    after = lab.weights(*settings, "protocol.local_steps=3")
+    assert (after - before).norm() == pytest.approx(0.1 / NODES, rel=1e-3)
+
+
+def test_batches_are_poisson_samples_with_a_fixed_denominator(lab):
+    lab.write(0, np.tile(lab.x[0, :1], (ROWS, 1)), np.zeros(ROWS))
+    steps = ["training.steps=300", "training.batch_size=2", "checkpoint.every_steps=1"]
+    lab.train(*SAMPLE, *steps, "nodes.count=1", NO_NOISE, "privacy.clip_norm=1e-7")
+    files = sorted(
+        lab.path.glob("out/checkpoints/**/*.safetensors"), key=lambda x: (len(str(x)), x)
+    )
+    # All samples have the same clipped gradient, so a step's length counts them.
+    sizes = torch.stack([flat(x) for x in files]).diff(dim=0).norm(dim=1) * 2 / 1e-7
+    assert len(sizes) == 299
+    assert (sizes - sizes.round()).abs().max() < 1e-3
+    assert sizes.mean() == pytest.approx(2, abs=0.25)
+    assert sizes.var() == pytest.approx(ROWS * 0.25 * 0.75, abs=0.4)
+    assert (sizes < 0.5).sum() > 10
+
+
+def test_clients_are_poisson_samples_and_an_empty_round_counts(lab):
+    lab.train(*SERVER, "training.rounds=300", "protocol.clients_per_round=1", NO_NOISE)
+    rows = lab.sandbox.metrics()
+    rounds = [int(x["round"]) - 1 for x in rows if x["node"] != "4" and x["train_samples"] != "0"]
+    sizes = np.bincount(rounds, minlength=300)
+    assert sizes.mean() == pytest.approx(1, abs=0.2)
+    assert sizes.var() == pytest.approx(0.75, abs=0.2)
+    assert (sizes == 0).sum() > 60
+    assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == 300
+
+
+@pytest.mark.parametrize("settings", [SERVER, CLIENTS])
+def test_adaptive_clipping_finds_the_quantile_of_the_norms(lab, settings):
+    still = ["protocol.outer_lr=1e-9", "training.rounds=150", NO_NOISE]
+    adaptive = ["privacy.clip_quantile=0.6", "privacy.clip_count_noise=1e-6"]
+    for node in range(NODES):  # equal rows, whose update has a norm of about 20 * 10^node
+        lab.write(node, np.tile(lab.x[0, :1], (ROWS, 1)) * 10**node, np.ones(ROWS))
+    lab.train(*settings, *still, *adaptive, "privacy.clip_lr=0.5", "optimizer.lr=1e-3")
+    with open(lab.path / "out/protocol.csv") as file:
+        norms = [float(x["value"]) for x in csv.DictReader(file) if "clip_norm" in x.values()]
+    # In the first round, all but the two small updates are clipped.
+    assert norms[0] == pytest.approx(np.exp(-0.5 * (0.5 - 0.6)))
+    assert 1.5 < norms[-1] < 5
+
+
+@pytest.mark.parametrize(("accountant", "expected"), [("rdp", 0.922), ("pld", 0.834)])
+def test_reference_epsilon_of_dp_sgd(lab, accountant, expected):
+    data = ["data.name=least_squares", "data.rows=250", "model.name=least_squares"]
+    (lab.path / "s.toml").write_text("nodes.count = 1\noptimizer.lr = 1e-4")
+    length = ["training.batch_size=1", "training.epochs=15", "evaluation.every=15"]
+    privacy = ["privacy.noise_multiplier=1.3", f"privacy.accountant={accountant}"]
+    output = lab.train("privacy.level=sample", *data, *length, *privacy, accounts=True)
+    assert lab.summary()["epsilon"] == pytest.approx(expected, abs=1e-3)
+    assert float(lab.sandbox.metrics()[-1]["epsilon"]) == lab.summary()["epsilon"]
+    assert f"epsilon {expected:.2f}" in output
+    assert "protects nobody" in output
+
+
+@pytest.mark.parametrize(("accountant", "expected"), [("rdp", 7.904), ("pld", 7.047)])
+def test_reference_epsilon_of_dp_fedavg(lab, accountant, expected):
+    (lab.path / "s.toml").write_text("data.name = 'synthetic'\nmodel.name = 'logistic'")
+    sampling = ["nodes.count=100", "protocol.clients_per_round=10", "training.rounds=100"]
+    privacy = ["privacy.noise_multiplier=1", f"privacy.accountant={accountant}"]
+    lab.train(*SERVER, *sampling, *privacy, "evaluation.every=50", accounts=True)
+    assert lab.summary()["epsilon"] == pytest.approx(expected, abs=1e-3)
+    lab.sandbox.command("report", "out")
+    assert f"{expected:.3f}" in (lab.path / "out/report.html").read_text()
+
+
+def test_each_node_gets_the_noise_for_the_target(lab):
+    lab.write(0, np.tile(lab.x[0], (4, 1)), np.tile(lab.y, 4))
+    length = ["training.steps=20", "training.batch_size=2"]
+    lab.train(*SAMPLE, *length, "privacy.target_epsilon=2", accounts=True)
+    large, small = lab.summary()["privacy"]["mechanisms"]
+    assert (large["sampling_rate"], small["sampling_rate"]) == (1 / 16, 1 / 4)
+    for x in large, small:
+        assert 1.99 < rdp_epsilon(x["noise_multiplier"], x["sampling_rate"], 20) <= 2
+    assert "stopping" not in lab.summary()
+    output = lab.sandbox.command("resume", "out", "--set=training.steps=30", code=2)
+    assert "has spent privacy.target_epsilon" in output
+
+
+@pytest.mark.parametrize(
+    ("settings", "noise"),
+    [
+        ([*SAMPLE, "training.steps=200", "evaluation.every_steps=7"], 8),
+        ([*SAMPLE, "protocol.name=async_sgd", "training.steps=200", "evaluation.every_steps=7"], 8),
+        ([*SERVER, "training.rounds=200"], 8),
+        ([*CLIENTS, "training.rounds=200"], 4),
+    ],
+)
+def test_a_run_stops_at_its_budget(lab, settings, noise):
+    budget = ["privacy.noise_multiplier=8", "privacy.max_epsilon=3"]
+    lab.train(*settings, *budget, accounts=True)
+    summary = lab.summary()
+    steps = summary["privacy"]["mechanisms"][0]["steps"]
+    assert summary["stopping"]["reason"] == "epsilon"
+    assert summary["stopping"]["step"] <= NODES * (steps + 7)
+    assert summary["epsilon"] == pytest.approx(rdp_epsilon(noise, 1, steps))
+    assert summary["epsilon"] <= 3 < rdp_epsilon(noise, 1, steps + 1)
+
+
+def test_without_the_accountant_a_run_records_the_mechanism(lab):
+    output = lab.train(*SAMPLE, "training.batch_size=2", "privacy.noise_multiplier=2")
+    assert "epsilon was not computed" in output
+    privacy = lab.summary()["privacy"]
+    assert privacy["epsilon"] is None
+    assert privacy["mechanisms"] == [
+        {
+            "noise_multiplier": 2,
+            "sensitivity": 1,
+            "sampling_rate": 0.25,
+            "steps": 1,
+            "epsilon": None,
+        }
+    ]
+    lab.train(*SAMPLE, "privacy.target_epsilon=1", code=2)
+
+
+@pytest.mark.parametrize("settings", [SAMPLE, SERVER, CLIENTS])
+def test_losses_norms_and_digests_are_withheld(lab, settings):
+    def released(*settings):
+        lab.train(*settings)
+        with contextlib.closing(sqlite3.connect(lab.path / "out/run.caps")) as recording:
+            events = recording.execute("SELECT count(loss), count(norm) FROM event")
+            counts = events.fetchone()
+        files = b"".join(x.read_bytes() for x in lab.path.glob("out/*") if x.is_file())
+        losses = [x["train_loss"] + x["train_acc"] for x in lab.sandbox.metrics()]
+        return [*map(bool, counts), any(losses), b"data_digest" in files]
+
+    assert not any(released(*settings, "privacy.noise_multiplier=1"))
+    assert all(released(*(x for x in settings if not x.startswith("privacy"))))
+
+
+@pytest.mark.parametrize(
+    ("settings", "error"),
+    [
+        ([*SERVER, "protocol.weighting=samples"], "weights by shard size"),
+        ([*SERVER, "protocol.aggregation=median"], "calibrated for the mean"),
+        ([*SERVER, "protocol.name=scaffold"], "needs synchronous rounds"),
+        ([*SERVER, "protocol.name=fedbuff"], "needs synchronous rounds"),
+        ([*SAMPLE, "privacy.level=client"], "needs synchronous rounds"),
+        ([*SERVER, "model.tensors={'*bias'='personal'}"], "released without noise"),
+        ([*SERVER, "privacy.clip_quantile=0.5", "privacy.clip_count_noise=0.5"], "must exceed"),
+        ([*SAMPLE, "protocol.name=sync_sgd", "protocol.compressor=caps"], "training loss"),
+        ([*SAMPLE, "training.drop_last=true"], "no last one"),
+        ([*SAMPLE, "privacy.noise_multiplier=0"], "needs noise"),
+        ([*SAMPLE, "privacy.target_epsilon=1"], "conflicts with privacy.target_epsilon"),
+        ([*SAMPLE, "privacy.noise_at=clients"], 'requires privacy.level = "client"'),
+        ([*SAMPLE, "privacy.level=none"], "requires privacy.level"),
+        ([*SAMPLE, "privacy.ledger=../x"], "letters, digits"),
+    ],
+)
+def test_what_voids_the_guarantee_is_refused(lab, settings, error):
+    assert error in lab.train("privacy.noise_multiplier=1", *settings, code=2)
+
+
+@pytest.mark.parametrize("settings", [SAMPLE, SERVER])
+def test_batch_normalization_is_refused(lab, settings):
+    (lab.path / "s.toml").write_text("data.name = 'fashion_mnist'\nmodel.name = 'resnet18'")
+    output = lab.train(*settings, "privacy.noise_multiplier=1", code=2)
+    assert "replace batch normalization" in output
+
+
+@pytest.mark.matrix(4)
+@pytest.mark.parametrize(
+    "protocol",
+    ["dsgd", "sync_sgd", "async_sgd", "diloco", "gossip_sgd", "push_sum", "gradient_tracking", "pdmm_sgd", "local_sgd", "admm_isvr", "ad_psgd", "easgd", "scaffold", "fedbuff", "fedprox", "choco_sgd"],
+)
+def test_a_simulation_of_dp_sgd_repeats_exactly(lab, protocol):
+    is_federated = protocol.startswith(("fed", "scaffold"))
+    length = "training.rounds=3" if is_federated else "training.epochs=3"
+    settings = ["privacy.level=sample", "privacy.noise_multiplier=1", f"protocol.name={protocol}"]
+    settings += [length, "training.batch_size=2", "optimizer.lr=0.01"]
+    assert torch.equal(lab.weights(*settings), lab.weights(*settings, threads=2))
+    lab.sandbox.command("replay", "out/run.caps", "--verify")
+
+
+@pytest.mark.parametrize("settings", [SERVER, CLIENTS])
+def test_an_extended_simulation_equals_a_longer_one(lab, settings):
+    settings = [*settings, "privacy.noise_multiplier=1", "privacy.clip_quantile=0.5"]
+    settings += [
+        "protocol.clients_per_round=2",
+        "recording.snapshot_steps=0",
+        "link.message_loss=0.2",
+    ]
+    longer = lab.weights(*settings, "training.rounds=20")
+    privacy = lab.summary()["privacy"]
+    lab.train(*settings, "training.rounds=12")
+    assert "run snapshot after" in lab.sandbox.command("resume", "out", "--set=training.rounds=20")
+    assert torch.equal(flat(lab.path / "out/4.safetensors"), longer)
+    assert lab.summary()["privacy"] == privacy
+
+
+@pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
+def test_on_the_real_clock_nobody_can_repeat_the_noise(lab, flags):
+    settings = [*SAMPLE, "privacy.noise_multiplier=1"]
+    first, second = (lab.weights(*settings, flags=flags) for _ in range(2))
+    assert (first - second).std() > 0.05
+    assert lab.summary()["privacy"]["randomness"] == "system"
+    assert "were not recorded" in lab.sandbox.command("replay", "out/run.caps", "--verify", code=2)
+
+
+def test_on_the_real_clock_no_output_shows_who_was_sampled(lab):
+    settings = ["training.rounds=10", "protocol.clients_per_round=2", "privacy.noise_multiplier=1"]
+    lab.train(*SERVER, *settings, flags=["--processes=2"])
+    assert {(x["node"], x["bytes_sent"]) for x in lab.sandbox.metrics()} == {("4", "0")}
+    assert len((lab.path / "out/edges.csv").read_text().splitlines()) <= 1
+    assert "uploads" not in (lab.path / "out/protocol.csv").read_text()
+    assert lab.summary()["recording"]["events"] == 0
+
+
+def test_steps_that_a_resume_repeats_are_counted(lab):
+    settings = [*SAMPLE, "training.steps=60", "privacy.noise_multiplier=1", "clock.kind=real"]
+    settings += ["compute.delay=30ms", "recording.snapshot_every=0"]
+    lab.sandbox.environment["CAPS_PYTHON"] = "false"
+
+    def counted():
+        return max((int(x.read_text().split()[2]) for x in ledgers()), default=0)
+
+    def ledgers():
+        return lab.path.glob("state/caps/privacy/*.ledger")
+
+    with lab.sandbox.start(
+        "--scenario=s.toml", "--out=out", *(f"--set={x}" for x in settings)
+    ) as run:
+        while counted() < 10:
+            assert run.poll() is None
+            time.sleep(0.01)
+        run.send_signal(signal.SIGKILL)
+    before = counted()
+    assert "from the beginning" in lab.sandbox.command("resume", "out")
+    assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == before + 60
+
+
+class Clinic(Pair):
+    """The head attacks node 1, whose host has a table of equal rows."""
+
+    ATTACK = (*ROUND, "training.steps=0", "training.batch_size=1", "optimizer.lr=1e-3")
+
+    def __init__(self, path, address):
+        super().__init__(path, address)
+        for sandbox in self.head, self.host:
+            sandbox.environment["XDG_STATE_HOME"] = str(sandbox.path / "state")
+        random = np.random.default_rng(1)
+        self.row = random.normal(size=FEATURES)
+        public = np.tile([[1.0], [-1.0]], (4, FEATURES))  # standardization changes nothing
+        write_table(path / "head/test.csv", public, np.arange(8) % 2)
+        write_table(path / "head/train-0.csv", 0 * public, np.arange(8) % 2)
+        write_table(path / "host/train-1.csv", np.tile(self.row, (8, 1)), np.zeros(8))
+        assert HERE in (path / "s.toml").read_text()
+
+    def reconstruct(self, *settings, **options):
+        """Returns how well the update of the weight matrix correlates with the secret row."""
+        self.train(*self.ATTACK, "optimizer.lr=1e-30", code=0)
+        before = self.head.weights(node=2)
+        self.train(*self.ATTACK, *settings, code=0, **options)
+        name = max(before, key=lambda x: before[x].dim())
+        update = (self.head.weights(node=2)[name] - before[name])[0]
+        return abs(np.corrcoef(update, self.row)[0, 1])
+
+
+@pytest.fixture
+def clinic(tmp_path):
+    with reserved_address() as address:
+        yield Clinic(tmp_path, address)
+
+
+@pytest.mark.parametrize("level", [["privacy.level=sample"], CLIENTS])
+def test_a_head_reconstructs_a_row_only_without_privacy(clinic, level):
+    assert clinic.reconstruct() > 0.999
+    private = [*level, "privacy.target_epsilon=1"]
+    # Chance alone gives 0.045, with the same standard deviation.
+    assert clinic.reconstruct(*private, allow=["--max-epsilon=1"]) < 0.27
+
+
+def test_a_host_enforces_its_budget_over_all_runs(clinic):
+    def attack(*settings, code=5):
+        return clinic.train(*clinic.ATTACK, *settings, allow=["--max-epsilon=1"], code=code)
+
+    assert "privacy.level: this host has a privacy budget" in attack()
+    assert "privacy.noise_at" in attack(*SERVER, "privacy.noise_multiplier=100")
+    weak = ["privacy.level=sample", "privacy.noise_multiplier=0.5", "privacy.delta=0.9"]
+    assert "but its limit is 1" in attack(*weak)
+    private = ["privacy.level=sample", "privacy.noise_multiplier=5", "training.batch_size=0"]
+    assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
+    attack(*private, code=0)
+    assert f"epsilon from {rdp_epsilon(5, 1, 1):.4g} to" in attack(*private)
