@@ -587,7 +587,16 @@ await test("follows a run to its end", async () => {
     "training.epochs=2",
     "data.samples_per_node=3200",
   ]);
-  const page = await open("", { from: run });
+  // The page may open while the server still reports the run as loading.
+  const prepare = () => {
+    const { json } = Response.prototype;
+    Response.prototype.json = async function () {
+      const body = await json.call(this);
+      if (this.url.endsWith("/run") && body.state === 1) body.state = 0;
+      return body;
+    };
+  };
+  const page = await open("", { from: run, prepare });
   await page.waitForSelector('.live[aria-pressed="true"]');
   const event = () =>
     Number(new URLSearchParams(location.hash.slice(1)).get("event"));

@@ -70,15 +70,16 @@ ho}}function we({metrics:t,ended:e}){let n=(...o)=>o.find(i=>t.includes(i))??[],
 for(let r of Object.keys(e))this.state[r]!==e[r]&&n.add(r);if(n.size!==0){this.state={...this.state,...e};for(let r of[...this.#e])r(n)}}subscribe(e){return this.#e.
 add(e),()=>this.#e.delete(e)}redraw(e,n){let r=!1,o=()=>{r||(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(i=>{e.some(s=>i.has(s))&&o()}),o(),
 o}};var bn={reading:250,growing:1500};function We(t){let{run:e,following:n}=t.state;t.set({following:!n&&e.state===1,playing:!1})}var Ve=class{constructor(e,n){this.
-store=e;this.cursor=n;e.subscribe(r=>{r.has("run")&&this.#n()}),this.#n(),e.state.following&&this.#i()}#e=!1;async seekWhenAvailable(e){let{recording:n}=this.store.
-state,r=()=>{let{run:o}=this.store.state;return o.first+o.events>e||o.state===2};for(;this.store.state.recording===n&&!r();)await new Promise(o=>setTimeout(o,100));
-this.store.state.recording===n&&await this.cursor.go(`goto ${e}`)}#n(){let{state:e}=this.store.state.run;this.#e||e===2||(this.#e=!0,setTimeout(()=>{this.#t().catch(
-this.cursor.onError).finally(()=>{this.#e=!1,this.#n()})},e===0?bn.reading:bn.growing))}async#t(){let{recording:e,run:n}=this.store.state,r=await M("growth",{recording:e}),
-i=r.state===2||r.edition!==n.edition?await M("run",{recording:e}):null,{state:s}=this.store;if(s.recording!==e||s.run!==n)return;let a=s.metrics.join()===we(n).
-join();if(i)this.store.set({run:i,revision:s.revision+1});else{let c=n.events===0&&r.events>0,d=r.events===n.events&&r.end===n.end;Object.assign(n,r),c&&this.store.
-set(Oe(n)),d||this.store.set({revision:s.revision+1})}let u=we(i??n);a&&u.join()!==s.metrics.join()&&this.store.set({metrics:u}),s.following&&this.#i()}#i(){let{
-run:e,window:n,following:r}=this.store.state,o=n[1]-n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.
-cursor.window([e.end-o*.85,e.end+o*.15])}};var pe,D,kt,vn,Ue=0,Mn=[],F=P,yn=F.__b,_n=F.__r,wn=F.diffed,xn=F.__c,kn=F.unmount,Sn=F.__;function je(t,e){F.__h&&F.__h(D,t,Ue||e),Ue=0;var n=D.__H||(D.__H={__:[],
+store=e;this.cursor=n;this.#n=e.state.run.state===0,e.subscribe(r=>{r.has("run")&&this.#t()}),this.#t(),e.state.following&&this.#r()}#e=!1;#n;async seekWhenAvailable(e){
+let{recording:n}=this.store.state,r=()=>{let{run:o}=this.store.state;return o.first+o.events>e||o.state===2};for(;this.store.state.recording===n&&!r();)await new Promise(
+o=>setTimeout(o,100));this.store.state.recording===n&&await this.cursor.go(`goto ${e}`)}#t(){let{state:e}=this.store.state.run;this.#e||e===2||(this.#e=!0,setTimeout(
+()=>{this.#i().catch(this.cursor.onError).finally(()=>{this.#e=!1,this.#t()})},e===0?bn.reading:bn.growing))}async#i(){let{recording:e,run:n}=this.store.state,r=await M(
+"growth",{recording:e}),i=r.state===2||r.edition!==n.edition?await M("run",{recording:e}):null,{state:s}=this.store;if(s.recording!==e||s.run!==n)return;let a=s.
+metrics.join()===we(n).join();if(i)this.store.set({run:i,revision:s.revision+1});else{let c=n.events===0&&r.events>0,d=r.events===n.events&&r.end===n.end;Object.
+assign(n,r),c&&this.store.set(Oe(n)),d||this.store.set({revision:s.revision+1})}let u=we(i??n);a&&u.join()!==s.metrics.join()&&this.store.set({metrics:u}),this.#n&&
+r.state!==0&&(this.#n=!1,s.event===this.cursor.start&&!s.playing&&r.state===1&&this.store.set({following:!0})),this.store.state.following&&this.#r()}#r(){let{run:e,
+window:n,following:r}=this.store.state,o=n[1]-n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.cursor.
+window([e.end-o*.85,e.end+o*.15])}};var pe,D,kt,vn,Ue=0,Mn=[],F=P,yn=F.__b,_n=F.__r,wn=F.diffed,xn=F.__c,kn=F.unmount,Sn=F.__;function je(t,e){F.__h&&F.__h(D,t,Ue||e),Ue=0;var n=D.__H||(D.__H={__:[],
 __h:[]});return t>=n.__.length&&n.__.push({}),n.__[t]}function S(t){return Ue=1,qe(Pn,t)}function qe(t,e,n){var r=je(pe++,2);if(r.t=t,!r.__c&&(r.__=[n?n(e):Pn(void 0,
 e),function(a){var u=r.__N?r.__N[0]:r.__[0],c=r.t(u,a);u!==c&&(r.__N=[c,r.__[1]],r.__c.setState({}))}],r.__c=D,!D.__f)){var o=function(a,u,c){if(!r.__c.__H)return!0;
 var d=!1,m=r.__c.props!==a;if(r.__c.__H.__.some(function(f){if(f.__N){d=!0;var g=f.__[0];f.__=f.__N,f.__N=void 0,g!==f.__[0]&&(m=!0)}}),i){var p=i.call(this,a,u,

@@ -17,11 +17,14 @@ export function toggleFollow(store: Store): void {
 /** Polls for new events while a recording loads or grows. */
 export class ProgressPoller {
   #busy = false;
+  /** Whether the server has yet to report that the opened run is live. */
+  #mayBeLive: boolean;
 
   constructor(
     private readonly store: Store,
     private readonly cursor: Cursor,
   ) {
+    this.#mayBeLive = store.state.run.state === LoadState.reading;
     store.subscribe((changed) => {
       if (changed.has("run")) this.#schedule();
     });
@@ -82,7 +85,13 @@ export class ProgressPoller {
     const metrics = defaultMetrics(next ?? run);
     if (hadDefaults && metrics.join() !== state.metrics.join())
       this.store.set({ metrics });
-    if (state.following) this.#seekToEnd();
+    if (this.#mayBeLive && progress.state !== LoadState.reading) {
+      this.#mayBeLive = false;
+      const untouched = state.event === this.cursor.start && !state.playing;
+      if (untouched && progress.state === LoadState.growing)
+        this.store.set({ following: true });
+    }
+    if (this.store.state.following) this.#seekToEnd();
   }
 
   #seekToEnd(): void {
