@@ -195,7 +195,7 @@ void declare_fork(CLI::App& app, fork_options& options) {
   add_recording_argument(app, "recording", options.recording);
   app
     .add_option("--at", options.at,
-                "Event after which the --set overrides apply")
+                "Event after which the --set overrides apply; 0 for the start")
     ->required();
   add_settings_option(
     app, options.settings,

@@ -85,9 +85,10 @@ std::optional<int64_t> last_gap(recording_file& file) {
 
 void check_fork(recording_file& file, int64_t after) {
   auto path = file.path().string();
-  if (after < 1 || after > file.last())
+  if (after < 0 || after > file.last())
     throw input_error(
-      fmt::format("--at {}: {} has events 1 to {}", after, path, file.last()));
+      fmt::format("--at {}: {} has events 1 to {}; 0 is its start", after, path,
+                  file.last()));
   if (file.meta("clock") != "real")
     return;
   if (auto gap = last_gap(file); gap >= after)
@@ -156,7 +157,8 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
   reached.bind(boundary);
   if (!reached.next() || (!is_ending && reached.integer(1) <= at))
     return at;
-  return std::max<int64_t>(1, reached.integer(0).value_or(at + 1) - 1);
+  return std::min(
+    at, std::max<int64_t>(1, reached.integer(0).value_or(at + 1) - 1));
 }
 
 std::vector<scenario_change>

@@ -15,6 +15,8 @@ replay_driver::replay_driver(std::shared_ptr<const change_schedule> changes,
 void replay_driver::attach(node_environment& environment) {
   environment_ = &environment;
   environment.events = this;
+  if (changes_ && position_ == 0)
+    changes_->after(0, environment);
 }
 
 compute_service& replay_driver::wrap_compute(compute_service& inner) {

@@ -287,7 +287,7 @@ TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
              contains("cannot change during a run"));
   CHECK_THAT(problem(10, "optimizer.name=adam"), contains("optimizer.name"));
   CHECK_THAT(problem(10, "link.message_loss=2"), contains("link.message_loss"));
-  CHECK_THAT(problem(0, "link.message_loss=1"), contains("has events 1 to"));
+  CHECK_THAT(problem(-1, "link.message_loss=1"), contains("has events 1 to"));
   CHECK_THAT(problem(run.outcome.events + 1, "link.message_loss=1"),
              contains("has events 1 to"));
   CHECK_THAT(problem(10, "fault=[{kind='leave', node=1, at='0s'}]"),
