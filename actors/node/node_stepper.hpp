@@ -31,6 +31,13 @@ public:
   /// Blocks until a pending computation has its result.
   void wait() const { gradients_.wait(); }
 
+  /// Waits for the pending computation and returns it; null if there is none or
+  /// it has thrown.
+  const gradient_job* completed_job() const {
+    return is_computing() && gradients_.succeeds() ? gradients_.in_progress()
+                                                   : nullptr;
+  }
+
   /// Returns the origin of the event that completes the pending computation.
   /// Call it once: the next computation may reuse the job during that event.
   event_origin take_origin();

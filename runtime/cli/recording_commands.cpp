@@ -7,8 +7,20 @@ namespace caps {
 
 namespace {
 
+void declare_diagnose(CLI::App& app, diagnose_options& options) {
+  add_recording_argument(app, "recording", options.recording);
+  app.add_option("--time-limit", options.time_limit,
+                 "Time limit of the re-execution [10min]");
+  add_consent_options(app, options);
+  add_threads_option(app, options);
+  add_json_option(app, options);
+}
+
 void declare_replay(CLI::App& app, replay_options& options) {
   add_recording_argument(app, "recording", options.recording);
+  app
+    .add_option("--at", options.at, "Event to start at [the start of the run]")
+    ->check(CLI::PositiveNumber);
   auto commands
     = app
         .add_option("--command", options.commands,
@@ -25,6 +37,7 @@ void declare_replay(CLI::App& app, replay_options& options) {
           "--verify", options.verify,
           "Re-execute the run and compare every event with the recording")
         ->excludes(commands)
+        ->excludes("--at")
         ->excludes("--json")
         ->excludes("--time-limit");
   app
@@ -33,6 +46,8 @@ void declare_replay(CLI::App& app, replay_options& options) {
       "After this event, snapshot all nodes and continue with restored copies")
     ->needs(verify)
     ->check(CLI::PositiveNumber);
+  // Hidden option, used by `Run.replay` in Python.
+  app.add_option("--channel", options.channel_fd)->group("");
   add_consent_options(app, options);
   add_threads_option(app, options);
   app.footer("The command 'help' lists all commands; 'help <command>' "
@@ -91,6 +106,9 @@ void declare_merge(CLI::App& app, merge_options& options) {
 
 void add_recording_commands(command_line& cli) {
   cli.begin_group("Recordings and debugging");
+  cli.add("diagnose",
+          "Find the first abnormal event of a run that diverged or degraded.",
+          declare_diagnose, diagnose_recording);
   cli.add("replay",
           "Step through a recorded run in the "
           "debugger, interactively or from a script.",

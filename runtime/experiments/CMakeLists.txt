@@ -39,6 +39,7 @@ caps_sources(experiments GROUP analysis
   analysis/compare_topologies.cpp
   analysis/evaluate_checkpoints.cpp
   analysis/recording_tools.cpp
+  analysis/replay_channel.cpp
   analysis/variants.cpp
   chaos/run_chaos.cpp
   conformance/test_protocol.cpp

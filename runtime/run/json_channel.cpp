@@ -2,17 +2,18 @@
 
 #include <array>
 #include <cerrno>
-#include <string_view>
 
 #include <sys/socket.h>
 
 namespace caps {
 
 void json_channel::send(const json_object& message) const {
-  auto line
-    = message.dump(-1, ' ', false, json_object::error_handler_t::replace)
-      + '\n';
-  for (std::string_view rest = line; !rest.empty();) {
+  send_bytes(message.dump(-1, ' ', false, json_object::error_handler_t::replace)
+             + '\n');
+}
+
+void json_channel::send_bytes(std::string_view bytes) const {
+  for (auto rest = bytes; !rest.empty();) {
     auto sent = ::send(descriptor_, rest.data(), rest.size(), MSG_NOSIGNAL);
     if (sent >= 0)
       rest.remove_prefix(static_cast<size_t>(sent));

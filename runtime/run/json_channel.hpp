@@ -4,11 +4,12 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace caps {
 
-/// A socket to the Python process that runs a study or callbacks, with one
-/// JSON value per line. The standard streams are not used, because
+/// A socket to the Python process that runs a study, callbacks or a replay,
+/// with one JSON value per line. The standard streams are not used, because
 /// tasks and plugins may print to them.
 class json_channel {
 public:
@@ -17,6 +18,9 @@ public:
 
   /// Does nothing if the other end is closed.
   void send(const json_object& message) const;
+
+  /// Like `send`, for raw bytes whose size a message has announced.
+  void send_bytes(std::string_view bytes) const;
 
   /// Waits for the next line; `nullopt` if the other end is closed.
   std::optional<std::string> receive();

@@ -41,9 +41,11 @@ if(NOT CAPS_SANITIZE)
   caps_guide(peer tests/peer/README.md)
   caps_guide(peers actors/protocols/peers.md)
   caps_guide(plug_in actors/protocols/tutorial.md)
+  caps_guide(privacy scenarios/privacy.md)
   caps_guide(protocols actors/protocols/README.md)
   caps_guide(python runtime/python/README.md)
   caps_guide(python_protocols runtime/python/protocols.md)
+  caps_guide(python_replay runtime/python/replay.md)
   caps_guide(replay runtime/recording/debugger/README.md)
   caps_guide(reports runtime/reporting/report/README.md)
   caps_guide(robust actors/protocols/robust.md)
@@ -63,8 +65,9 @@ set_tests_properties(${guide_tests} PROPERTIES
 caps_set_test_environment(${guide_tests})
 
 if(TEST guides.python)
-  set_tests_properties(guides.python PROPERTIES FIXTURES_REQUIRED python.pip_install)
-  set_property(TEST guides.python APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  set_tests_properties(guides.python guides.python_replay
+    PROPERTIES FIXTURES_REQUIRED python.pip_install)
+  set_property(TEST guides.python guides.python_replay APPEND PROPERTY ENVIRONMENT_MODIFICATION
     PATH=path_list_prepend:${caps_test_venv}/bin CAPS_PYTHON=unset:
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endif()

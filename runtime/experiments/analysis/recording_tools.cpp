@@ -2,6 +2,7 @@
 
 #include "messages/base/options.hpp"
 #include "runtime/engine/run.hpp"
+#include "runtime/experiments/analysis/replay_channel.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -9,6 +10,7 @@
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/merge/merge.hpp"
+#include "runtime/recording/replay/diagnose_run.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/recording_diff.hpp"
@@ -124,16 +126,37 @@ exit_code replay_recording(const replay_options& options,
     return std::make_unique<states_on_demand>(file, std::move(plan),
                                               options.thread_count());
   });
+  if (options.at > 0)
+    debugger.place().to_event(options.at);
   if (!options.time_limit.empty())
     debugger.limit(parse_duration(options.time_limit));
   auto format
     = options.json ? replay_output_format::json : replay_output_format::text;
-  if (!options.commands.empty())
+  if (options.channel_fd >= 0)
+    serve_replay(debugger, json_channel{options.channel_fd});
+  else if (!options.commands.empty())
     run_lines(debugger, options.commands, format, stdout);
   else if (isatty(STDIN_FILENO) != 0)
     run_prompt(debugger, format);
   else
     run_lines(debugger, std::cin, format, stdout);
+  return exit_code::success;
+}
+
+exit_code diagnose_recording(const diagnose_options& options,
+                             const components& registry) {
+  select_kernels_for_run(options.recording);
+  auto plan = [&](recording_file& file) {
+    auto result = plan_of(file, registry);
+    check_simulation_memory(result);
+    return result;
+  };
+  auto result = diagnose_run(
+    options.recording, {.plan = plan,
+                        .threads = options.thread_count(),
+                        .time_limit = parse_duration(options.time_limit)});
+  print_text(options.json ? json_line(result.json()) + "\n" : result.text());
+  flush_standard_output();
   return exit_code::success;
 }
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-// Implements the commands `verify`, `merge`, `diff` and `replay`.
+// Implements the commands `verify`, `merge`, `diff`, `diagnose` and `replay`.
 
 namespace caps {
 
@@ -41,10 +41,24 @@ struct diff_options : common_options {
 /// curves.
 exit_code diff_recordings(const diff_options& options);
 
+struct diagnose_options : common_options {
+  std::filesystem::path recording;
+  /// Time limit of the re-execution.
+  std::string time_limit = "10min";
+};
+
+/// Prints why a run diverged or degraded.
+exit_code diagnose_recording(const diagnose_options& options,
+                             const components& registry);
+
 struct replay_options : common_options {
   std::filesystem::path recording;
+  /// The event at which the debugger starts; 0 for the start of the run.
+  int64_t at = 0;
   /// Debugger commands; empty to read them from standard input.
   std::vector<std::string> commands;
+  /// The socket of a Python cursor (see `serve_replay`); -1 for none.
+  int channel_fd = -1;
   /// Time limit per command, such as "30s"; empty for the default.
   std::string time_limit;
   /// Instead of debugging, re-execute the run and compare every event.

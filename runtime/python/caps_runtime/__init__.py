@@ -5,6 +5,8 @@
 from ._errors import RunError
 from .comparison import compare
 from .compressor import Compressor
+from .cursor import CommandResult, Cursor, RecordedEvent
+from .diagnosis import Diagnosis, Finding
 from .logged import log
 from .messages import Event, Field, ReceivedMessage, on_message
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
@@ -25,12 +27,16 @@ from .viewer import Viewer
 
 __all__ = [
     "ClientUpload",
+    "CommandResult",
     "Compressor",
+    "Cursor",
+    "Diagnosis",
     "Event",
     "FederatedClient",
     "FederatedProtocol",
     "FederatedServer",
     "Field",
+    "Finding",
     "Message",
     "Neighbor",
     "NodeSetting",
@@ -39,6 +45,7 @@ __all__ = [
     "PeerProtocol",
     "Protocol",
     "ReceivedMessage",
+    "RecordedEvent",
     "RoleNode",
     "Run",
     "RunError",

@@ -37,6 +37,12 @@ class DataError(RunError):
         super().__init__(message, exit_code=3)
 
 
+def with_trust_hint(message: str) -> str:
+    """Add the Python spelling of --trust to an error message that suggests it."""
+    hint = "\nIn Python, open the run with load(folder, trust=True)."
+    return message + hint if "--trust" in message else message
+
+
 def printable(text: str) -> str:
     """Replace the control characters with which untrusted text could control the terminal."""
     return re.sub("[\x00-\x09\x0b-\x1f\x7f-\x9f\ud800-\udfff]", "?", text)

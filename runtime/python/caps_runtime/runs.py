@@ -18,7 +18,9 @@ from typing import TYPE_CHECKING, Any
 
 from . import _pickled, _program, _scenario
 from ._callbacks import Callback, CallbackServer
-from ._errors import InputError, RunError
+from ._errors import InputError, RunError, with_trust_hint
+from .cursor import Cursor
+from .diagnosis import Diagnosis
 from .task import Task
 from .viewer import Viewer
 
@@ -32,7 +34,8 @@ class Run:
 
     Attributes:
         folder: The absolute path of the directory.
-        trust: Whether `fork`, `resume` and `view` may execute the run's Python code and plugins.
+        trust: Whether `fork`, `resume`, `replay` and `view` may execute the run's Python code and
+            plugins.
     """
 
     def __init__(self, folder: Path, *, trust: bool = False) -> None:
@@ -153,7 +156,7 @@ class Run:
     ) -> Run:
         """Branch the run after event `at` (an index of `events`) and apply `overrides` from there.
 
-        The other arguments and the exceptions are those of `run`.
+        Event 0 is the start. The other arguments and the exceptions are those of `run`.
         """
         command = ["fork", str(self._recording()), *_set_flags(overrides)]
         with _output_folder(out, f"{self.folder.name}-fork", force) as folder:
@@ -176,9 +179,48 @@ class Run:
         flags = _program.flags(trust=self.trust, threads=threads, quiet=quiet)
         return _train(["resume", str(self.folder), *flags, *_set_flags(overrides)], self)
 
-    def view(self, *, port: int | None = None, open_browser: bool = True) -> Viewer:
-        """Serve the browser viewer in the background, by default on a free port."""
-        flags = _program.flags(trust=self.trust, port=port, open=open_browser)
+    def diagnose(self, *, threads: int | None = None) -> Diagnosis:
+        """Find out why the run diverged or degraded; a healthy run has no findings.
+
+        Naming samples and layers re-executes a few steps, which for a Python task needs `trust`.
+
+        Raises:
+            FileNotFoundError: The run has no recording.
+            RunError: The recording is corrupt.
+        """
+        flags = _program.flags(trust=self.trust, threads=threads, json=True)
+        output = _program.output(["diagnose", str(self._recording()), *flags])
+        text = output.decode(errors="replace")  # a task may print around the result
+        fields, _ = json.JSONDecoder().raw_decode(text, text.rindex('{"findings":'))
+        return Diagnosis._from_json(fields)
+
+    def replay(self, *, threads: int | None = None, time_limit: float = 600) -> Cursor:
+        """Open the recording in the debugger, and return a cursor before its first event.
+
+        Args:
+            threads: Compute threads for re-execution; by default one per core.
+            time_limit: The seconds that one call of the cursor may take.
+
+        Raises:
+            FileNotFoundError: The run has no recording.
+            RunError: The recording is corrupt.
+        """
+        flags = _program.flags(trust=self.trust, threads=threads)
+        return Cursor(self, [str(self._recording()), *flags, f"--time-limit={time_limit:f}s"])
+
+    def view(
+        self, *, at: int | None = None, port: int | None = None, open_browser: bool | None = None
+    ) -> Viewer:
+        """Serve the browser viewer in the background. A notebook displays the result inline.
+
+        Args:
+            at: The event to show first.
+            port: By default a free one.
+            open_browser: Whether to open a browser tab; by default only outside a notebook.
+        """
+        if open_browser is None:
+            open_browser = "ipykernel" not in sys.modules
+        flags = _program.flags(trust=self.trust, at=at, port=port, open=open_browser)
         return Viewer([str(self._recording()), *flags])
 
     def _recording(self) -> Path:
@@ -196,7 +238,8 @@ def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
 
     Args:
         folder: The run directory, or the run.caps in it.
-        trust: Allow `fork`, `resume` and `view` to execute the run's Python code and plugins.
+        trust: Allow `fork`, `resume`, `replay` and `view` to execute the run's Python code and
+            plugins.
 
     Raises:
         FileNotFoundError: `folder` is not a run directory.
@@ -303,14 +346,20 @@ def _train(command: list[str], result: Run, callbacks: CallbackServer | None = N
         hint = f"caps_runtime.load({str(result.folder)!r}, trust=True) opens the partial results"
         raise KeyboardInterrupt(hint if has_results else "")
     if outcome.exit_code != 0:
-        message = outcome.error
-        if not result.trust and "--trust" in message:
-            message += "\nIn Python, open the run with load(folder, trust=True)."
+        message = outcome.error if result.trust else with_trust_hint(outcome.error)
         raise RunError(message, outcome.exit_code, result if has_results else None)
     if has_results and "--quiet" in command:  # the program has not printed them
         for text in json.loads((result.folder / "summary.json").read_text())["warnings"]:
-            warnings.warn(text, RuntimeWarning, stacklevel=3)
+            warnings.warn(text, RuntimeWarning, stacklevel=_caller_level())
     return result
+
+
+def _caller_level() -> int:
+    """Return the `stacklevel` of the first frame outside this package."""
+    frame, level = sys._getframe(1), 1
+    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    return level
 
 
 def _summary_time(folder: Path) -> int | None:

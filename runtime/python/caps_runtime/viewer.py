@@ -15,11 +15,16 @@ from . import _program
 class Viewer:
     """A running viewer, as returned by `Run.view`. It serves until `close` or until Python exits.
 
+    As the result of a notebook cell, it appears in a frame. The browser must reach both the
+    notebook and `url` on its own loopback interface, so forward both ports of a remote machine.
+
     Attributes:
         url: The address on the loopback interface, including the access token.
+        height: The height of the frame in pixels.
     """
 
     def __init__(self, arguments: Sequence[str]) -> None:
+        self.height = 800
         with tempfile.TemporaryFile("w+", errors="replace") as log:
             self._process = _program.start(["view", *arguments], stdout=subprocess.PIPE, stderr=log)
             atexit.register(self.close)
@@ -52,4 +57,9 @@ class Viewer:
         return f"<Viewer at {self.url}>"
 
     def _repr_html_(self) -> str:
-        return f'<a href="{html.escape(self.url)}" target="_blank">Open the viewer</a>'
+        url = html.escape(self.url)
+        return (
+            f'<iframe src="{url}" title="CaPS viewer" width="100%" height="{self.height:d}" '
+            'style="border: 0" allow="fullscreen"></iframe>'
+            f'<a href="{url}" target="_blank" rel="noreferrer">Open the viewer in a tab</a>'
+        )

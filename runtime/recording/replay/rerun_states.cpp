@@ -3,12 +3,17 @@
 #include "actors/observation/event_sink.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
+#include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/job_replay.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
+#include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/full.h>
 #include <ATen/ops/tensor.h>
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -98,8 +103,11 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
   position = std::clamp<int64_t>(position, 0, file_.last());
   if (kind == state_kind::declared)
     return declared_state(id, position);
-  auto found = find_cached(kind, id, position);
+  auto found = kind == state_kind::gradient ? find_gradient(id, position)
+                                            : find_cached(kind, id, position);
   if (found == nullptr) {
+    if (kind == state_kind::gradient)
+      return std::nullopt;
     go_to(position);
     found = find_cached(kind, id, position);
   }
@@ -112,11 +120,27 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
   return result;
 }
 
+std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
+  if (plan_.training.privacy)
+    throw input_error("[privacy] withholds the results of single batches");
+  auto row = find_event(file_, event);
+  if (!row || row->kind != event_kind::gradient_ready || !row->cause
+      || plan_.training.protocol->program())
+    throw input_error(fmt::format("event {} has no batch", event));
+  const auto* job = node_at(row->destination, event - 1).completed_job();
+  if (job != nullptr && job->batches.empty()) { // a run snapshot omits them
+    go_to(*row->cause - 1);
+    advance(event - 1);
+  }
+  auto& node = rerun_->at(row->destination);
+  if (job = node.completed_job(); job == nullptr || job->batches.empty())
+    throw input_error(fmt::format("event {} has no batch", event));
+  return replay_of(*job, node.training().vectors().all_buffers());
+}
+
 /// Any event may change it, so it is not cached.
 node_state rerun_states::declared_state(node_id id, int64_t position) {
-  if (position != rerun_->position())
-    go_to(position);
-  auto& node = rerun_->at(id);
+  auto& node = node_at(id, position);
   state_collector collector{"protocol.state."};
   node.visit_state(collector);
   std::erase_if(collector.parts, [](const named_tensor& part) {
@@ -125,12 +149,76 @@ node_state rerun_states::declared_state(node_id id, int64_t position) {
   return {id, position, node.step(), true, widen_parts(collector.parts)};
 }
 
-std::vector<rerun::pending> rerun_states::inbox(int64_t node,
-                                                int64_t position) {
+node& rerun_states::node_at(int64_t node, int64_t position) {
   auto id = static_cast<node_id>(file_.node(node).id);
   position = std::clamp<int64_t>(position, 0, file_.last());
   if (position != rerun_->position())
     go_to(position);
+  return rerun_->at(id);
+}
+
+preset_weights rerun_states::vectors(int64_t node, int64_t position) {
+  auto id = static_cast<node_id>(file_.node(node).id);
+  auto found = find_cached(state_kind::buffers, id, position);
+  // The recording does not tell when buffers changed before a run snapshot.
+  if (found != nullptr && position >= cached_since_)
+    return {found->weights, found->buffers};
+  const auto& now = node_at(id, position).training().vectors();
+  return {now.weights().read(), now.all_buffers()};
+}
+
+std::vector<named_tensor> rerun_states::gradient(int64_t node,
+                                                 int64_t position) {
+  auto found
+    = find_gradient(static_cast<node_id>(file_.node(node).id), position);
+  return found != nullptr ? found->gradient : std::vector<named_tensor>{};
+}
+
+int64_t rerun_states::last_gradient_event(node_id id, int64_t position) const {
+  query last{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
+                    "destination = ? AND kind = 'gradient_ready' ORDER BY "
+                    "sequence DESC LIMIT 1"};
+  last.bind(position).bind(int64_t{id});
+  return last.next() ? last.integer(0).value_or(0) : 0;
+}
+
+const rerun_states::memory* rerun_states::find_gradient(node_id id,
+                                                        int64_t position) {
+  auto event = last_gradient_event(id, position);
+  if (event < 1)
+    return nullptr;
+  auto cached = [&]() -> const memory* {
+    auto x = find_cached(state_kind::gradient, id, event);
+    return x && x->sequence == event && !x->gradient.empty() ? x : nullptr;
+  };
+  if (cached() == nullptr) {
+    go_to(event - 1);
+    advance(event);
+  }
+  return cached();
+}
+
+std::vector<named_tensor> rerun_states::pending_gradient(node_id id) {
+  const auto* job = id >= 0 && id < rerun_->nodes()
+                      ? rerun_->at(id).completed_job()
+                      : nullptr;
+  if (job == nullptr || !job->tensors.gradient.defined())
+    return {};
+  std::vector<named_tensor> result;
+  auto add = [&](const parameter_layout& layout, const at::Tensor& flat) {
+    for (const auto& x : layout.entries())
+      result.push_back(
+        {x.name, flat.narrow(0, x.offset, x.numel).view(x.shape)});
+  };
+  add(plan_.model->layout(), job->tensors.gradient);
+  if (job->personal_gradient.defined())
+    add(*plan_.model->describe().personal, job->personal_gradient);
+  return result;
+}
+
+std::vector<rerun::pending> rerun_states::inbox(int64_t node,
+                                                int64_t position) {
+  auto id = node_at(node, position).id();
   return rerun_->inbox(id);
 }
 
@@ -189,22 +277,34 @@ void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
   caches_.clear();
   bytes_ = 0;
   rerun_ = std::move(again);
+  cached_since_ = rerun_->position();
   caches_.resize(static_cast<size_t>(rerun_->nodes()));
   for (node_id id = 0; id < rerun_->nodes(); ++id)
     cache_state(id, newest.at(static_cast<size_t>(id)));
 }
 
 void rerun_states::advance(int64_t position) {
-  auto on_event = [this](const event_row& event) {
-    if (event.state || event.kind == event_kind::gradient_ready)
-      cache_state(event.destination, event.sequence);
+  auto execute = [this](const event_row& event) {
+    file_.guard().check();
+    auto id = event.destination;
+    auto is_gradient = event.kind == event_kind::gradient_ready;
+    auto gradient
+      = is_gradient ? pending_gradient(id) : std::vector<named_tensor>{};
+    if (auto found = rerun_->handle(event))
+      throw divergence_error(file_.path(), *found);
+    if (event.state || is_gradient
+        || !rerun_->at(id).training().vectors().all_buffers().equal(
+          caches_[static_cast<size_t>(id)].states.back().buffers))
+      cache_state(id, event.sequence, std::move(gradient));
     auto last = restart_points_.empty() ? 0 : restart_points_.rbegin()->first;
     if (takes_snapshots_ && event.sequence >= last + snapshot_interval_
         && rerun_->is_settled())
       take_snapshot();
   };
   try {
-    rerun_->advance(file_, position, on_event);
+    event_reader rows{file_, rerun_->position() + 1};
+    for (event_row x; rerun_->position() < position && rows.next(x);)
+      execute(x);
   } catch (const error&) {
     restart(nullptr); // the nodes may no longer match the recording
     throw;
@@ -239,14 +339,15 @@ void rerun_states::take_snapshot() {
       i = restart_points_.erase(i);
 }
 
-void rerun_states::cache_state(node_id id, int64_t sequence) {
+void rerun_states::cache_state(node_id id, int64_t sequence,
+                               std::vector<named_tensor> gradient) {
   auto& training = rerun_->at(id).training();
   auto& vectors = training.vectors();
   memory x;
   x.sequence = sequence;
   x.step = training.step();
   x.weights = vectors.weights().read();
-  x.gradient = vectors.gradient().read();
+  x.gradient = std::move(gradient);
   x.buffers = vectors.all_buffers();
   state_collector collector;
   training.optimizer().visit_state(collector);
@@ -259,10 +360,11 @@ void rerun_states::cache_state(node_id id, int64_t sequence) {
 
 size_t rerun_states::memory::bytes() const {
   auto result = weights.nbytes();
-  if (gradient.defined())
-    result += gradient.nbytes() + buffers.nbytes();
-  for (const auto& part : optimizer)
-    result += part.value.nbytes();
+  if (buffers.defined())
+    result += buffers.nbytes();
+  for (const auto* tensors : {&gradient, &optimizer})
+    for (const auto& part : *tensors)
+      result += part.value.nbytes();
   return result;
 }
 
@@ -278,7 +380,7 @@ bool rerun_states::evict_one() {
   if (oldest_full->weights_only + 1 < oldest_full->states.size()) {
     auto& x = oldest_full->states[oldest_full->weights_only++];
     bytes_ -= x.bytes();
-    x.gradient = at::Tensor{};
+    x.gradient.clear();
     x.buffers = at::Tensor{};
     x.optimizer.clear();
     bytes_ += x.bytes();
@@ -317,7 +419,7 @@ std::vector<state_tensor> rerun_states::parts(state_kind kind, node_id id,
     case state_kind::weights:
       return cut(x.weights, layout.entries());
     case state_kind::gradient:
-      return cut(x.gradient, layout.entries());
+      return widen_parts(x.gradient);
     case state_kind::buffers:
       return cut(x.buffers, layout.buffers());
     default:
@@ -331,14 +433,14 @@ states_on_demand::states_on_demand(recording_file& file, run_plan plan,
 
 std::optional<node_state> states_on_demand::find(state_kind kind, int64_t node,
                                                  int64_t position) {
-  if (!rerun_)
-    rerun_.emplace(file_, plan_, rerun_states::options{.threads = threads_});
-  try {
-    return rerun_->find(kind, node, position);
-  } catch (...) {
-    rerun_.reset(); // its state may be inconsistent
-    throw;
-  }
+  return with_states(
+    [&](rerun_states& states) { return states.find(kind, node, position); });
+}
+
+std::unique_ptr<replayed_gradient>
+states_on_demand::gradient_of(int64_t event) {
+  return with_states(
+    [&](rerun_states& states) { return states.gradient_of(event); });
 }
 
 } // namespace caps

@@ -46,6 +46,22 @@ public:
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override;
 
+  std::unique_ptr<replayed_gradient> gradient_of(int64_t event) override;
+
+  /// Returns a node after event `position`, for reading until the next call.
+  caps::node& node_at(int64_t node, int64_t position);
+
+  /// Returns the flat parameters [P] and buffers [B] of a node after event
+  /// `position`; read-only. Unlike `node_at`, it uses the cache.
+  preset_weights vectors(int64_t node, int64_t position);
+
+  /// Returns a node's last `gradient_ready` up to `position`, or else 0.
+  int64_t last_gradient_event(node_id id, int64_t position) const;
+
+  /// Returns the last gradient that a node computed up to event `position`, by
+  /// parameter, even if the node rejected it. Empty if there is none.
+  std::vector<named_tensor> gradient(int64_t node, int64_t position);
+
   /// Returns the pending messages and timers of a node after event `position`.
   std::vector<rerun::pending> inbox(int64_t node, int64_t position);
 
@@ -56,7 +72,8 @@ private:
     int64_t sequence = 0;
     int64_t step = 0;
     at::Tensor weights;
-    at::Tensor gradient;
+    /// Only after a re-executed `gradient_ready`.
+    std::vector<named_tensor> gradient;
     at::Tensor buffers;
     std::vector<named_tensor> optimizer;
 
@@ -91,7 +108,14 @@ private:
                    const std::vector<int64_t>& newest);
   void advance(int64_t position);
   void take_snapshot();
-  void cache_state(node_id id, int64_t sequence);
+  void cache_state(node_id id, int64_t sequence,
+                   std::vector<named_tensor> gradient = {});
+  /// Shares the result of a node's computation before the node receives it.
+  /// Otherwise, the next computation would overwrite it.
+  std::vector<named_tensor> pending_gradient(node_id id);
+  /// Returns the state after a node's last `gradient_ready`; null if it has no
+  /// gradient.
+  const memory* find_gradient(node_id id, int64_t position);
   /// Shrinks or evicts one cache entry. Returns false if only the newest state
   /// of each node is left.
   bool evict_one();
@@ -106,6 +130,8 @@ private:
   rerun_inputs inputs_;
   std::unique_ptr<rerun> rerun_;
   std::vector<node_cache> caches_;
+  /// The position at which the cache was last reset.
+  int64_t cached_since_ = 0;
   size_t bytes_ = 0;
   /// Keyed by position.
   std::map<int64_t, restart_point> restart_points_;
@@ -127,6 +153,23 @@ public:
   /// @throws error if the replay diverges from the recording
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override;
+
+  std::unique_ptr<replayed_gradient> gradient_of(int64_t event) override;
+
+  const run_plan& plan() const noexcept { return plan_; }
+
+  /// Returns `f(states)`, where `states` is the `rerun_states`.
+  template <class F>
+  auto with_states(F f) {
+    if (!rerun_)
+      rerun_.emplace(file_, plan_, rerun_states::options{.threads = threads_});
+    try {
+      return f(*rerun_);
+    } catch (...) {
+      rerun_.reset(); // its state may be inconsistent
+      throw;
+    }
+  }
 
 private:
   recording_file& file_;

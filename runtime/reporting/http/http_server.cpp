@@ -33,11 +33,14 @@ constexpr size_t connections_max = 64;
 /// Delay before accepting again when out of descriptors or connections.
 constexpr auto accept_retry_delay = std::chrono::milliseconds{100};
 
-/// Content Security Policy: only same-origin scripts and requests.
+/// Content Security Policy: only same-origin scripts and requests. Only local
+/// notebooks may embed a page. They need its token to do so, and no cookie
+/// grants access.
 constexpr auto content_security_policy
   = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' "
     "data:; connect-src 'self'; base-uri 'none'; form-action 'none'; "
-    "frame-ancestors 'none'";
+    "frame-ancestors http://localhost:* http://127.0.0.1:* https://localhost:* "
+    "https://127.0.0.1:* vscode-webview: vscode-file:";
 
 std::string_view view_of(beast::string_view x) {
   return {x.data(), x.size()};

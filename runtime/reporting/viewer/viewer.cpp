@@ -169,11 +169,14 @@ exit_code serve_viewer(const viewer_options& options,
     return nets.of(file, weights, buffers);
   };
   web_server server{std::move(x), options.port};
-  print("{}\n", server.address());
+  auto address = server.address();
+  if (options.at >= 0)
+    address += fmt::format("#event={}", options.at);
+  print("{}\n", address);
   flush_standard_output();
   std::optional<browser_launcher> page;
   if (options.open)
-    page.emplace(server.address());
+    page.emplace(address);
   server.run();
   runs.stop();
   return exit_code::success;

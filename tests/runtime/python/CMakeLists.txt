@@ -41,6 +41,7 @@ set(names
   federated_data
   data_loading data_order
   availability
+  diagnosis
   download
   landscape_figures
   python_commands
@@ -67,6 +68,7 @@ set(names
   intra_op_threads
   client gpt install late_start metrics private_data recovery rejoin steps
   compressors protocol_model protocols
+  replay
   report report_figures
   study study_file study_rules
   time_breakdown compute_time target target_scale
@@ -96,9 +98,10 @@ caps_pytest(edge_compression ${bin}/python ${here}/test_edge_compression.py
 caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
 caps_pytest(policy ${bin}/python ${here}/test_policy.py REQUIRES python.pip_install)
+caps_pytest(privacy ${bin}/python ${here}/test_privacy.py REQUIRES python.pip_install)
 caps_pytest(policy_variants ${bin}/python ${here}/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
-set_property(TEST python.peer_algorithm python.policy python.policy_variants
+set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.federated APPEND PROPERTY ENVIRONMENT_MODIFICATION

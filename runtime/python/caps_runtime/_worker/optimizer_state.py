@@ -101,6 +101,17 @@ class OptimizerState:
         return iter({id(x.state): x.state for x in self._optimizers}.values())
 
 
+def state_by_name(data: Any, vectors: Mapping[str, torch.Tensor]) -> dict[Any, Any]:
+    """Decodes what `OptimizerState.save` made of ``state``, without the task and its classes."""
+    decoder = _PlainDecoder({}, {}, vectors)
+    result: dict[Any, Any] = {}
+    for saved in data["states"]:
+        for key, value in decoder.decode(saved).items():
+            earlier = result.get(key)  # from an optimizer that wraps this one
+            result[key] = earlier | value if type(earlier) is type(value) is dict else value
+    return result
+
+
 def _is_structure(key: str) -> bool:
     """Whether an attribute or entry belongs to the optimizer's structure, not to its state."""
     return key in ("state", "param_groups", "defaults", "params") or key.endswith("_hooks")
@@ -194,7 +205,7 @@ class _Decoder:
         vectors: Mapping[str, torch.Tensor],
     ) -> None:
         self._parameters, self._classes, self._vectors = parameters, classes, vectors
-        self._device = next(iter(parameters.values())).device
+        self._device = next((x.device for x in parameters.values()), torch.device("cpu"))
         self._offsets = dict.fromkeys(vectors, 0)
         self._tensors: list[torch.Tensor] = []
 
@@ -256,3 +267,18 @@ class _Decoder:
 
     def _pairs(self, items: list[Any]) -> list[tuple[Any, Any]]:
         return [(self.decode(key), self.decode(x)) for key, x in items]
+
+
+class _PlainDecoder(_Decoder):
+    """Replaces parameters by their names, objects by their attributes, generators by state."""
+
+    def _decode_parameter(self, name: str) -> Any:
+        return name
+
+    _decode_id = _decode_parameter
+
+    def _decode_generator(self, is_cpu: bool, state: Any) -> Any:
+        return self.decode(state)
+
+    def _decode_object(self, name: str, items: list[Any]) -> Any:
+        return dict(self._pairs(items))

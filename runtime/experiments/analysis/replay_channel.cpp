@@ -1,0 +1,152 @@
+#include "runtime/experiments/analysis/replay_channel.hpp"
+
+#include "messages/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/io/weights.hpp"
+#include "runtime/recording/debugger/commands/commands.hpp"
+#include "runtime/recording/format/printable.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/rerun_states.hpp"
+
+#include <ATen/ops/tensor.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+void tag_non_finite(nlohmann::ordered_json& x) {
+  if (x.is_structured())
+    for (auto& member : x)
+      tag_non_finite(member);
+  else if (x.is_number_float() && !std::isfinite(x.get<double>()))
+    x = {{"float", fmt::format("{}", x.get<double>())}};
+}
+
+/// Returns the snapshot fields of `component` that start with one of
+/// `prefixes`.
+template <class Component>
+tensor_file fields_of(Component& component,
+                      std::initializer_list<std::string_view> prefixes) {
+  state_writer writer;
+  component.visit_state(writer);
+  auto fields = writer.contents().tensors;
+  std::erase_if(fields, [&](const named_tensor& x) {
+    return std::ranges::none_of(
+      prefixes, [&](auto prefix) { return x.name.starts_with(prefix); });
+  });
+  return {std::move(fields), {}};
+}
+
+/// Returns the state dictionary of a node, without the placeholders of an idle
+/// client.
+tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
+                          node_id id, int64_t position) {
+  auto is_idle = false;
+  preset_weights vectors;
+  if (plan.nodes.at(static_cast<size_t>(id)).duties.idles) {
+    auto& training = states.node_at(id, position).training();
+    is_idle = fields_of(training, {"weights"}).tensors.empty();
+    vectors
+      = {training.vectors().weights().read(), training.vectors().all_buffers()};
+  } else {
+    vectors = states.vectors(id, position);
+  }
+  auto layout = layout_of(plan, id);
+  auto weights = vectors.weights.cpu(), buffers = vectors.buffers.cpu();
+  if (layout.numel() != plan.model->layout().numel()) // a shard
+    return export_weights(layout, weights, buffers);
+  auto result = plan.model->state_dict(weights, buffers);
+  if (is_idle)
+    std::erase_if(result.tensors, [&](const named_tensor& x) {
+      return std::ranges::none_of(layout.buffers(), [&](const auto& entry) {
+        return entry.name == x.name
+               && (entry.is_private || entry.policy == tensor_policy::personal);
+      });
+    });
+  return result;
+}
+
+tensor_file read_node_tensors(rerun_states& states, const run_plan& plan,
+                              const std::string& kind, node_id id,
+                              int64_t position) {
+  if (kind == "weights")
+    return state_dict_of(states, plan, id, position);
+  if (kind == "gradient")
+    return {states.gradient(id, position), {}};
+  if (kind == "batch") {
+    auto event = states.last_gradient_event(id, position);
+    if (event < 1)
+      return {};
+    auto samples = states.gradient_of(event)->samples();
+    return {{{"samples", at::tensor(at::IntArrayRef{samples}, at::kLong)}}, {}};
+  }
+  auto& owner = states.node_at(id, position);
+  if (kind == "optimizer")
+    return fields_of(owner.training(), {"optimizer.", "personal_optimizer."});
+  return fields_of(owner, {"protocol."});
+}
+
+json_object shapes_of(const parameter_layout& layout) {
+  auto result = json_object::object();
+  for (const auto& entry : layout.entries())
+    result[entry.name] = entry.shape;
+  return result;
+}
+
+void send_tensors(session& debugger, const std::string& kind, int64_t node,
+                  const json_channel& channel) {
+  auto id = static_cast<node_id>(debugger.file().node(node).id);
+  debugger.execute("where"); // restarts the time limit
+  debugger.exact(true);
+  auto& exact = dynamic_cast<states_on_demand&>(debugger.states());
+  const auto& plan = exact.plan();
+  auto contents = exact.with_states([&](rerun_states& states) {
+    return read_node_tensors(states, plan, kind, id,
+                             debugger.place().position());
+  });
+  json_object layouts{{"shared", shapes_of(layout_of(plan, id))}};
+  if (const auto& personal = plan.model->describe().personal)
+    layouts["personal"] = shapes_of(*personal);
+  auto names = json_object::array();
+  for (const auto& x : contents.tensors)
+    names.push_back(x.name);
+  auto bytes = to_safetensors(contents);
+  channel.send({{"size", bytes.size()},
+                {"names", names},
+                {"metadata", contents.metadata},
+                {"layouts", layouts}});
+  channel.send_bytes(bytes);
+}
+
+} // namespace
+
+void serve_replay(session& debugger, json_channel channel) {
+  while (auto line = channel.receive()) {
+    auto request = nlohmann::json::parse(*line);
+    if (request.contains("position"))
+      debugger.place().to_position(request.at("position"));
+    try {
+      if (request.contains("tensors")) {
+        send_tensors(debugger, request.at("tensors"), request.at("node"),
+                     channel);
+        continue;
+      }
+      auto x = debugger.execute(request.at("command").get<std::string>());
+      json_object reply{{"text", x.text},
+                        {"result", x.json},
+                        {"place", describe_position(debugger).json}};
+      tag_non_finite(reply);
+      channel.send(reply);
+    } catch (const error& e) {
+      channel.send({{"error", printable_lines(e.what())},
+                    {"exit_code", static_cast<int>(e.code())}});
+    }
+  }
+}
+
+} // namespace caps

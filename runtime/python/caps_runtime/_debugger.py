@@ -1,0 +1,120 @@
+"""The process behind a `Cursor`. The other side is experiments/analysis/replay_channel.hpp."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import sys
+import tempfile
+import threading
+import weakref
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+from . import _program
+from ._errors import RunError, printable, with_trust_hint
+
+
+class Debugger:
+    """Sends requests to `caps_runtime replay`, which it starts whenever it is not running.
+
+    An exception during a request, such as Ctrl-C, kills the process. That is immediate even within
+    the task's code, and leaves no reply half read.
+    """
+
+    def __init__(self, arguments: Sequence[str]) -> None:
+        self.is_closed = False
+        self._arguments = arguments
+        self._process: _Process | None = None
+        self._lock = threading.Lock()
+
+    def request(self, fields: dict[str, Any]) -> dict[str, Any]:
+        """Return the reply. Its "content" is a bytearray, which is empty without tensors."""
+        with self._lock:
+            if self.is_closed:
+                raise ValueError("the cursor is closed; call run.replay() for a new one")
+            if self._process is None or not self._process.is_running():
+                self._process = _Process(self._arguments)
+            reply = self._process.exchange(fields)
+        if "error" in reply:
+            message = reply["error"].replace("--time-limit", "run.replay(time_limit=...)")
+            raise RunError(with_trust_hint(message), reply["exit_code"])
+        return reply
+
+    def close(self) -> None:
+        with self._lock:
+            self.is_closed = True
+            if self._process is not None:
+                self._process.stop()
+
+
+class _Process:
+    """Ends with `stop`, with garbage collection, or with Python."""
+
+    def __init__(self, arguments: Sequence[str]) -> None:
+        self._log = tempfile.TemporaryFile()  # noqa: SIM115
+        self._log_offset = 0
+        self._socket, theirs = socket.socketpair()
+        self._socket.settimeout(None)
+        self._replies = self._socket.makefile("rb")
+        with theirs:
+            self._child = _program.start(
+                ["replay", *arguments, f"--channel={theirs.fileno()}"],
+                pass_fds=[theirs.fileno()],
+                stdout=self._log,
+                stderr=self._log,
+            )
+        self.stop = weakref.finalize(
+            self, _stop, self._child, [self._replies, self._socket, self._log]
+        )
+
+    def is_running(self) -> bool:
+        return self._child.poll() is None
+
+    def exchange(self, fields: dict[str, Any]) -> dict[str, Any]:
+        request = json.dumps(fields, ensure_ascii=False).encode() + b"\n"
+        try:
+            with suppress(ConnectionError):
+                self._socket.sendall(request)
+                if (reply := self._read_reply()) is not None:
+                    sys.stderr.write(self._read_log())
+                    return reply
+            exit_code = self._child.wait()
+            raise RunError(_program.error_message(exit_code, self._read_log()), exit_code)
+        except BaseException:
+            self._child.kill()
+            self.stop()
+            raise
+
+    def _read_reply(self) -> dict[str, Any] | None:
+        """Return None if the process has ended."""
+        line = self._replies.readline()
+        if not line.endswith(b"\n"):
+            return None
+        reply = json.loads(line, object_hook=_decode_non_finite)
+        content = reply["content"] = bytearray(reply.get("size", 0))
+        return reply if self._replies.readinto(content) == len(content) else None
+
+    def _read_log(self) -> str:
+        """Return the warnings and the task's output since the last call."""
+        size = os.fstat(self._log.fileno()).st_size - self._log_offset
+        text = os.pread(self._log.fileno(), size, self._log_offset)
+        self._log_offset += len(text)
+        return printable(text.decode(errors="replace"))
+
+
+def _decode_non_finite(x: dict[str, Any]) -> Any:
+    return (
+        float(x["float"]) if len(x) == 1 and x.get("float") in ("inf", "-inf", "nan", "-nan") else x
+    )
+
+
+def _stop(child: Any, files: list[Any]) -> None:
+    # It writes nothing, and its workers end with it. It might never see the end of the socket,
+    # of which a forked process may hold a copy.
+    child.terminate()
+    child.wait()
+    for file in files:
+        file.close()

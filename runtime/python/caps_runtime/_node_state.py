@@ -1,0 +1,115 @@
+"""Names the tensors in the flat vectors and snapshot fields that the debugger sends."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Mapping
+from typing import Any
+
+import torch
+
+from ._worker.checkpoint import join_state_dict
+from ._worker.optimizer_state import state_by_name
+from ._worker.tensors import Tensors, decode
+
+#: The shapes of the parameters in a flat vector, in order.
+Layout = Mapping[str, list[int]]
+
+#: What torch.optim calls the fields of the built-in optimizers.
+_TORCH_NAMES = {
+    "velocity": "momentum_buffer",
+    "mean": "exp_avg",
+    "square": "exp_avg_sq",
+    "largest_square": "max_exp_avg_sq",
+    "steps": "step",
+}
+
+#: A field in a table of declared_state.hpp.
+_DECLARED = re.compile(r"(.*\.)?state( for (?P<neighbor>\d+))?\.(?P<name>.+)")
+
+
+class NodeState:
+    """The reply to a request for tensors."""
+
+    def __init__(self, reply: Mapping[str, Any]) -> None:
+        tensors = decode(reply["content"])[1]
+        self.tensors = {name: tensors[name] for name in reply["names"]}
+        self._metadata = reply["metadata"]
+        self._layouts: Mapping[str, Layout] = reply["layouts"]
+
+    def state_dict(self) -> dict[str, Any]:
+        return join_state_dict(self._metadata, self.tensors)
+
+    def optimizer(self) -> dict[str, dict[str, Any]]:
+        result = _optimizer_state(_under("optimizer.", self.tensors), self._layouts["shared"])
+        if personal := _under("personal_optimizer.", self.tensors):
+            result |= _optimizer_state(personal, self._layouts["personal"])
+        return result
+
+    def protocol(self, everything: bool) -> dict[str, Any]:
+        fields = _under("protocol.state.", self.tensors)
+        optimizers = _take_task_optimizers(fields)
+        layout = self._layouts["shared"]
+        values = {
+            name: _split(x, layout) if _has_layout(x, layout) else x for name, x in fields.items()
+        } | optimizers
+        return values if everything else _without_bookkeeping(values)
+
+
+def _without_bookkeeping(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Keep the declared fields under their own names, and the others that have the layout."""
+    result: dict[str, Any] = {}
+    for path, x in values.items():
+        declared = _DECLARED.fullmatch(path)
+        if declared and declared["neighbor"]:
+            result.setdefault(declared["name"], {})[int(declared["neighbor"])] = x
+        elif declared and declared["name"] not in values:
+            result[declared["name"]] = x
+        elif declared or "." not in path or isinstance(x, dict):
+            result[path] = x
+    return result
+
+
+def _under(prefix: str, fields: Tensors) -> Tensors:
+    return {name[len(prefix) :]: x for name, x in fields.items() if name.startswith(prefix)}
+
+
+def _has_layout(x: torch.Tensor, layout: Layout) -> bool:
+    return x.is_floating_point() and x.shape == (sum(map(math.prod, layout.values())),)
+
+
+def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
+    parts = flat.split([math.prod(shape) for shape in layout.values()])
+    return {name: x.view(shape) for (name, shape), x in zip(layout.items(), parts)}
+
+
+def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
+    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and decode them."""
+    result = {}
+    for key in [x for x in fields if x.rpartition(".")[2] == "structure"]:
+        prefix = key.removesuffix("structure")
+        if f"{prefix}names" not in fields:
+            continue
+        own = {name: fields.pop(prefix + name) for name in _under(prefix, fields)}
+        text = own["structure"].numpy().tobytes()
+        state = state_by_name(json.loads(text)["state"], _under("state.", own)) if text else {}
+        result[prefix.removesuffix(".")] = state
+    return result
+
+
+def _optimizer_state(fields: Tensors, layout: Layout) -> dict[str, dict[str, Any]]:
+    if of_task := _take_task_optimizers(fields):
+        return next(iter(of_task.values()))
+    result: dict[str, dict[str, Any]] = {}
+    for path, x in fields.items():
+        owner, _, field = path.rpartition(".")
+        if field == "learning_rate":
+            continue
+        # With parameter groups, each parameter has an optimizer of its own.
+        part, key = ({owner: layout[owner]}, field) if owner in layout else (layout, path)
+        values = _split(x, part) if _has_layout(x, part) else {name: x.clone() for name in part}
+        for name, value in values.items():
+            result.setdefault(name, {})[_TORCH_NAMES.get(key, key)] = value
+    return result
