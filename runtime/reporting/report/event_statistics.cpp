@@ -16,6 +16,9 @@ constexpr int64_t staleness_time_bins = 80;
 /// Larger values can come only from a corrupt file.
 constexpr int64_t staleness_max = int64_t{1} << 48;
 
+/// Bounds the size of a report's data.
+constexpr int64_t step_losses_max = 100'000;
+
 double in_seconds(int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1e9;
 }
@@ -82,6 +85,25 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file) {
        bins.real(3).value_or(0)});
   if (std::ranges::all_of(result, [](const auto& x) { return x.max == 0; }))
     result.clear();
+  return result;
+}
+
+std::vector<step_loss> step_losses(recording_file& file) {
+  // A node that does not report its loss records 0 with its gradient.
+  constexpr auto rows = " FROM event WHERE kind = 'gradient_ready' AND "
+                        "abs(loss) < 1e300 AND NOT (loss = 0 AND norm > 0)";
+  query count{file, std::string{"SELECT count(*)"} + rows};
+  count.next();
+  query losses{file,
+               std::string{"SELECT destination, min(step) + 1, min(time), "
+                           "avg(loss)"}
+                 + rows + " GROUP BY destination, step / ? ORDER BY 1, 2"};
+  losses.bind(count.integer(0).value_or(0) / step_losses_max + 1);
+  std::vector<step_loss> result;
+  while (losses.next())
+    result.push_back(
+      {losses.integer(0).value_or(0), losses.integer(1).value_or(0),
+       in_seconds(losses.integer(2).value_or(0)), losses.real(3).value_or(0)});
   return result;
 }
 

@@ -41,4 +41,18 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file);
 std::vector<idle_time> idle_times(recording_file& file,
                                   const finished_run& run);
 
+/// The recorded training loss of a node at a step.
+struct step_loss {
+  int64_t node = 0;
+  /// Counted from 1.
+  int64_t step = 0;
+  /// In seconds.
+  double time = 0;
+  double loss = 0;
+};
+
+/// Returns the finite losses of all steps, by node and step. A large run has
+/// one entry for several steps: their mean, which keeps a spike visible.
+std::vector<step_loss> step_losses(recording_file& file);
+
 } // namespace caps

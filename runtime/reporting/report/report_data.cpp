@@ -2,6 +2,7 @@
 
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/recording/replay/diagnose_run.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/report/classified_models.hpp"
 #include "runtime/reporting/report/event_statistics.hpp"
@@ -28,8 +29,12 @@ json_object event_statistics_json(const finished_run& run,
   auto staleness = json_object::array();
   auto idle = json_object::array();
   auto capacities = json_object::array();
+  auto losses = json_object::array();
   time_breakdown times;
   if (file != nullptr) {
+    for (const auto& x : step_losses(*file))
+      losses.push_back(
+        json_object::array({x.node, x.step, x.time, json_real(x.loss)}));
     for (const auto& x : staleness_by_time(*file))
       staleness.push_back(
         {{"time", x.time}, {"mean", x.mean}, {"min", x.min}, {"max", x.max}});
@@ -43,7 +48,8 @@ json_object event_statistics_json(const finished_run& run,
   auto counts = json_object::array();
   for (auto [updates, messages] : staleness_counts(run, file))
     counts.push_back(json_object::array({updates, messages}));
-  return {{"staleness_counts", std::move(counts)},
+  return {{"step_losses", std::move(losses)},
+          {"staleness_counts", std::move(counts)},
           {"staleness_by_time", std::move(staleness)},
           {"idle_times", std::move(idle)},
           {"time_breakdown", breakdown_json(times)},
@@ -122,6 +128,7 @@ public:
   /// Fails on this machine if the dataset is missing or a plugin is not
   /// trusted.
   std::optional<run_plan> rebuild_plan(const components& registry) {
+    registry_ = &registry;
     try {
       return reader_->rebuild_plan(registry, &progress_);
     } catch (const error& e) {
@@ -142,6 +149,7 @@ public:
       for (const auto& x : classify_test_set(*plan))
         models.push_back(classified_model_json(x));
     analysis_["models"] = std::move(models);
+    analysis_["findings"] = findings(plan);
     analysis_["remarks"] = remarks_;
     auto result = metrics_json(run);
     result["analysis"] = std::move(analysis_);
@@ -151,6 +159,29 @@ public:
 private:
   void read_events(const run_reader& reader) {
     analysis_ = event_statistics_json(reader.run(), reader.recording());
+  }
+
+  json_object findings(const run_plan* plan) {
+    const auto* file = reader_->recording();
+    if (file == nullptr || file->events() == 0)
+      return json_object::array();
+    auto recorded_plan = [&](recording_file& recording) {
+      if (plan == nullptr)
+        throw input_error("the run's task is unavailable");
+      // A rebuilt plan lacks the changes of a fork.
+      return registry_ != nullptr && reader_->run().has_scenario_changes
+               ? plan_of(recording, *registry_)
+               : *plan;
+    };
+    progress_.begin("diagnosing the run");
+    auto result
+      = diagnose_run(file->path(), {.plan = recorded_plan,
+                                    .threads = options_.thread_count(),
+                                    .time_limit = std::chrono::seconds{30}});
+    if (!result.remark.empty() && !result.findings.empty())
+      remarks_.push_back(fmt::format("{}. To try again, run: {}", result.remark,
+                                     result.command("diagnose")));
+    return result.json()["findings"];
   }
 
   std::vector<classified_model> classify_test_set(const run_plan& plan) {
@@ -181,6 +212,8 @@ private:
 
   const report_data_options& options_;
   setup_phase& progress_;
+  /// Null unless the plan was rebuilt.
+  const components* registry_ = nullptr;
   std::optional<run_reader> reader_;
   json_object analysis_;
   std::vector<std::string> remarks_;

@@ -194,6 +194,11 @@ def test_attack_that_keeps_the_norm(blobs):
     assert found.step == 21
 
 
+def test_evicted_nodes_are_symptoms(blobs):
+    train(blobs, "optimizer.lr=1000", "membership.elastic=true")
+    only_finding(blobs, "learning_rate")
+
+
 def test_two_causes(blobs):
     output = train(blobs, "data.path=large.npz", "fault=[{node=1, at='500ms'}]")
     assert "no single cause" in output

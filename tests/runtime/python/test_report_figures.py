@@ -4,6 +4,7 @@ import math
 from types import SimpleNamespace
 
 import numpy as np
+import pandas as pd
 import pytest
 
 from caps_runtime.figures import bars, graph
@@ -66,6 +67,27 @@ def test_ticks_are_round_numbers(scale, values, ticks):
 @pytest.mark.parametrize(("low", "scale"), [(0.0004, "log"), (1, "linear"), (0, "linear")])
 def test_only_wide_positive_ranges_are_logarithmic(low, scale):
     assert chart([1, 2], [low, 5], "log").picture().figure.axes[0].get_yscale() == scale
+
+
+@pytest.mark.parametrize(
+    ("values", "scale"),
+    [
+        ([2.3, 1, 0.5, 0.3], "linear"),
+        ([2.3, 2e34, 1e34, 5e33, 4e33, 3e33], "log"),
+        ([2.3, 0, 1, 1e9], "symlog"),
+    ],
+)
+def test_axis_becomes_logarithmic_if_values_would_be_hidden(values, scale):
+    assert axes_of(chart(range(len(values)), values, "auto").picture()).get_yscale() == scale
+
+
+def test_outliers_are_far_from_the_other_nodes():
+    rows = [(node, step, 1 / step + 0.01 * (node % 5)) for node in range(50) for step in (1, 2, 3)]
+    values = pd.DataFrame(rows, columns=["node", "position", "value"])
+    assert curves.outliers(values) == []
+    values.loc[values["node"] == 17, "value"] += 1
+    values.loc[values["node"] == 31, "value"] += 3
+    assert curves.outliers(values) == [31, 17]
 
 
 @pytest.mark.parametrize("scale", ["linear", "percent", "bytes", "log"])

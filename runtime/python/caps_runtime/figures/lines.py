@@ -33,11 +33,11 @@ class Axis:
 
     Attributes:
         scale: "percent" shows fractions as percentages. "log" is linear unless the values are
-            positive and span a wide range.
+            positive and span a wide range. "auto" is linear unless a few values dwarf the others.
     """
 
     label: str
-    scale: Literal["linear", "integer", "percent", "bytes", "log"] = "linear"
+    scale: Literal["linear", "integer", "percent", "bytes", "log", "auto"] = "linear"
 
     def scale_for(self, low: float, high: float) -> str:
         """Return matplotlib's scale for values in this range."""
@@ -46,7 +46,7 @@ class Axis:
     def format(self, axis: matplotlib.axis.Axis) -> None:
         """Set the label and, unless the axis is logarithmic, the ticks."""
         axis.set_label_text(label(self.label, 44) + (" (%)" if self.scale == "percent" else ""))
-        if axis.get_scale() == "log":
+        if axis.get_scale() != "linear":
             return
         integer = self.scale == "integer"
         axis.set_major_locator(
@@ -101,6 +101,11 @@ class LineChart:
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
             axes.set_yscale(self.y.scale_for(low, high))
+        elif self.y.scale == "auto" and (small := self._dwarfed_magnitude()):
+            if low > 0:
+                axes.set_yscale("log")
+            else:
+                axes.set_yscale("symlog", linthresh=10 ** np.floor(np.log10(small)))
         elif 0 < low <= high and (low < 0.35 * high or self.y.scale == "bytes"):
             axes.update_datalim([(0, 0)], updatex=False)
             axes.lines[-1].sticky_edges.y.append(0)
@@ -108,6 +113,15 @@ class LineChart:
         self.x.format(axes.xaxis)
         self.y.format(axes.yaxis)
         return entries
+
+    def _dwarfed_magnitude(self) -> float | None:
+        """Return the magnitude of the smaller values if a linear axis would hide them."""
+        values = np.abs(np.concatenate([[], *(_drawable(line.y) for line in self.lines)]))
+        if not len(values := values[values > 0]):
+            return None
+        # In a run that exploded early, only the first values are small.
+        small = min(np.quantile(values, 0.25), values[0])
+        return float(small) if small * _LOG_RATIO_MIN <= values.max() else None
 
     @style.context()
     def picture(self) -> Picture:

@@ -190,6 +190,7 @@ def _run_json(run: RunData) -> dict[str, Any]:
         "epsilon": run.epsilon,
         "target_note": run.target_note or None,
         "assumes_step_time": run.assumes_step_time,
+        "findings": run.analysis.findings,
         "classification": classification,
         "time_breakdown": run.analysis.time_breakdown,
         "remarks": run.analysis.remarks,
@@ -204,6 +205,7 @@ def _print_summary(
             print(printable(f"warning: {run.source}: {warning}"), file=sys.stderr)
     lines = [f"{page}: {len(runs)} run{'s' if len(runs) > 1 else ''}, {size(page_bytes)}"]
     for run in runs:
+        lines += [f"{run.source}: {finding['summary']}" for finding in run.analysis.findings]
         if run.target_note:
             lines.append(f"{run.source}: {run.target_note}")
         if run.analysis.time_breakdown["links"]:  # then the last finding is on the bottleneck

@@ -12,7 +12,7 @@ from ..figures import bars, graph
 from ..figures.confusion import confusion_matrix
 from ..figures.picture import Picture
 from . import page, tables
-from .curves import overlay_charts, run_charts
+from .curves import outliers, overlay_charts, run_charts, step_loss_chart
 from .data import Record, RunData, display_names
 from .formats import Metric, duration, significant, size
 from .protocol_curves import protocol_charts
@@ -20,6 +20,10 @@ from .table import Table
 
 #: The page lists only the busiest links.
 _SHOWN_LINKS_MAX = 10
+#: Fewer nodes have no meaningful median.
+_COMPARED_NODES_MIN = 5
+#: The findings list only the farthest outliers.
+_LISTED_MAX = 8
 
 
 class Report:
@@ -72,6 +76,8 @@ class RunReport:
     def __init__(self, run: RunData, name: str) -> None:
         self.run, self.name = run, name
         self.analysis = analysis = run.analysis
+        step_losses = step_loss_chart(run)
+        self.step_loss_picture = None if step_losses.is_empty() else step_losses.picture()
         self.node_table = tables.node_table(run)
         self.curves = [
             chart.picture() for chart in run_charts(run) + protocol_charts(run, analysis)
@@ -100,6 +106,21 @@ class RunReport:
         return (
             f"{run.protocol}, {run.model} on {run.dataset}, {roles}, "
             f"{run.clock} clock, seed {run.seed}"
+        )
+
+    def outlier_text(self) -> str:
+        """Name the nodes whose primary test metric stands out, if there are enough to tell."""
+        metric = Metric(self.run.primary_metric)
+        values = self.run.values(f"test_{metric.name}")
+        last = values.groupby("node")["value"].last()
+        nodes = outliers(values) if len(last) >= _COMPARED_NODES_MIN else []
+        if not nodes:
+            return ""
+        shown = [f"{self.run.node_name(x)} ({metric.text(last[x])}{metric.unit})" for x in nodes]
+        more = f" and {len(shown) - _LISTED_MAX} more" if len(shown) > _LISTED_MAX else ""
+        return (
+            f"Outliers in test {metric.label}: {', '.join(shown[:_LISTED_MAX])}{more}. "
+            f"The median node ends at {metric.text(last.median())}{metric.unit}."
         )
 
     def headlines(self) -> Iterator[tuple[str, str]]:
@@ -154,7 +175,7 @@ class RunReport:
         yield f"caps_runtime report --force {shlex.quote(run.source)}"
 
     def pictures(self) -> list[Picture]:
-        optional = filter(None, [self.time_picture, self.graph_picture])
+        optional = filter(None, [self.step_loss_picture, self.time_picture, self.graph_picture])
         return [*self.curves, *optional, *(model.picture for model in self.models)]
 
     def tables(self) -> list[Table]:

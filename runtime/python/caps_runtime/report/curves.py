@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import Any
 
+import numpy as np
 import pandas as pd
 
 from ..figures.lines import Axis, Line, LineChart
@@ -16,6 +18,12 @@ from .formats import Metric
 _NAMED_NODES_MAX = len(PALETTE)
 #: More nodes show as a band around their mean.
 _DRAWN_NODES_MAX = 40
+#: Among many nodes, a chart names at most this many outliers.
+_OUTLIERS_MAX = 3
+#: An outlier is this many robust standard deviations from the median node.
+_OUTLIER_SCORE = 6
+#: The deviation counts as at least this fraction of the median, as nodes may agree exactly.
+_DEVIATION_MIN = 0.01
 
 TIME_AXIS = Axis("training time (s)")
 _CONSENSUS_AXIS = Axis("mean distance to the averaged model", "log")
@@ -59,7 +67,7 @@ def quantities(runs: Sequence[RunData]) -> list[Quantity]:
             f"{split}_{metric.name}",
             f"{split}_{metric.file_stem}",
             f"{_SPLITS[split]} {metric.label}",
-            Axis(metric.label, "percent" if metric.is_percentage else "linear"),
+            Axis(metric.label, "percent" if metric.is_percentage else "auto"),
             by_cost=split == "test" and (metric in primary or metric.name == "loss"),
         )
 
@@ -95,6 +103,19 @@ def run_charts(run: RunData) -> list[LineChart]:
         [Line("", rounds["step"], rounds["consensus_distance"])],
     )
     return [chart for chart in [*charts, by_round] if not chart.is_empty()]
+
+
+def step_loss_chart(run: RunData) -> LineChart:
+    """Chart the recorded loss of every step, naming the nodes that the diagnosis blames."""
+    values = pd.DataFrame(run.analysis.step_losses, columns=["node", "step", "time", "value"])
+    # Clients count only the steps of their own rounds.
+    x, axis = ("time", TIME_AXIS) if run.unit == "round" else ("step", Axis("step", "integer"))
+    values = values.assign(x=values[x], position=values[x]).astype({"node": int, "value": float})
+    findings = [
+        x for x in run.analysis.findings if x["cause"] in ("data", "byzantine", "partition")
+    ]
+    lines = node_lines(run, values, mean_of_nodes(values), [x["node"] for x in findings])
+    return LineChart("step_loss", "Training loss of each step", axis, Axis("loss", "auto"), lines)
 
 
 def overlay_charts(runs: Sequence[RunData]) -> list[LineChart]:
@@ -134,21 +155,48 @@ def overlay_chart(
     return chart
 
 
-def node_lines(run: RunData, values: pd.DataFrame, mean: Line) -> list[Line]:
-    """Return a line per node in `values` (node, x, value), unless there are many, and `mean`."""
-    nodes = values.groupby("node")
+def node_lines(
+    run: RunData, values: pd.DataFrame, mean: Line, suspects: Sequence[int] = ()
+) -> list[Line]:
+    """Return a line per node in `values` (node, position, x, value), and `mean`.
+
+    Among many nodes, only `suspects` and outliers are named. Among very many, only they are drawn.
+    """
+    nodes = dict(iter(values.groupby("node")))
+
+    def line(node: int, name: str, **style: Any) -> Line:
+        return Line(name, nodes[node]["x"], nodes[node]["value"], **style)
+
+    mean_line = Line("mean of all nodes", mean.x, mean.y, color=None, weight="bold")
+    if len(nodes) <= _NAMED_NODES_MAX:
+        lines = [line(node, run.node_name(node), color=color) for color, node in enumerate(nodes)]
+        return [*lines, mean_line] if len(nodes) > 1 else lines
+    named = [x for x in dict.fromkeys([*suspects, *outliers(values)]) if x in nodes]
+    named = named[:_OUTLIERS_MAX]
+    lines = [
+        line(node, f"{run.node_name(node)} (outlier)", color=color)
+        for color, node in enumerate(named, 2)  # 0 is for all nodes, 1 for the averaged model
+    ]
     if len(nodes) > _DRAWN_NODES_MAX:
         name = "mean of all nodes (shaded: min to max)"
-        return [Line(name, mean.x, mean.y, mean.band, color=None, weight="bold")]
-    lines = [
-        Line(run.node_name(node), own["x"], own["value"], color=color)
-        if len(nodes) <= _NAMED_NODES_MAX
-        else Line("nodes", own["x"], own["value"], weight="thin")
-        for color, (node, own) in enumerate(nodes)
-    ]
-    if len(nodes) > 1:
-        lines.append(Line("mean of all nodes", mean.x, mean.y, color=None, weight="bold"))
-    return lines
+        return [replace(mean_line, name=name, band=mean.band), *lines]
+    others = [line(node, "nodes", weight="thin") for node in nodes if node not in named]
+    return [*others, mean_line, *lines]
+
+
+def outliers(values: pd.DataFrame) -> list[int]:
+    """Return the nodes in `values` (node, position, value) that are far from the median node.
+
+    A node must stand out at half of its positions, or at the last three. The farthest comes first.
+    """
+    positions = values["position"]
+    median = values["value"].groupby(positions).transform("median")
+    distance = (values["value"] - median).abs()
+    deviation = 1.4826 * distance.groupby(positions).transform("median")
+    scores = distance / np.maximum(deviation, _DEVIATION_MIN * median.abs())
+    by_node = scores[median != 0].groupby(values["node"])
+    score = np.fmax(by_node.median(), by_node.agg(lambda x: x.tail(3).min()))
+    return score[score > _OUTLIER_SCORE].sort_values(ascending=False).index.tolist()
 
 
 def mean_of_nodes(values: pd.DataFrame) -> Line:

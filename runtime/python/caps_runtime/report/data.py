@@ -32,6 +32,9 @@ class Analysis:
 
     Attributes:
         remarks: Why parts are missing.
+        findings: The diagnosis; each has the fields of a `caps_runtime.Finding`.
+        step_losses: The node, step, time and training loss of each gradient. In a large run, an
+            entry is the mean of several steps.
         staleness_counts: Pairs of a staleness, in updates, and its message count.
         staleness_by_time: time, mean, min, max.
         idle_times: node, position, and as value the time so far without a gradient computation.
@@ -45,6 +48,8 @@ class Analysis:
     """
 
     remarks: list[str]
+    findings: list[Record]
+    step_losses: list[list[float]]
     staleness_counts: list[list[int]]
     staleness_by_time: list[Record]
     idle_times: list[Record]

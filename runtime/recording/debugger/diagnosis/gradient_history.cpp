@@ -20,6 +20,10 @@ constexpr double not_finite = std::numeric_limits<double>::infinity();
 constexpr batch_result spike_factors{10, 10};
 constexpr batch_result harmless_spike_factors{20, 100};
 
+/// A burst exceeds the initial values by both of these factors. It can kill a
+/// network's activations, after which the loss stays at its initial level.
+constexpr batch_result burst_factors{2, 10};
+
 /// The maximum of fewer values than this is no bound on normal ones.
 constexpr size_t early_records = 24;
 
@@ -112,6 +116,8 @@ gradient_history::gradient_history(recording_file& file)
                    || find_spike({not_finite, not_finite}).has_value();
   if (!is_harmed && spike_)
     spike_ = find_spike(harmless_spike_factors);
+  if (!spike_ && !trend_.has_fallen())
+    spike_ = find_burst();
 }
 
 double gradient_history::median(double batch_result::* field, size_t begin,
@@ -158,6 +164,16 @@ std::optional<size_t> gradient_history::find_spike(batch_result factors) const {
     if (i >= initial_)
       normal = larger_of(normal, records_[i]);
   }
+  return std::nullopt;
+}
+
+std::optional<size_t> gradient_history::find_burst() const {
+  auto initial = normal_before(0);
+  auto noise = std::exp(4 * early_noise(&batch_result::loss));
+  for (auto i = initial_; i < records_.size(); ++i)
+    if (records_[i].loss > initial.loss * std::max(burst_factors.loss, noise)
+        && records_[i].norm > initial.norm * burst_factors.norm)
+      return i;
   return std::nullopt;
 }
 

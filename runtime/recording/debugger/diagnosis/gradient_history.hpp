@@ -52,10 +52,11 @@ public:
   const loss_trend& trend() const { return trend_; }
 
   /// The first value that is not finite, or far above all earlier ones. Unless
-  /// the run was harmed, only an extreme value counts.
+  /// the run was harmed, only an extreme value counts; if it never improved, a
+  /// smaller one does.
   std::optional<size_t> spike() const { return spike_; }
 
-  /// Where the median loss began to rise, if the run ended worse for it.
+  /// Where the median loss began to rise, if it exploded or stayed high.
   std::optional<size_t> rise() const { return rise_; }
 
   /// Returns the largest loss and norm before `position`; for a gradient at the
@@ -72,6 +73,7 @@ private:
   /// Estimates the standard deviation of the logarithm of the first values.
   double early_noise(double batch_result::* field) const;
   std::optional<size_t> find_spike(batch_result factors) const;
+  std::optional<size_t> find_burst() const;
   void find_trend();
   std::optional<size_t> find_rise() const;
 

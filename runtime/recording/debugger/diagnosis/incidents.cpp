@@ -16,13 +16,17 @@ namespace caps {
 
 namespace {
 
+/// Of a membership view, returns only the cause.
 /// @param condition an SQL predicate on the table `note`
 std::vector<note_row> notes_where(recording_file& file,
                                   const std::string& condition) {
   std::vector<note_row> result;
-  query rows{file, fmt::format("SELECT sequence, time, node, text FROM note "
-                               "WHERE {} ORDER BY sequence, id",
-                               condition)};
+  query rows{
+    file, fmt::format(
+            "SELECT sequence, time, node, iif(text LIKE "
+            "'view %; %', substr(text, instr(text, '; ') + 2), text) FROM note "
+            "WHERE {} ORDER BY sequence, id",
+            condition)};
   while (rows.next())
     result.push_back(
       {std::clamp(rows.integer(0).value_or(0), file.first(), file.last()),
@@ -203,12 +207,13 @@ finding finding_of_note(recording_file& file, const note_row& note) {
   return result;
 }
 
-/// Ignores failures from non-finite values, which are symptoms.
+/// Ignores symptoms: non-finite values, and nodes that were offline at the end.
 std::optional<finding> failure_finding(recording_file& file) {
   auto notes = notes_where(
     file, "(kind = 'failure' OR sequence IN (SELECT sequence FROM event WHERE "
           "kind = 'down')) AND node >= 0 AND text NOT LIKE '%diverged%' AND "
-          "text NOT LIKE '%finite%'");
+          "text NOT LIKE '%finite%' AND text NOT LIKE '%was offline when%' AND "
+          "text NOT LIKE '%cannot rejoin%'");
   if (notes.empty())
     return std::nullopt;
   auto result = finding_of_note(file, notes.front());
