@@ -3,6 +3,7 @@
 #include "actors/protocols/presets/federated_algorithm.hpp"
 #include "messages/base/files.hpp"
 #include "models/data/preprocessing.hpp"
+#include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
 #include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/key_checks.hpp"
@@ -164,10 +165,11 @@ adaptive_clipping plan_adaptive_clipping(const scenario& x,
   return {options.clip_quantile, options.clip_lr, count_noise};
 }
 
-void warn_of_public_statistics(run_plan& plan) {
+void warn_of_fitted_statistics(run_plan& plan) {
   const auto& transform = plan.data.transform;
   if (transform != nullptr && !plan.data.train->is_private()
       && plan.scenario.data.factory()->reads_files()
+      && !published_datasets().contains(plan.scenario.data.name())
       && (!transform->statistics.empty() || !transform->columns.empty()))
     plan.warnings.emplace_back(
       "privacy: the means, deviations and categories that are fitted on the "
@@ -228,7 +230,7 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
   if (!options.is_enabled())
     return;
   check_private_task(plan, locations);
-  warn_of_public_statistics(plan);
+  warn_of_fitted_statistics(plan);
   privacy_config result{.clip_norm = options.clip_norm};
   if (options.level == "client") {
     result.mode = options.noise_at == "server" ? privacy_mode::server

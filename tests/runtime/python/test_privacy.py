@@ -30,6 +30,8 @@ ROUND = ["protocol.name=fedavg", "training.rounds=1", "protocol.local_steps=1"]
 SAMPLE = ["privacy.level=sample", "protocol.name=allreduce_sgd", "training.steps=1"]
 SERVER = ["privacy.level=client", *ROUND]
 CLIENTS = [*SERVER, "privacy.noise_at=clients"]
+PROTOCOLS = """dsgd sync_sgd async_sgd diloco gossip_sgd push_sum gradient_tracking pdmm_sgd
+local_sgd admm_isvr ad_psgd easgd scaffold fedbuff fedprox choco_sgd"""
 
 
 def write_table(file, x, y):
@@ -293,7 +295,7 @@ def test_batch_normalization_is_refused(lab, settings):
 @pytest.mark.matrix(4)
 @pytest.mark.parametrize(
     "protocol",
-    ["dsgd", "sync_sgd", "async_sgd", "diloco", "gossip_sgd", "push_sum", "gradient_tracking", "pdmm_sgd", "local_sgd", "admm_isvr", "ad_psgd", "easgd", "scaffold", "fedbuff", "fedprox", "choco_sgd"],
+    PROTOCOLS.split(),
 )
 def test_a_simulation_of_dp_sgd_repeats_exactly(lab, protocol):
     is_federated = protocol.startswith(("fed", "scaffold"))
