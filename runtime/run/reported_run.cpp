@@ -26,6 +26,7 @@
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/run/external_observer.hpp"
+#include "runtime/run/final_diagnosis.hpp"
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/shard_merging.hpp"
@@ -491,6 +492,16 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                       && options.extra_observer->cancel_requested;
   if (!end.text.empty() && !was_canceled)
     print_diagnostic("error: {}\n", end.text);
+  // A quiet run explains only its divergence.
+  if (end.code == exit_code::diverged
+      || (end.code == exit_code::success && !options.quiet && !options.json))
+    if (auto text = final_diagnosis(plan, settings, out, end); !text.empty()) {
+      log->warn("diagnosis: {}", text.substr(0, text.size() - 1));
+      if (end.code == exit_code::success)
+        print("\n{}", text);
+      else
+        print_diagnostic("{}", text);
+    }
   if (options.json) {
     print("{}", outcome.json());
     flush_standard_output();
