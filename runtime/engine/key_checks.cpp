@@ -414,6 +414,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   warn_ineffective("protocol.weighting",
                    !peers && !plan.training.shared
+                     && x.privacy.level != "client"
                      && std::ranges::min(weights) == std::ranges::max(weights),
                    "all shards already have the same weight");
   warn_ineffective("data.fit_on_validation", plan.validation_samples.empty(),

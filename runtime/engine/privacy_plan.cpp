@@ -92,6 +92,19 @@ void check_private_task(const run_plan& plan, const source_map& locations) {
             "dataset, and remove Task.sampler, batch_sampler and prefetch");
 }
 
+/// Each node accounts only for its own steps.
+void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
+  std::vector<bool> is_taken(static_cast<size_t>(plan.data.train->size()));
+  for (const auto& shard : plan.node_shards)
+    for (auto sample : shard) {
+      privacy_refusal{locations}(
+        is_taken.at(static_cast<size_t>(sample)), "partition.kind",
+        "a sample on several nodes would spend the budgets of all of them; use "
+        "a partition with disjoint shards");
+      is_taken[static_cast<size_t>(sample)] = true;
+    }
+}
+
 /// As in Opacus, the sampling rate is one over the steps of a pass.
 node_mechanism gradient_mechanism(const run_plan& plan,
                                   const node_config& node) {
@@ -198,6 +211,9 @@ void resolve_privacy(scenario& x, const source_map& locations) {
             "[privacy] withholds training metrics; use a test metric");
   refuse_if(x.drop_last && options.level == "sample", "training.drop_last",
             "Poisson batches have no last one; remove this key");
+  refuse_if(x.client_holdout > 0, "evaluation.client_holdout",
+            "would release metrics of the nodes' samples without noise; remove "
+            "this key");
   if (options.level == "client")
     resolve_client_level(x, locations);
   auto is_allowed = [](unsigned char c) { return std::isalnum(c) || c == '_'; };
@@ -230,6 +246,7 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
   if (!options.is_enabled())
     return;
   check_private_task(plan, locations);
+  check_disjoint_shards(plan, locations);
   warn_of_fitted_statistics(plan);
   privacy_config result{.clip_norm = options.clip_norm};
   if (options.level == "client") {

@@ -14,6 +14,7 @@
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/node_count.hpp"
@@ -91,6 +92,15 @@ void print_task_optimizers(const task_optimizers& x) {
   if (x.outer)
     print("# outer optimizer: {} of the task, instead of the protocol's\n",
           x.outer->name);
+}
+
+/// Before a run, the report counts all planned steps.
+void print_privacy(const run_plan& plan) {
+  if (plan.training.privacy == nullptr)
+    return;
+  null_observer no_outputs;
+  auto text = privacy_report{plan, no_outputs}.text();
+  print("# {}\n", text.substr(0, text.find('\n')));
 }
 
 void print_estimate(const run_options& options, const resource_estimate& x) {
@@ -554,6 +564,7 @@ exit_code validate_scenario(const run_options& options,
   else
     print_servers(plan);
   print_task_optimizers(plan.optimizers);
+  print_privacy(plan);
   print_cost(plan);
   print_estimate(options, costs);
   print_shards(plan, classes);

@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/engine/accountant.hpp"
+#include "runtime/engine/node_data.hpp"
 
 #include <fmt/format.h>
 
@@ -55,12 +56,21 @@ void check_host_privacy(const scenario& received, const host_policy& policy) {
   // Otherwise, the processes would compare digests of the data.
   require(!received.node_sizes.empty(), "data.node_sizes",
           "it, so that each host reads only its own data");
+  // Otherwise, the host would fit it on a file of the head's choice.
+  require(!reads_node_files(received) || !received.data_schema.empty(),
+          "data.schema", "it");
 }
 
 unique_fd apply_host_budget(run_plan& plan, const launch_spec& spec) {
   const auto& policy = spec.policy;
   if (policy.max_epsilon == 0)
     return {};
+  if (plan.training.privacy->mode == privacy_mode::gradients
+      && plan.data.train->shape().vocabulary > 0 && policy.scenario.empty())
+    throw policy_refusal(
+      "data.name: any file can be read as text, which splits a record into "
+      "many "
+      "samples; the host's owner must approve that with join --scenario");
   auto lock = lock_ledger(policy.ledger_folder);
   auto privacy = *plan.training.privacy;
   privacy.ledger_folder = policy.ledger_folder;

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import dp_accounting
+import numpy as np
 from dp_accounting.pld import privacy_loss_distribution
 
 #: The noise multiplier, sampling rate and steps of a Poisson-subsampled Gaussian mechanism.
@@ -22,6 +23,8 @@ Event = Sequence[Any]
 
 _SOCKET = 3
 _NOISE_RESOLUTION = 10_000
+#: With less noise, epsilon exceeds 10^11, and the library overflows and may return 0.
+_MIN_NOISE = 1e-6
 _MAX_NOISE = 10**6
 _MAX_STEPS = 10**12
 #: Beyond these, a privacy loss distribution takes gigabytes. RDP is a valid bound instead.
@@ -43,7 +46,10 @@ class Accountant:
                 steps[noise, rate] += count
         if not steps:
             return 0.0
+        if not all(noise >= _MIN_NOISE for noise, _ in steps):
+            return math.inf
         rdp = sum(count * _rdp_of_step(*key).rdp for key, count in steps.items())
+        rdp[np.isnan(rdp)] = math.inf
         orders = _rdp_of_step(*next(iter(steps))).orders
         bound = float(dp_accounting.rdp.compute_epsilon(orders, rdp, self.delta)[0])
         is_tractable = bound <= _MAX_PLD_EPSILON and sum(steps.values()) <= _MAX_PLD_STEPS

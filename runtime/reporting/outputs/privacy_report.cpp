@@ -38,8 +38,11 @@ privacy_report::step_counts privacy_report::final_counts() const {
   std::lock_guard lock{mutex_};
   auto result = counts_;
   for (node_id id = 0; const auto& own : config_.nodes) {
-    if (!finished_.contains(id))
+    if (!finished_.contains(id) && own.noise_multiplier > 0) {
       add(result, id, std::min(own.planned_steps, own.max_steps));
+      if (!config_.is_simulated()) // if it ran on this machine
+        add(result, id, read_ledger(config_, id));
+    }
     ++id;
   }
   return result;

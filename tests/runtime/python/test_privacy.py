@@ -247,6 +247,13 @@ def test_without_the_accountant_a_run_records_the_mechanism(lab):
     lab.train(*SAMPLE, "privacy.target_epsilon=1", code=2)
 
 
+def test_check_predicts_epsilon(lab):
+    settings = [f"--set={x}" for x in [*SAMPLE, "privacy.noise_multiplier=2"]]
+    assert f"epsilon {rdp_epsilon(2, 1, 1):.4g}" in lab.sandbox.command(
+        "check", "s.toml", *settings
+    )
+
+
 @pytest.mark.parametrize("settings", [SAMPLE, SERVER, CLIENTS])
 def test_losses_norms_and_digests_are_withheld(lab, settings):
     def released(*settings):
@@ -286,10 +293,13 @@ def test_what_voids_the_guarantee_is_refused(lab, settings, error):
 
 
 @pytest.mark.parametrize("settings", [SAMPLE, SERVER])
-def test_batch_normalization_is_refused(lab, settings):
-    (lab.path / "s.toml").write_text("data.name = 'fashion_mnist'\nmodel.name = 'resnet18'")
-    output = lab.train(*settings, "privacy.noise_multiplier=1", code=2)
-    assert "replace batch normalization" in output
+@pytest.mark.parametrize(
+    ("setting", "error"),
+    [("model.name=resnet18", "replace batch normalization"), ("partition.kind=shared", "disjoint")],
+)
+def test_batch_normalization_and_shared_samples_are_refused(lab, settings, setting, error):
+    (lab.path / "s.toml").write_text("data.name = 'fashion_mnist'")
+    assert error in lab.train(*settings, setting, "privacy.noise_multiplier=1", code=2)
 
 
 @pytest.mark.matrix(4)
@@ -412,6 +422,7 @@ def test_a_host_enforces_its_budget_over_all_runs(clinic):
     assert "privacy.noise_at" in attack(*SERVER, "privacy.noise_multiplier=100")
     weak = ["privacy.level=sample", "privacy.noise_multiplier=0.5", "privacy.delta=0.9"]
     assert "but its limit is 1" in attack(*weak)
+    assert "to inf" in attack("privacy.level=sample", "privacy.noise_multiplier=1e-155")
     private = ["privacy.level=sample", "privacy.noise_multiplier=5", "training.batch_size=0"]
     assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
     attack(*private, code=0)

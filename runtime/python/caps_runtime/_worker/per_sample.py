@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import math
+import random
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
@@ -13,11 +15,18 @@ import torch
 from ..task import Task
 from .errors import TaskError, format_error
 from .objective import Objective
+from .roles import autograd_nodes
 
-#: Returns a batch of the given positions among the trial samples, and its count.
+#: Returns a batch of the given positions in the trial dataset, and its count.
 TrialReader = Callable[[Sequence[int]], "tuple[Any, float]"]
 
-_TRIAL_SAMPLES = 8
+_TRIAL_SAMPLES = 16
+_MEAN = 1  # at::Reduction::Mean
+_COUPLED_SAMPLES = (
+    "a sample's gradient depends on the other samples of its batch, which voids DP-SGD. The loss "
+    "must be a mean of terms that each depend on one sample; set Task.count to its denominator if "
+    "that is not the batch size, as with class weights or ignored labels"
+)
 
 
 def is_prepared_by_opacus(model: torch.nn.Module) -> bool:
@@ -76,10 +85,18 @@ class PerSampleClipper:
         self._parameters = {k: x for k, x in self._model.named_parameters() if x.requires_grad}
         self._hooks = GradSampleModule(self._model, loss_reduction="sum", strict=False)
         self._hooks.disable_hooks()
+        #: For each cross entropy in the loss, its denominator over the batch's count.
+        self._denominators: dict[int, float] = {}
+        for module in self._model.modules():  # the hooks of Opacus need a layer's own output
+            if getattr(module, "inplace", None) is True:
+                module.inplace = False
 
     def set_clipped_sum(self, batch: Any, size: int, count: float, clip_norm: float) -> None:
         """Sets the parameters' `grad`. A gradient that is not finite counts as zero."""
         gradients = self._gradients(batch, size, count)
+        self._model.zero_grad(set_to_none=True)  # also of parameters that Opacus has missed
+        if not gradients:
+            return
         flat = [x.reshape(size, -1) for x in gradients.values()]
         norms = torch.stack([x.norm(dim=1, dtype=torch.float64) for x in flat]).norm(dim=0)
         factors = (clip_norm / norms).clamp(max=1).nan_to_num(0)
@@ -93,9 +110,9 @@ class PerSampleClipper:
         Otherwise, one sample would change the others' gradients, and clipping would not bound it.
         """
 
-        def gradients(positions: Sequence[int], random: int = 0) -> torch.Tensor:
+        def gradients(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
             batch, count = read(positions)
-            seed(random)
+            seed(draw)
             own = self._gradients(batch, len(positions), count)
             for name, x in self._parameters.items():
                 if x.grad is not None and not (name in own and _close(own[name].sum(0), x.grad)):
@@ -113,20 +130,16 @@ class PerSampleClipper:
             error, scale = (a.double() - b.double()).norm(), b.double().norm()
             return not error > self._objective.tolerance() * scale + 1e-5
 
-        size = min(_TRIAL_SAMPLES, available)
+        spread = random.Random(0).sample(range(available), min(_TRIAL_SAMPLES, available))
         with self._without_dropout():
-            together = gradients(range(size))
-            if _close(gradients(range(size), random=1), together):
-                apart = torch.cat([gradients([i]) for i in range(size)])
+            together = gradients(spread)
+            if _close(gradients(spread, draw=1), together):
+                apart = torch.cat([gradients([i]) for i in spread])
             else:  # a random layer repeats its values only in a batch of the same size
-                together, apart = together[0], gradients([0] * size)[0]
+                together, apart = together[0], gradients(spread[:1] * len(spread))[0]
         self._model.zero_grad(set_to_none=True)
         if not _close(apart, together):
-            raise TaskError(
-                "a sample's gradient depends on the other samples of its batch, which voids "
-                "DP-SGD. The loss must be a mean of terms that each depend on one sample; set "
-                "Task.count to its denominator if that is not the batch size"
-            )
+            raise TaskError(_COUPLED_SAMPLES)
 
     def _gradients(self, batch: Any, size: int, count: float) -> dict[str, torch.Tensor]:
         """Returns [size, ...] for each parameter that has a gradient."""
@@ -135,7 +148,9 @@ class PerSampleClipper:
         try:
             with warnings.catch_warnings():
                 warnings.filterwarnings("ignore", ".*[Ff]ull backward hook")
-                (self._objective.training_scores(batch).loss * count).backward()
+                loss = self._objective.training_scores(batch).loss
+                self._check_denominators(loss, count)
+                (loss * count).backward()
             result = {k: x.grad_sample for k, x in self._parameters.items()}
         except (RuntimeError, ValueError, NotImplementedError) as error:
             raise TaskError(f"in a step with per-sample gradients: {format_error(error)}") from None
@@ -147,9 +162,28 @@ class PerSampleClipper:
             if not torch.is_tensor(values) or len(values) != size:
                 raise TaskError(
                     f"Opacus has no gradient of '{name}' for each sample; the first dimension of "
-                    "every layer's input must be the batch"
+                    "every layer's input must be the batch, so give a Hugging Face model "
+                    "position_ids of the shape of its input_ids"
                 )
         return result
+
+    def _check_denominators(self, loss: torch.Tensor, count: float) -> None:
+        """A rare class weight or ignored label changes a denominator only in a few batches."""
+        means = [
+            x
+            for x in autograd_nodes(loss)
+            if type(x).__name__.startswith("NllLoss") and x._saved_reduction == _MEAN
+        ]
+        for index, node in enumerate(means if count else []):
+            ratio = float(node._saved_total_weight) / count
+            expected = self._denominators.setdefault(index, ratio)
+            has_uncounted_weights = (
+                node._saved_weight is not None and not self._objective.task.count
+            )
+            if has_uncounted_weights or not math.isclose(
+                ratio, expected, rel_tol=self._objective.tolerance()
+            ):
+                raise TaskError(_COUPLED_SAMPLES)
 
     def _reset(self) -> None:
         """Also forgets forward passes whose outputs the loss did not use."""

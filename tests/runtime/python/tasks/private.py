@@ -14,10 +14,10 @@ def images():
     return TensorDataset(x, torch.arange(16) % 3)
 
 
-def network(norm=None, dropout=0):
+def network(norm=None, dropout=0, inplace=False):
     torch.manual_seed(0)
     norm = norm or nn.GroupNorm(2, 4)
-    layers = nn.Conv2d(1, 4, 3), norm, nn.Tanh(), nn.Dropout(dropout), nn.Flatten()
+    layers = nn.Conv2d(1, 4, 3), norm, nn.ELU(inplace=inplace), nn.Dropout(dropout), nn.Flatten()
     return nn.Sequential(*layers, nn.Linear(64, 3))
 
 
@@ -30,9 +30,12 @@ def classifier(flaw="", dropout=0):
     losses = {
         "centered": lambda m, b: functional.cross_entropy(m(b[0] - b[0].mean(0)), b[1]),
         "sum": lambda m, b: functional.cross_entropy(m(b[0]), b[1], reduction="sum"),
+        "weights": lambda m, b: functional.cross_entropy(m(b[0]), b[1], weight=torch.ones(3)),
         "penalty": lambda m, b: functional.cross_entropy(m(b[0]), b[1]) + m[0].weight.norm(),
     }
-    task = caps.Task(network(norms.get(flaw), dropout), data, data, loss=losses.get(flaw))
+    task = caps.Task(
+        network(norms.get(flaw), dropout, inplace=True), data, data, loss=losses.get(flaw)
+    )
     if flaw == "sampler":
         task.sampler = torch.utils.data.SequentialSampler
     if flaw == "step":
@@ -46,6 +49,22 @@ def classifier(flaw="", dropout=0):
 
         task.step = step
     return task
+
+
+def rare(flaw):
+    """One sample of 1,000, which the trial misses, takes another branch or has no label."""
+    x, y = torch.zeros(1000, 2), torch.zeros(1000, dtype=torch.long)
+    x[500], y[500] = 1e6, -100 if flaw == "label" else 1
+    model = nn.Sequential(nn.Linear(2, 2), nn.Linear(2, 2))
+    nn.init.zeros_(model[1].weight)
+
+    def loss(model, batch):
+        logits = model[0](batch[0].clamp(max=1))
+        if batch[0].any():  # the hooks of Opacus do not see this use
+            logits = logits + functional.linear(batch[0], model[1].weight)
+        return functional.cross_entropy(logits, batch[1])
+
+    return caps.Task(model, TensorDataset(x, y), loss=loss)
 
 
 def tokens():
