@@ -27,6 +27,9 @@ constexpr size_t messages_per_sender = 2;
 /// Smaller fractions of a change come from rounding errors in the parameters.
 constexpr double rounding = 1e-3;
 
+/// A larger fraction of a change that the fit misses is shown as such.
+constexpr double residual_max = 0.05;
+
 at::Tensor tensor_of(const std::vector<double>& values) {
   return at::tensor(at::ArrayRef<double>{values}, at::kDouble);
 }
@@ -158,7 +161,12 @@ change_attribution::split(const std::string& layer) {
     auto basis = at::stack(rows);
     auto factors
       = at::linalg_pinv(basis.mm(basis.t()), 1e-12).mv(basis.mv(change));
-    shares[own] = change;
+    auto residual = change - basis.t().mv(factors);
+    auto is_explained = residual.norm().item<double>()
+                        <= residual_max * change.norm().item<double>();
+    shares[own] = is_explained ? change : change - residual;
+    if (!is_explained)
+      shares["unexplained"] = residual;
     for (size_t i = 0; i < all.size() && !all[i].source.empty(); ++i) {
       auto factor = factors[static_cast<int64_t>(i)].item<double>();
       if (std::abs(factor) <= rounding * change.norm().item<double>())

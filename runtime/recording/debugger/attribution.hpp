@@ -20,8 +20,8 @@ std::string source_of(const event_row& event);
 /// gradient, by a rule that only the protocol knows. The change is therefore
 /// fitted, by least squares, as a linear combination of the senders' parameters
 /// or gradients and the node's own gradient and optimizer state. This is exact
-/// for weighted means with SGD, and an estimate for other rules. The residual
-/// counts as the node's own.
+/// for weighted means with SGD, and an estimate for other rules. A large
+/// residual, as with Adam or compression, has the source "unexplained".
 class change_attribution {
 public:
   /// @param states provides exact states; it and `file` must outlive the object

@@ -210,6 +210,20 @@ def test_run_without_events_says_how_to_record_them(blobs):
     assert "--record events" in diagnose(blobs).remark
 
 
+def test_corrupt_samples_in_the_first_batches(blobs):
+    arrays = dict(np.load(blobs.path / "clean.npz"))
+    arrays["x_train"][250:500] *= 255
+    np.savez(blobs.path / "silo.npz", **arrays)
+    train(blobs, "data.path=silo.npz", "partition.kind=contiguous")
+    found = only_finding(blobs, "data")
+    assert (found.node, found.step) == (1, 1)
+
+
+def test_wrong_gradients_of_a_normal_size(blobs):
+    train(blobs, "nodes.count=2", byzantine(1, scale=1, at="0s"))
+    assert only_finding(blobs, "byzantine").node == 1
+
+
 # -- healthy runs ---------------------------------------------------------------------------------
 
 
@@ -229,6 +243,14 @@ def test_run_without_events_says_how_to_record_them(blobs):
 def test_healthy_run(blobs, settings):
     assert "debug:" not in train(blobs, *settings)
     assert str(diagnose(blobs)) == "No abnormal event was found."
+
+
+def test_healthy_fine_tuning(blobs):
+    train(blobs, "training.steps=300")
+    (blobs.path / "out/0.safetensors").rename(blobs.path / "trained.safetensors")
+    start = ["model.init_from=trained.safetensors", "optimizer.lr=0", "training.steps=100"]
+    for seed in range(5):
+        assert "debug:" not in train(blobs, *start, "training.batch_size=4", f"seed={seed}")
 
 
 # -- the debugger ---------------------------------------------------------------------------------

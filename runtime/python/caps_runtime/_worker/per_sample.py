@@ -25,7 +25,8 @@ _MEAN = 1  # at::Reduction::Mean
 _COUPLED_SAMPLES = (
     "a sample's gradient depends on the other samples of its batch, which voids DP-SGD. The loss "
     "must be a mean of terms that each depend on one sample; set Task.count to its denominator if "
-    "that is not the batch size, as with class weights or ignored labels"
+    "that is not the batch size, as with class weights or ignored labels, and do not use "
+    'reduction="sum"'
 )
 
 

@@ -271,6 +271,12 @@ class Worker(RequestHandler):
             )
         level = self._settings.privacy_level
         is_per_sample = level == "sample" or (level == "none" and self._privacy is not None)
+        parts = self._splits["train"].parts if self._splits else ()
+        if (is_per_sample or level == "client") and len(set(map(id, parts))) < len(parts):
+            raise TaskError(
+                "Task.train returns the same dataset for several nodes, so a sample would spend "
+                "the privacy budgets of all of them; give each node its own samples"
+            )
         # The program explains why it refuses the others.
         if not is_per_sample or self._task.step is not None or self._inventory.state:
             return

@@ -3,6 +3,7 @@
 #include "runtime/recording/format/query.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -128,6 +129,14 @@ double gradient_history::median(double batch_result::* field, size_t begin,
   return lower_median(std::move(values));
 }
 
+bool gradient_history::has_mean_risen() const {
+  std::array<double, 4> means{}, counts{};
+  for (size_t i = 0; i < records_.size(); ++i)
+    if (auto quarter = 4 * i / records_.size(); !std::isnan(records_[i].loss))
+      means[quarter] += (records_[i].loss - means[quarter]) / ++counts[quarter];
+  return !(means.back() <= elevation * std::ranges::min(means));
+}
+
 double gradient_history::early_noise(double batch_result::* field) const {
   // Differences remove the trend, even that of an explosion.
   std::vector<double> changes;
@@ -148,7 +157,8 @@ batch_result gradient_history::normal_before(size_t position) const {
   return result;
 }
 
-std::optional<size_t> gradient_history::find_spike(batch_result factors) const {
+std::optional<size_t> gradient_history::find_spike(batch_result factors,
+                                                   bool allows_noise) const {
   auto normal = normal_before(0);
   batch_result noise{
     normal.loss * std::exp(4 * early_noise(&batch_result::loss)),
@@ -157,7 +167,7 @@ std::optional<size_t> gradient_history::find_spike(batch_result factors) const {
     if (i == initial_)
       normal = normal_before(i);
     batch_result limit{normal.loss * factors.loss, normal.norm * factors.norm};
-    if (i < std::max(early_records, initial_))
+    if (allows_noise && i < std::max(early_records, initial_))
       limit = larger_of(limit, noise);
     if (excess_over(records_[i], limit) > 1)
       return i;
@@ -165,6 +175,10 @@ std::optional<size_t> gradient_history::find_spike(batch_result factors) const {
       normal = larger_of(normal, records_[i]);
   }
   return std::nullopt;
+}
+
+std::optional<size_t> gradient_history::early_spike() const {
+  return find_spike(harmless_spike_factors, false);
 }
 
 std::optional<size_t> gradient_history::find_burst() const {

@@ -32,6 +32,7 @@ struct loss_trend {
   double last = 0;
 
   bool has_fallen() const { return last < 0.9 * initial; }
+  bool has_relapsed() const { return last - best > 0.05 * (initial - best); }
 };
 
 /// The losses and gradient norms of all nodes in event order, and their
@@ -51,10 +52,18 @@ public:
 
   const loss_trend& trend() const { return trend_; }
 
+  /// Whether the mean loss of the run's last quarter is well above that of an
+  /// earlier one.
+  bool has_mean_risen() const;
+
   /// The first value that is not finite, or far above all earlier ones. Unless
   /// the run was harmed, only an extreme value counts; if it never improved, a
   /// smaller one does.
   std::optional<size_t> spike() const { return spike_; }
+
+  /// The first extreme value, without the allowance for noisy first values.
+  /// Corrupt samples that occur from the start look like such noise.
+  std::optional<size_t> early_spike() const;
 
   /// Where the median loss began to rise, if it exploded or stayed high.
   std::optional<size_t> rise() const { return rise_; }
@@ -72,7 +81,8 @@ private:
   double median(double batch_result::* field, size_t begin, size_t end) const;
   /// Estimates the standard deviation of the logarithm of the first values.
   double early_noise(double batch_result::* field) const;
-  std::optional<size_t> find_spike(batch_result factors) const;
+  std::optional<size_t> find_spike(batch_result factors,
+                                   bool allows_noise = true) const;
   std::optional<size_t> find_burst() const;
   void find_trend();
   std::optional<size_t> find_rise() const;

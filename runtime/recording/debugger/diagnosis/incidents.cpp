@@ -231,6 +231,8 @@ std::optional<finding> failure_finding(recording_file& file) {
   return result;
 }
 
+constexpr size_t quoted_warnings_max = 3;
+
 /// Points to the first sign of trouble in a run that ended badly.
 std::optional<finding> unexplained_end(recording_file& file) {
   auto ended
@@ -243,6 +245,10 @@ std::optional<finding> unexplained_end(recording_file& file) {
                               : finding_of_note(file, notes.front());
   result.summary = "No single cause was found: no recorded loss or gradient is "
                    "abnormal.";
+  for (const auto& warning : ended["warnings"])
+    if (warning.is_string() && result.evidence.size() < quoted_warnings_max)
+      result.evidence.push_back(
+        fmt::format("The run warned: {}.", warning.get<std::string>()));
   if (ended["status"] == "diverged")
     result.advice = "Check the evaluation data and the optimizer's options; "
                     "'bisect nan(any)' finds the first non-finite parameter.";

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
@@ -26,6 +27,9 @@ constexpr int64_t harmful_staleness = 4;
 
 /// The causes of an anomaly are sought within this many blocks before it.
 constexpr size_t recent_blocks = 4;
+
+/// No healthy batch exceeds all earlier ones by this factor.
+constexpr double extreme_factor = 1000;
 
 constexpr size_t verified_nodes_max = 256;
 
@@ -58,7 +62,12 @@ public:
     if (onset_ || options.verifies_outliers || !history_.trend().has_fallen())
       outliers_ = history_.outliers();
     auto buffers = onset_ ? std::nullopt : find_buffer_anomaly(file_);
-    if (!onset_ && outliers_.empty() && !buffers)
+    // Wrong gradients of a normal size show only as a lack of progress.
+    const auto& trend = history_.trend();
+    is_stalled_ = options.verifies_outliers && !std::isnan(trend.last)
+                  && (!trend.has_fallen() || trend.has_relapsed());
+    auto has_anomaly = onset_ || !outliers_.empty() || buffers;
+    if (!has_anomaly && !is_stalled_)
       return;
     try {
       auto& states = options.reexecute();
@@ -66,16 +75,23 @@ public:
         examine_buffers(states, *buffers, result.findings);
       experiment(states, result.findings);
     } catch (const std::exception& e) {
-      result.remark = fmt::format(
-        "The batches and gradients could not be examined: {}", message_of(e));
+      if (has_anomaly)
+        result.remark = fmt::format(
+          "The batches and gradients could not be examined: {}", message_of(e));
     }
-    if (onset_ && result.findings.empty())
+    if (onset_ && result.findings.empty()
+        && (is_harmed() || are_parameters_bad()))
       result.findings.push_back(instability());
   }
 
 private:
   void experiment(node_states& states, std::vector<finding>& found) {
-    if (auto spike = history_.spike(); spike && spike != onset_)
+    if (auto early = history_.early_spike();
+        onset_ && early && early < onset_ && is_harmed())
+      if (auto x = examine_batch(history_, states, *early); x.is_batch_at_fault)
+        found.push_back(corrupt_data(*early, x));
+    if (auto spike = history_.spike();
+        spike && spike != onset_ && found.empty())
       if (auto x = examine_batch(history_, states, *spike); x.is_batch_at_fault)
         found.push_back(corrupt_data(*spike, x));
     if (onset_ && found.empty()) {
@@ -84,8 +100,9 @@ private:
         found.push_back(corrupt_data(*onset_, *batch_));
     }
     auto suspects = outliers_;
-    if (onset_ && found.empty())
-      std::ranges::copy(latest_gradients(), std::back_inserter(suspects));
+    if ((onset_ || is_stalled_) && found.empty())
+      std::ranges::copy(latest_gradients(onset_.value_or(records_.size() - 1)),
+                        std::back_inserter(suspects));
     suspects.resize(std::min(suspects.size(), verified_nodes_max));
     verified_ = verify_gradients(history_, states, std::move(suspects));
     if (!verified_->nodes.empty())
@@ -110,11 +127,11 @@ private:
       "Running statistics affect only the evaluation.");
   }
 
-  /// Returns the last gradient of each node up to a block after the onset.
-  std::vector<size_t> latest_gradients() const {
-    std::vector<size_t> result{*onset_};
+  /// Returns the last gradient of each node up to a block after `position`.
+  std::vector<size_t> latest_gradients(size_t position) const {
+    std::vector<size_t> result{position};
     std::set<int64_t> seen;
-    for (auto i = std::min(*onset_ + history_.block(), records_.size());
+    for (auto i = std::min(position + history_.block(), records_.size());
          i-- > 0;)
       if (!std::isnan(records_[i].norm) && seen.insert(records_[i].node).second)
         result.push_back(i);
@@ -179,17 +196,18 @@ private:
     auto position = is_unverified ? outliers_.front() : *onset_;
     auto result = finding_at(position, batch_ ? batch_->layer : "");
     auto place = fmt::format("node {} at step {}", *result.node, *result.step);
-    auto are_parameters_bad = add_experiments(result);
+    add_experiments(result);
     auto stale = stalest_message();
     if (stale)
       result.evidence.push_back(
         fmt::format("The stalest update before it was {} steps old: {}.",
                     *stale->staleness, to_text(*stale)));
     if (is_unverified
-        || (position != history_.rise() && !are_parameters_bad
+        || (position != history_.rise() && !are_parameters_bad()
             && !is_shared(position))) {
       result.summary = fmt::format(
-        "No single cause was found. The anomaly began on {} alone.", place);
+        "No single cause was found{}. The anomaly began on {} alone.",
+        batch_ ? "" : " without examining the batches", place);
       result.advice = "Inspect the node's batch, gradient and last messages.";
       add_first_message(result);
     } else if (stale && *stale->staleness >= harmful_staleness) {
@@ -208,7 +226,8 @@ private:
         "training became unstable on {}.",
         place);
       result.advice = "Lower optimizer.lr, or add a warm-up or "
-                      "training.max_grad_norm.";
+                      "training.max_grad_norm. An outer learning rate or a "
+                      "compressor's error can have the same effect.";
     } else {
       result.summary = fmt::format(
         "No single cause was found. The loss rose gradually, from {} on.",
@@ -240,26 +259,28 @@ private:
     return result;
   }
 
-  /// Returns whether the experiments show that the parameters are at fault.
-  bool add_experiments(finding& to) const {
-    auto are_parameters_bad = false;
-    if (batch_ && batch_->control) {
+  /// Whether a normal batch is abnormal at the parameters of the onset.
+  bool are_parameters_bad() const {
+    return batch_ && batch_->control
+           && excess_over(batch_->control_result, records_[*batch_->control])
+                > affected_factor;
+  }
+
+  void add_experiments(finding& to) const {
+    if (batch_ && batch_->control)
       to.batch = batch_->batch;
+    if (are_parameters_bad()) {
       const auto& control = records_[*batch_->control];
-      are_parameters_bad
-        = excess_over(batch_->control_result, control) > affected_factor;
-      if (are_parameters_bad)
-        to.evidence.push_back(fmt::format(
-          "The parameters are at fault, not the batch: that of event #{} had "
-          "{}, and now has {}.",
-          control.event, result_text(control),
-          result_text(batch_->control_result)));
+      to.evidence.push_back(fmt::format(
+        "The parameters are at fault, not the batch: that of event #{} had "
+        "{}, and now has {}.",
+        control.event, result_text(control),
+        result_text(batch_->control_result)));
     }
     if (verified_ && verified_->examined > 1)
       to.evidence.push_back(fmt::format(
         "The gradients of {} nodes were recomputed and are correct.",
         verified_->examined));
-    return are_parameters_bad;
   }
 
   /// Whether another node was abnormal before it could depend on a gradient.
@@ -292,14 +313,30 @@ private:
     return rows.next() ? std::optional{event_of(rows)} : std::nullopt;
   }
 
-  /// A server may discard a stale message, so only applied ones count there.
-  std::optional<event_row> stalest_message() const {
+  /// Selects the stale messages before the onset. A server may discard one, so
+  /// only applied ones count there.
+  std::string stale_messages() const {
     auto begin = *onset_ - std::min(*onset_, recent_blocks * history_.block());
-    return first_event(fmt::format(
+    return fmt::format(
       "sequence BETWEEN {} AND {} AND staleness > 0 AND (state IS NOT NULL OR "
-      "destination IN (SELECT id FROM node WHERE role = 'peer')) ORDER BY "
-      "staleness DESC, sequence",
-      records_[begin].event, records_[*onset_].cause));
+      "destination IN (SELECT id FROM node WHERE role = 'peer'))",
+      records_[begin].event, records_[*onset_].cause);
+  }
+
+  std::optional<event_row> stalest_message() const {
+    return first_event(stale_messages() + " ORDER BY staleness DESC, sequence");
+  }
+
+  /// Whether the results suffered. Medians cannot tell, because the losses of a
+  /// converged model vary by orders of magnitude between batches.
+  bool is_harmed() const {
+    auto end
+      = nlohmann::json::parse(file_.meta("ended").value_or(""), nullptr, false);
+    auto normal = history_.normal_before(*onset_);
+    return !end.is_object() || end["status"] != "ok"
+           || history_.trend().last > affected_factor * normal.loss
+           || excess_over(records_[*onset_], normal) > extreme_factor
+           || history_.has_mean_risen();
   }
 
   // -- spread -----------------------------------------------------------------
@@ -367,6 +404,7 @@ private:
   /// The position of the first abnormal gradient.
   std::optional<size_t> onset_;
   std::vector<size_t> outliers_;
+  bool is_stalled_ = false;
   /// The results of the experiments that ran.
   std::optional<batch_experiment> batch_;
   std::optional<verification> verified_;

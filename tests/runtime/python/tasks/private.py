@@ -36,6 +36,8 @@ def classifier(flaw="", dropout=0):
     task = caps.Task(
         network(norms.get(flaw), dropout, inplace=True), data, data, loss=losses.get(flaw)
     )
+    if flaw == "overlap":
+        task.train = lambda node: data
     if flaw == "sampler":
         task.sampler = torch.utils.data.SequentialSampler
     if flaw == "step":
