@@ -69,8 +69,7 @@ unique_fd apply_host_budget(run_plan& plan, const launch_spec& spec) {
       && plan.data.train->shape().vocabulary > 0 && policy.scenario.empty())
     throw policy_refusal(
       "data.name: any file can be read as text, which splits a record into "
-      "many "
-      "samples; the host's owner must approve that with join --scenario");
+      "many samples; the host's owner must approve that with join --scenario");
   auto lock = lock_ledger(policy.ledger_folder);
   auto privacy = *plan.training.privacy;
   privacy.ledger_folder = policy.ledger_folder;

@@ -1,5 +1,7 @@
 #include "runtime/recording/debugger/line_editor.hpp"
 
+#include "messages/base/files.hpp"
+
 #include <fmt/format.h>
 #include <histedit.h>
 
@@ -171,16 +173,9 @@ line_editor::outcome line_editor::read(const std::string& prompt,
 }
 
 std::filesystem::path history_file(std::string_view name) {
-  std::filesystem::path folder;
-  if (const auto* state = std::getenv("XDG_STATE_HOME");
-      state != nullptr && *state == '/')
-    folder = state;
-  else if (const auto* home = std::getenv("HOME");
-           home != nullptr && *home == '/')
-    folder = std::filesystem::path{home} / ".local/state";
-  else
-    return {};
-  return folder / "caps_runtime" / name;
+  auto folder = state_folder();
+  return folder.empty() ? folder
+                        : folder.replace_filename("caps_runtime") / name;
 }
 
 } // namespace caps

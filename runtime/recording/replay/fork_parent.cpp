@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -59,9 +60,9 @@ std::optional<fork_parent> find_parent(recording_file& fork) {
     fork_parent result;
     meta.at("after").get_to(result.event);
     meta.at("time").get_to(result.time);
-    for (const auto& change : json::parse(fork.meta("changes").value_or("[]")))
-      if (change.at("after") == result.event)
-        change.at("set").get_to(result.settings);
+    for (auto& change : changes_of(fork))
+      if (change.after == result.event)
+        result.settings = std::move(change.settings);
     std::error_code missing;
     auto path = fs::canonical(
       fork.path().parent_path() / meta.at("path").get<std::string>(), missing);
@@ -69,6 +70,8 @@ std::optional<fork_parent> find_parent(recording_file& fork) {
       result.recording = path;
     return result;
   } catch (const json::exception&) {
+    return std::nullopt;
+  } catch (const data_error&) {
     return std::nullopt;
   }
 }

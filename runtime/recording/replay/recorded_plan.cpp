@@ -62,8 +62,7 @@ run_plan plan_of(recording_file& file, const components& registry,
   if (plan.training.privacy != nullptr && plan.scenario.clock == "real")
     throw input_error(fmt::format(
       "{}: cannot re-execute a private run on the real clock, because its "
-      "noise "
-      "and batches were not recorded; simulate it with --clock virtual",
+      "noise and batches were not recorded; simulate it with --clock virtual",
       file.path().string()));
   for (auto& text : load_all_node_data(plan))
     plan.warnings.push_back(std::move(text));

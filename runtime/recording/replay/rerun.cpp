@@ -303,9 +303,12 @@ std::optional<divergence> rerun::handle(const event_row& next) {
 }
 
 void rerun::advance(recording_file& file, int64_t until,
-                    const std::function<void(const event_row&)>& on_event) {
+                    const std::function<void(const event_row&)>& on_event,
+                    const std::function<void(const event_row&)>& before_event) {
   event_reader rows{file, position() + 1};
   for (event_row x; position() < until && rows.next(x);) {
+    if (before_event)
+      before_event(x);
     if (auto found = handle(x))
       throw divergence_error(file.path(), *found);
     on_event(x);

@@ -57,10 +57,11 @@ public:
   std::optional<divergence> handle(const event_row& next);
 
   /// Executes the events of `file` up to and including `until`, and calls
-  /// `on_event` after each.
+  /// `on_event` after each, and `before_event`, unless empty, before each.
   /// @throws error if an event diverges
   void advance(recording_file& file, int64_t until,
-               const std::function<void(const event_row&)>& on_event);
+               const std::function<void(const event_row&)>& on_event,
+               const std::function<void(const event_row&)>& before_event = {});
 
   /// Returns the sequence number of the last executed event, or 0 before the
   /// first.

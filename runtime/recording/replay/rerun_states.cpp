@@ -8,7 +8,6 @@
 #include "runtime/recording/replay/job_replay.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/full.h>
 #include <ATen/ops/tensor.h>
@@ -284,15 +283,16 @@ void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
 }
 
 void rerun_states::advance(int64_t position) {
-  auto execute = [this](const event_row& event) {
+  std::vector<named_tensor> gradient;
+  auto before_event = [&](const event_row& event) {
     file_.guard().check();
+    gradient = event.kind == event_kind::gradient_ready
+                 ? pending_gradient(event.destination)
+                 : std::vector<named_tensor>{};
+  };
+  auto on_event = [&](const event_row& event) {
     auto id = event.destination;
-    auto is_gradient = event.kind == event_kind::gradient_ready;
-    auto gradient
-      = is_gradient ? pending_gradient(id) : std::vector<named_tensor>{};
-    if (auto found = rerun_->handle(event))
-      throw divergence_error(file_.path(), *found);
-    if (event.state || is_gradient
+    if (event.state || event.kind == event_kind::gradient_ready
         || !rerun_->at(id).training().vectors().all_buffers().equal(
           caches_[static_cast<size_t>(id)].states.back().buffers))
       cache_state(id, event.sequence, std::move(gradient));
@@ -302,9 +302,7 @@ void rerun_states::advance(int64_t position) {
       take_snapshot();
   };
   try {
-    event_reader rows{file_, rerun_->position() + 1};
-    for (event_row x; rerun_->position() < position && rows.next(x);)
-      execute(x);
+    rerun_->advance(file_, position, on_event, before_event);
   } catch (const error&) {
     restart(nullptr); // the nodes may no longer match the recording
     throw;

@@ -33,11 +33,11 @@ struct diagnosis {
 
 struct diagnosis_options {
   /// Returns exact states, for examining batches and gradients. It is called at
-  /// most once, and only after an anomaly was found. Its errors, and those of
-  /// the states, become the remark.
+  /// most once, and only if there is an anomaly or the loss has stalled. After
+  /// an anomaly, its errors and those of the states become the remark.
   std::function<node_states&()> reexecute;
   /// Whether to examine nodes with unusually large gradients even if the loss
-  /// falls. Healthy runs on non-IID data may have such nodes.
+  /// falls, and all nodes if it has stalled. Healthy runs may have either.
   bool verifies_outliers = true;
 };
 

@@ -86,8 +86,8 @@ public:
 
 private:
   void experiment(node_states& states, std::vector<finding>& found) {
-    if (auto early = history_.early_spike();
-        onset_ && early && early < onset_ && is_harmed())
+    if (auto early = onset_ ? history_.early_spike() : std::nullopt;
+        early && early < onset_ && is_harmed())
       if (auto x = examine_batch(history_, states, *early); x.is_batch_at_fault)
         found.push_back(corrupt_data(*early, x));
     if (auto spike = history_.spike();
