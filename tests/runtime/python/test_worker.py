@@ -1,5 +1,6 @@
 """The worker without the program: a reply must not depend on the requests before it."""
 
+import contextlib
 import copy
 import math
 import os
@@ -18,7 +19,7 @@ from torch.testing import assert_close
 from torch.utils.data import ConcatDataset, Subset, TensorDataset, default_collate
 
 from caps_runtime import Task
-from caps_runtime._worker import checkpoint, data, loading, worker
+from caps_runtime._worker import checkpoint, data, loading, overlap, worker
 from caps_runtime._worker.errors import TaskError
 
 GLOBAL_GENERATOR = np.random.default_rng()
@@ -518,3 +519,32 @@ def test_rows_of_tensors_are_read_as_a_data_loader_would(permutation):
     for indices in ([3, 0, 3], [9, 5], [4, 6]):
         expected = default_collate([ConcatDataset(parts)[i] for i in indices])
         assert_close(data.read_batch(task, split, indices), expected, check_stride=True)
+
+
+ROWS = torch.arange(80.0).view(40, 2)
+TABLE, RECORDS = TensorDataset(ROWS), list(range(40))
+
+
+@pytest.mark.parametrize(
+    ("parts", "error"),
+    [
+        ([TensorDataset(ROWS[:20]), TensorDataset(ROWS[20:])], None),
+        ([TensorDataset(ROWS[::2]), TensorDataset(ROWS[1::2])], None),
+        ([Subset(RECORDS, range(20)), Subset(RECORDS, range(20, 40)), []], None),
+        ([[0, 1] * 8, [0, 1] * 8], None),
+        ([TensorDataset(ROWS[:1].expand(9, 2))], None),
+        ([RECORDS, RECORDS], "nodes 0 and 1"),
+        ([TensorDataset(ROWS[:21]), TensorDataset(ROWS[20:])], "nodes 0 and 1"),
+        ([Subset(TABLE, [39]), RECORDS, Subset(Subset(TABLE, [0, -1]), [1])], "nodes 0 and 2"),
+        ([RECORDS, TABLE, TensorDataset(ROWS.clone())], "nodes 1 and 2"),
+        ([ConcatDataset([RECORDS, Subset(RECORDS, [3])])], "more than once"),
+    ],
+)
+def test_private_training_needs_disjoint_samples(parts, error):
+    def check(per_sample):
+        overlap.refuse_overlap(parts, per_sample, torch.manual_seed)
+
+    with pytest.raises(TaskError, match=error) if error else contextlib.nullcontext():
+        check(per_sample=True)
+    if error == "more than once":
+        check(per_sample=False)  # a client's whole update is clipped

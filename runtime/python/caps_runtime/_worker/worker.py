@@ -30,6 +30,7 @@ from .loading import Settings, load_task
 from .objective import Objective, Scores, foreign_parameters
 from .optimizer_trial import OptimizerTrial
 from .optimizers import OPTIMIZER_FIELDS, Loan, TaskOptimizer
+from .overlap import refuse_overlap
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .prefetch import Request
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
@@ -272,11 +273,8 @@ class Worker(RequestHandler):
         level = self._settings.privacy_level
         is_per_sample = level == "sample" or (level == "none" and self._privacy is not None)
         parts = self._splits["train"].parts if self._splits else ()
-        if (is_per_sample or level == "client") and len(set(map(id, parts))) < len(parts):
-            raise TaskError(
-                "Task.train returns the same dataset for several nodes, so a sample would spend "
-                "the privacy budgets of all of them; give each node its own samples"
-            )
+        if parts and (is_per_sample or level == "client"):
+            refuse_overlap(parts, is_per_sample, self._generators.seed)
         # The program explains why it refuses the others.
         if not is_per_sample or self._task.step is not None or self._inventory.state:
             return
