@@ -36,6 +36,8 @@ void virtual_scheduler::run_ready() {
 }
 
 void virtual_scheduler::start() {
+  // No other thread runs the actors that an exception leaves behind.
+  system().await_actors_before_shutdown(false);
   utility_actors_[printer_id] = system().spawn<caf::hidden + caf::lazy_init>(
     [](caf::event_based_actor* self) -> caf::behavior {
       self->set_default_handler(caf::drop);

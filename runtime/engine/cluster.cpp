@@ -135,6 +135,7 @@ live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
   const auto& environment = *services.environment;
   // If a spawn throws, for example out of memory, the other actors would block
   // shutdown forever.
+  auto awaits_actors = system.await_actors_before_shutdown();
   system.await_actors_before_shutdown(false);
   if (local.observer == nullptr) {
     spawn_nodes(services, local, remote);
@@ -155,7 +156,7 @@ live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
     for (auto& [handle, table] : peer_tables())
       caf::anon_send(handle, std::move(table));
   }
-  system.await_actors_before_shutdown(true);
+  system.await_actors_before_shutdown(awaits_actors);
 }
 
 live_cluster::~live_cluster() {

@@ -125,6 +125,18 @@ TEST_CASE("message order matches CAF's test scheduler", "[virtual_scheduler]") {
   CHECK(here == usual);
 }
 
+TEST_CASE("a system shuts down although an actor has not run yet",
+          "[virtual_scheduler]") {
+  numbers received;
+  {
+    caf::actor_system_config config;
+    virtual_scheduler::configure(config);
+    caf::actor_system system{config};
+    send_all(system.spawn<reader>(received));
+  }
+  CHECK(received.size() == 6);
+}
+
 TEST_CASE(
   "an actor drains its mailbox one message at a time before the next runs",
   "[virtual_scheduler]") {

@@ -169,6 +169,13 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     everything.command(*verify)
 
 
+def test_a_diverged_run_is_reported_without_the_data_of_its_nodes(everything):
+    everything.train("files", "optimizer.lr=100")
+    (everything.path / "train-1.csv").unlink()
+    everything.command("report", "out")
+    assert "data of node 1 is not on this host" in everything.command("diagnose", "out")
+
+
 @pytest.mark.long
 def test_python_task_on_hosts_matches_the_simulation(everything, silos):
     for host in silos.hosts.values():

@@ -222,8 +222,9 @@ private:
     } else if (has_exploded()) {
       result.cause = cause_kind::learning_rate;
       result.summary = fmt::format(
-        "No single batch or node is at fault: the updates are too large, and "
-        "training became unstable on {}.",
+        "{} too large, and training became unstable on {}.",
+        batch_ ? "No single batch or node is at fault: the updates are"
+               : "The batches were not examined, but the updates seem",
         place);
       result.advice = "Lower optimizer.lr, or add a warm-up or "
                       "training.max_grad_norm. An outer learning rate or a "
