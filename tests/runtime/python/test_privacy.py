@@ -312,6 +312,7 @@ def test_a_simulation_of_dp_sgd_repeats_exactly(lab, protocol):
     length = "training.rounds=3" if is_federated else "training.epochs=3"
     settings = ["privacy.level=sample", "privacy.noise_multiplier=1", f"protocol.name={protocol}"]
     settings += [length, "training.batch_size=2", "optimizer.lr=0.01"]
+    settings += ["protocol.piw=1"] if protocol == "admm_isvr" else []
     assert torch.equal(lab.weights(*settings), lab.weights(*settings, threads=2))
     lab.sandbox.command("replay", "out/run.caps", "--verify")
 

@@ -99,8 +99,8 @@ class PerSampleClipper:
         if not gradients:
             return
         flat = [x.reshape(size, -1) for x in gradients.values()]
-        norms = torch.stack([x.norm(dim=1, dtype=torch.float64) for x in flat]).norm(dim=0)
-        factors = (clip_norm / norms).clamp(max=1).nan_to_num(0)
+        norms = [torch.linalg.vector_norm(x, dim=1, dtype=torch.float64) for x in flat]
+        factors = (clip_norm / torch.stack(norms).norm(dim=0)).clamp(max=1).nan_to_num(0)
         for name, values in gradients.items():
             total = torch.tensordot(factors, values.double().nan_to_num(0, 0, 0), dims=1)
             self._parameters[name].grad = total.to(self._parameters[name])
