@@ -162,11 +162,12 @@ change_attribution::split(const std::string& layer) {
     auto factors
       = at::linalg_pinv(basis.mm(basis.t()), 1e-12).mv(basis.mv(change));
     auto residual = change - basis.t().mv(factors);
-    // Without the node's gradient, the residual cannot be told from its step.
+    // Without a peer's gradient, the residual cannot be told from its step.
     auto is_explained
       = residual.norm().item<double>()
           <= residual_max * change.norm().item<double>()
-        || !states_.find(state_kind::gradient, node_, event_.sequence);
+        || (is_peer_
+            && !states_.find(state_kind::gradient, node_, event_.sequence));
     shares[own] = is_explained ? change : change - residual;
     if (!is_explained)
       shares["unexplained"] = residual;
