@@ -428,3 +428,13 @@ def test_a_host_enforces_its_budget_over_all_runs(clinic):
     assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
     attack(*private, code=0)
     assert f"epsilon from {rdp_epsilon(5, 1, 1):.4g} to" in attack(*private)
+
+
+@pytest.mark.long
+def test_a_head_cannot_split_a_row_into_windows_of_text(clinic):
+    for name in "head/test.txt", "head/train-0.txt", "host/train-1.txt":
+        clinic.write(name, "abcdefgh" * 4)
+    files = f"path='{HERE}/test.txt', node_path='{HERE}/train-{{node}}.txt', node_sizes=[7, 7]"
+    settings = [f"data={{name='text', context_length=4, {files}}}", "privacy.level=sample"]
+    settings += ["model={name='gpt', layers=1, heads=1, width=8}", "privacy.noise_multiplier=50"]
+    assert "any file can be read as text" in clinic.train(*settings, allow=["--max-epsilon=1"])
