@@ -34,7 +34,9 @@ void file_digest::check(std::string_view content,
     return; // unreadable files are reported elsewhere
   if (auto found = sha256_text(content); found != value_)
     throw input_error(fmt::format(
-      "{}: content does not match the scenario: its SHA-256 is {}, expected {}",
+      "{}: content does not match the scenario: its SHA-256 is {}, expected "
+      "{}; restore the file, or start a new run from a scenario without the "
+      "checksum",
       file, found, value_));
 }
 

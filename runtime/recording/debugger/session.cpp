@@ -62,7 +62,11 @@ void session::exact(bool yes) {
     if (!make_exact_)
       throw input_error("exact states are unavailable: this session cannot "
                         "re-execute the recording");
-    exact_ = make_exact_();
+    try {
+      exact_ = make_exact_();
+    } catch (const input_error& e) {
+      throw error(e.what(), e.code()); // not the fault of the command's words
+    }
   }
 }
 

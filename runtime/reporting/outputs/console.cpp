@@ -264,8 +264,8 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
     text += fmt::format("  epsilon {:.4g}", *epsilon);
   auto is_trained = !run_.target || !run_.target->timing_only;
   if (run_.servers == 0 && is_trained && first.consensus_distance)
-    text
-      += fmt::format("  consensus distance {:.4g}", *first.consensus_distance);
+    text += fmt::format("  consensus distance {:.4g}", // never "-nan"
+                        std::abs(*first.consensus_distance));
   print(text + "\n");
   draw_bar();
 }
