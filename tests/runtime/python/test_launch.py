@@ -123,7 +123,8 @@ def test_script_gets_its_arguments_and_ends_as_in_python(box):
         import atexit, pickle, sys, torch
         class Net(torch.nn.Linear):
             pass
-        torch.jit.trace(Net(1, 1), torch.ones(1))
+        if hasattr(torch.jit, "trace"):  # removed from recent versions
+            torch.jit.trace(Net(1, 1), torch.ones(1))
         unclosed = open("arguments", "wb")
         atexit.register(lambda: pickle.dump((Net, sys.argv[1:]), unclosed))
     """
