@@ -118,14 +118,16 @@ void named_values::set(field x) {
 }
 
 void named_values::visit_state(state_visitor& visitor) {
+  // The index alone could also be the name of a field.
+  auto name_key = [](const std::string& index) { return "name of " + index; };
   visit_list(visitor, "fields", fields_, {"", at::Tensor{}},
              [&](const std::string& index, field& x) {
-               visitor.bytes(index, x.name);
+               visitor.bytes(name_key(index), x.name);
                visit_value(visitor, x.name, x.value);
              });
   visit_list(visitor, "compressed", compressed_, {},
              [&](const std::string& index, auto& entry) {
-               visitor.bytes(index, entry.name);
+               visitor.bytes(name_key(index), entry.name);
                auto value = to_unchecked(entry.value);
                visit_value(visitor, entry.name, value);
                entry.value = to_payload(value);
