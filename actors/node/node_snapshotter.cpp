@@ -1,7 +1,10 @@
 #include "actors/node/node_snapshotter.hpp"
 
+#include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
+
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -35,10 +38,18 @@ void node_snapshotter::visit_state(state_visitor& visitor) {
 
 void node_snapshotter::save(int64_t number) {
   saved_node result{parts_.id(), number, is_settled()};
-  if (result.is_settled) {
-    state_writer writer;
-    visit_state(writer);
-    result.state = to_safetensors(writer.contents());
+  try {
+    if (result.is_settled) {
+      state_writer writer;
+      visit_state(writer);
+      result.state = to_safetensors(writer.contents());
+    }
+  } catch (const std::exception& e) {
+    result.is_settled = false; // the run continues without this snapshot
+    parts_.reporter.log(
+      event_severity::warning,
+      fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
+                  message_of(e)));
   }
   if (parts_.status.is_training()) {
     result.computes = stepper_.is_computing();
