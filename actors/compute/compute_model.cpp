@@ -1,5 +1,6 @@
 #include "actors/compute/compute_model.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/time_trace.hpp"
 
@@ -14,20 +15,10 @@ namespace {
 
 using duration = compute_model::duration;
 
-/// Keeps sums from overflowing. A run fails before a time this long has passed.
-constexpr duration duration_max = std::chrono::years{30};
-
-duration saturated(double nanoseconds) {
-  return duration{std::llround(
-    std::clamp(nanoseconds, 0.0, static_cast<double>(duration_max.count())))};
-}
-
 duration draw(duration mean, duration deviation, random_stream& stream) {
   if (deviation.count() == 0)
-    return std::min(mean, duration_max);
-  auto x = static_cast<double>(mean.count())
-           + static_cast<double>(deviation.count()) * stream.normal();
-  return saturated(x);
+    return mean;
+  return bounded_duration(mean + deviation * stream.normal());
 }
 
 } // namespace
@@ -113,7 +104,7 @@ duration compute_model::draw_step_time(random_stream& stream, size_t gradients,
   else
     for (size_t i = 0; i < batches; ++i)
       x = std::min(x + draw(step_time, step_time_std, stream), duration_max);
-  return saturated(static_cast<double>(x.count()) * slowdown);
+  return bounded_duration(x * slowdown);
 }
 
 duration compute_model::draw_delay(random_stream& stream) const {
@@ -121,7 +112,7 @@ duration compute_model::draw_delay(random_stream& stream) const {
 }
 
 duration compute_model::memory_time(double bytes) const {
-  return saturated(bytes * seconds_per_byte * slowdown * 1e9);
+  return bounded_duration(bytes * seconds_per_byte * slowdown);
 }
 
 } // namespace caps

@@ -1,5 +1,6 @@
 #include "actors/links/link_traffic.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -7,13 +8,6 @@
 #include <cmath>
 
 namespace caps {
-
-namespace {
-
-/// Caps delays at 30 years to prevent overflow.
-constexpr link_traffic::duration forever = std::chrono::hours{24 * 365 * 30};
-
-} // namespace
 
 link_traffic::link_traffic(link_model link, random_stream stream)
   : link_(std::move(link)), stream_(stream) {}
@@ -58,10 +52,8 @@ link_traffic::duration link_traffic::leave(duration now, size_t bytes) {
   if (link_.bandwidth == 0)
     return duration{0};
   auto seconds = static_cast<double>(bytes) / link_.bandwidth;
-  auto most = static_cast<double>(forever.count());
-  auto time
-    = duration{static_cast<int64_t>(std::min(std::ceil(seconds * 1e9), most))};
-  free_at_ = std::min(std::max(free_at_, now) + time, now + forever);
+  auto time = bounded_duration(duration{1} * std::ceil(seconds * 1e9));
+  free_at_ = std::min(std::max(free_at_, now) + time, now + duration_max);
   return free_at_ - now;
 }
 
@@ -74,9 +66,7 @@ link_traffic::duration link_traffic::draw_latency() {
     return link_.latency;
   auto deviation = link_.distribution == "uniform" ? 2 * stream_.uniform() - 1
                                                    : stream_.normal();
-  auto x = static_cast<double>(link_.latency.count())
-           + static_cast<double>(link_.jitter.count()) * deviation;
-  return duration{std::max<int64_t>(0, std::llround(x))};
+  return bounded_duration(link_.latency + link_.jitter * deviation);
 }
 
 bool link_traffic::draw(double probability) {

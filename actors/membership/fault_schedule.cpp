@@ -1,5 +1,7 @@
 #include "actors/membership/fault_schedule.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
+
 #include <fmt/format.h>
 
 #include <cmath>
@@ -75,9 +77,8 @@ fault fault_schedule::take() {
 
 void fault_schedule::draw(size_t number, duration after) {
   auto& x = processes_[number];
-  auto mean = static_cast<double>(x.what.gap->count());
-  auto gap = -std::log1p(-x.stream.uniform()) * mean;
-  drawn_.emplace(after + duration{std::llround(gap)}, number);
+  auto gap = -std::log1p(-x.stream.uniform()) * *x.what.gap;
+  drawn_.emplace(after + bounded_duration(gap), number);
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #include "actors/network/flow_model.hpp"
 
 #include "actors/network/state_records.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,12 +19,6 @@ constexpr double fairness_tolerance = 1e-9;
 constexpr std::chrono::nanoseconds latest_finish = std::chrono::years{200};
 
 } // namespace
-
-std::chrono::nanoseconds bounded_duration(double seconds) {
-  constexpr double seconds_max = 30 * 365 * 24 * 3600.0;
-  return std::chrono::nanoseconds{
-    std::llround(std::min(seconds, seconds_max) * 1e9)};
-}
 
 flow_model::flow_model(const std::vector<link_properties>& links) {
   links_.reserve(links.size());

@@ -160,8 +160,4 @@ private:
   std::vector<rate_limit> limits_;
 };
 
-/// Converts seconds to a duration of at most 30 years, which keeps sums from
-/// overflowing.
-std::chrono::nanoseconds bounded_duration(double seconds);
-
 } // namespace caps

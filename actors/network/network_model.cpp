@@ -1,6 +1,7 @@
 #include "actors/network/network_model.hpp"
 
 #include "actors/network/state_records.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

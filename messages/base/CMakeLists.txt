@@ -4,6 +4,7 @@ caps_library(base OPTIMIZE -O3
 
 caps_sources(base GROUP base
   atomic_file.cpp
+  checked_arithmetic.cpp
   checksums.cpp
   csv_records.cpp
   csv_table.cpp

@@ -65,8 +65,10 @@ std::chrono::nanoseconds parse_duration(std::string_view text) {
     if (u.name != name)
       continue;
     auto count = std::round(number * static_cast<double>(u.nanoseconds));
-    if (count > 9e18)
-      throw refuse();
+    if (count > static_cast<double>(duration_max.count()))
+      throw input_error("'" + std::string{text}
+                        + "' exceeds the maximum of 30 years ("
+                        + to_text(duration_max) + ")");
     return std::chrono::nanoseconds{static_cast<int64_t>(count)};
   }
   throw refuse();

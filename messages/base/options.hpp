@@ -12,6 +12,15 @@
 
 namespace caps {
 
+/// Upper limit of counts and sizes. Their sums over a million nodes fit in 64
+/// bits; products need `checked_product`.
+inline constexpr int64_t count_max = 1'000'000'000'000;
+
+/// Upper limit of durations and of the simulated time: 30 years. The sum of
+/// nine fits in 64 bits; products need `bounded_duration`.
+inline constexpr std::chrono::nanoseconds duration_max
+  = std::chrono::days{30 * 365};
+
 /// The valid range of a numeric option. An open end excludes its bound.
 template <class T>
 struct interval {
@@ -45,9 +54,9 @@ inline interval<double> between_open(double min, double max) {
   return {.min = min, .max = max, .max_open = true};
 }
 
-/// `min` or more.
+/// A count or size: from `min` to `count_max`.
 inline interval<int64_t> at_least(int64_t min) {
-  return {.min = min};
+  return {.min = min, .max = count_max};
 }
 
 /// Visitor over a component's options. The component declares each option's
@@ -109,7 +118,7 @@ public:
                       const std::vector<std::string_view>& choices,
                       std::string_view doc) = 0;
 
-  /// A non-negative duration with a unit, such as "30ms" or "1.5s".
+  /// A duration from 0 to `duration_max` with a unit, such as "30ms" or "1.5s".
   virtual void time(std::string_view name, duration& value,
                     std::string_view doc) = 0;
 
@@ -157,7 +166,7 @@ std::string to_text(double x);
 std::string to_text(std::chrono::nanoseconds x);
 
 /// Parses a duration such as "30ms", "1.5 s", "250us" or "2min".
-/// @throws input_error if the text is invalid
+/// @throws input_error if the text is invalid or exceeds `duration_max`
 std::chrono::nanoseconds parse_duration(std::string_view text);
 
 } // namespace caps

@@ -16,9 +16,6 @@ namespace {
 
 using label_set = std::set<std::string>;
 
-/// Labels that imply more classes are regression targets or identifiers.
-constexpr int64_t classes_max = 1'000'000;
-
 label_set labels_at(const labeled_samples& samples,
                     const std::vector<int64_t>& rows) {
   label_set result;

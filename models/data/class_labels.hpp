@@ -7,6 +7,9 @@
 
 namespace caps {
 
+/// Labels that imply more classes are regression targets or identifiers.
+inline constexpr int64_t classes_max = 1'000'000;
+
 /// Chooses the label of each logit. Reuses the classes of `source.saved` if
 /// they cover the data. Otherwise integer labels that start at 0 are their own
 /// indices, and all other labels are numbered in ascending order. Adds a

@@ -235,7 +235,7 @@ fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
 } // namespace
 
 void file_data_options::describe(option_visitor& visitor) {
-  visitor.integer("classes", classes, at_least(0),
+  visitor.integer("classes", classes, {.min = 0, .max = classes_max},
                   "number of classes, for labels 0 to classes - 1; 0: infer "
                   "it, and renumber labels that do not start at 0");
   visitor.real(

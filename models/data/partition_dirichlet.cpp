@@ -55,7 +55,7 @@ public:
 
   void describe(option_visitor& visitor) override {
     visitor.real(
-      "alpha", alpha_, positive(),
+      "alpha", alpha_, {.min = 0, .max = 1e12, .min_open = true},
       "Dirichlet concentration: 0.1 is highly skewed, 100 nearly uniform");
     visitor.integer(
       "min_samples", min_samples_, at_least(1),

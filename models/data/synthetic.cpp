@@ -51,7 +51,7 @@ public:
     visitor.integer("channels", channels_, at_least(1), "channels");
     visitor.integer("height", height_, at_least(1), "image height in pixels");
     visitor.integer("width", width_, at_least(1), "image width in pixels");
-    visitor.real("noise", noise_, non_negative(),
+    visitor.real("noise", noise_, between(0, 1e12),
                  "noise standard deviation, relative to half the distance "
                  "between class means; 0.3 is easy, 1 is hard");
   }

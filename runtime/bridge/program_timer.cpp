@@ -24,7 +24,9 @@ program_timer::duration program_timer::modeled(double steps) {
       ticks_left_ = ticks_per_step;
     }
     auto used = std::min(ticks, ticks_left_);
-    result += time_of(ticks_left_) - time_of(ticks_left_ - used);
+    result
+      = std::min(result + time_of(ticks_left_) - time_of(ticks_left_ - used),
+                 duration_max);
     ticks_left_ -= used;
     ticks -= used;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "runtime/bridge/shared_arena.hpp"
 #include "runtime/bridge/worker_channel.hpp"
 
@@ -51,9 +52,9 @@ public:
   /// @param batches the time limit applies to each batch of the request
   worker_message call(const std::string& method, const worker_message& request,
                       int64_t batches = 1) {
-    constexpr std::chrono::nanoseconds longest = std::chrono::years{100};
-    return channel_.call(method, request,
-                         std::min(timeout_, longest / batches) * batches);
+    return channel_.call(
+      method, request,
+      bounded_duration(timeout_ * static_cast<double>(batches)));
   }
 
   /// Tells the process to exit, without waiting.

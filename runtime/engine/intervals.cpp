@@ -14,7 +14,7 @@ int64_t in_run_units(const run_plan& plan, int64_t epochs, int64_t steps) {
     return steps;
   const auto& e = plan.training;
   auto units_per_epoch = e.steps_per_epoch / e.steps_per_unit();
-  return std::min(epochs, step_count_max / units_per_epoch) * units_per_epoch;
+  return std::min(epochs, count_max / units_per_epoch) * units_per_epoch;
 }
 
 snapshot_frequency snapshot_frequency_of(const run_plan& plan) {

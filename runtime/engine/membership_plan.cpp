@@ -39,6 +39,9 @@ std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
   if (gap < std::chrono::microseconds{1})
     throw input_error(fmt::format(
       "\"{}\" exceeds the maximum rate of 1 per microsecond", rate));
+  if (gap > duration_max)
+    throw input_error(
+      fmt::format("\"{}\" is below the minimum rate of 1 per 30 years", rate));
   return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
 }
 

@@ -116,7 +116,7 @@ node_mechanism gradient_mechanism(const run_plan& plan,
     steps *= static_cast<double>(rounds->local_steps_of(per_pass));
   return {.sampling_rate = 1 / static_cast<double>(per_pass),
           .planned_steps = static_cast<int64_t>(
-            std::min(steps, static_cast<double>(step_count_max)))};
+            std::min(steps, static_cast<double>(count_max)))};
 }
 
 /// Returns a mechanism with no planned steps if the node adds no noise.

@@ -168,7 +168,7 @@ loaded_task load_program(const scenario& x, const source_map& locations) {
 }
 
 void plan_open_ended_training(training_config& training) {
-  training.steps = step_count_max;
+  training.steps = count_max;
   // A program has no epochs, so this is just the default interval of reports.
   training.steps_per_epoch = training.unit == progress_unit::round ? 1 : 10;
 }

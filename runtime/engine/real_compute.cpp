@@ -1,5 +1,7 @@
 #include "runtime/engine/real_compute.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
+
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
 
@@ -25,7 +27,7 @@ compute_pool::ticket real_compute::compute(caf::scheduled_actor* self,
   };
   auto answer = [spent, step_cost, handle = caf::actor_cast<caf::actor>(self)](
                   const compute_pool::ticket&) {
-    auto stretch = std::chrono::duration_cast<duration>(
+    auto stretch = bounded_duration(
       *spent * (step_cost.slowdown > 1 ? step_cost.slowdown - 1 : 0));
     auto wait = step_cost.delay + stretch;
     if (wait.count() > 0)

@@ -23,10 +23,6 @@ namespace {
 /// How often to check for a stop request.
 constexpr int events_per_stop_check = 64;
 
-/// Nanoseconds overflow after 292 years. The models of compute and network time
-/// shorten longer delays to this one, so no run may outlast it.
-constexpr std::chrono::days simulated_time_max{30 * 365};
-
 /// Lists the pending waits when no events remain.
 std::string describe_deadlock(const cluster& actors,
                               std::chrono::nanoseconds now) {
@@ -173,7 +169,7 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       scheduler.run_ready();
     states.readmit_absent_nodes();
   }
-  for (int iteration = 0; !watch.end(); ++iteration) {
+  for (int64_t iteration = 0; !watch.end(); ++iteration) {
     auto is_interrupted
       = iteration % events_per_stop_check == 0 && should_stop_run(settings);
     if (!stopping && (is_interrupted || watch.has_stopped_early())) {
@@ -194,7 +190,7 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
         run_end{exit_code::lost,
                 describe_deadlock(actors.get(), time.now().time_since_epoch()
                                                   - virtual_start)});
-    else if (time.now().time_since_epoch() >= simulated_time_max)
+    else if (time.now().time_since_epoch() >= duration_max)
       watch.notify(run_end{
         exit_code::bad_input,
         "the simulated time exceeds 30 years, the limit of the virtual clock; "

@@ -56,7 +56,7 @@ void scenario::compute_on_cpu() {
 void scenario::visit(scenario_visitor& visitor) {
   visitor.table("", "General settings.", [this](option_visitor& v) {
     v.text("name", name, "name of the run; defaults to the file name");
-    v.integer("seed", seed, at_least(0), "seed for all randomness in the run");
+    v.integer("seed", seed, {.min = 0}, "seed for all randomness in the run");
     v.choice("cpu_kernels", cpu_kernels, {"native", "portable"},
              "native: the fastest kernels for this CPU, with machine-dependent "
              "rounding; portable: AVX2 kernels, bit-identical across machines");
@@ -196,11 +196,11 @@ void scenario::visit(scenario_visitor& visitor) {
     "training", "Training length, batch size and loss.",
     [this](option_visitor& v) {
       v.integer("epochs", epochs, at_least(1), "passes over the largest shard");
-      v.integer("steps", steps, {.min = 0, .max = step_count_max},
+      v.integer("steps", steps, at_least(0),
                 "optimizer steps per node, instead of epochs; 0: use epochs");
       if (steps > 0)
         v.mark_conflicting("epochs", "it conflicts with training.steps");
-      v.integer("rounds", rounds, {.min = 0, .max = step_count_max},
+      v.integer("rounds", rounds, at_least(0),
                 "server updates of a federated protocol, instead of epochs; 0: "
                 "as many as give the largest shard these epochs if its client "
                 "is in every round");
@@ -364,8 +364,7 @@ void scenario::visit(scenario_visitor& visitor) {
     "evaluation", "Evaluation frequency and data.", [this](option_visitor& v) {
       v.integer("every", evaluation_every, at_least(1),
                 "epochs between evaluations; rounds with a federated protocol");
-      v.integer("every_steps", evaluation_every_steps,
-                {.min = 0, .max = step_count_max},
+      v.integer("every_steps", evaluation_every_steps, at_least(0),
                 "steps between evaluations; 0: use every");
       if (evaluation_every_steps > 0)
         v.mark_conflicting("every", "it conflicts with evaluation.every_steps");
@@ -422,8 +421,7 @@ void scenario::visit(scenario_visitor& visitor) {
         "snapshot_every", recording_snapshots, at_least(0),
         "epochs between parameter snapshots and between run snapshots, from "
         "which forks resume; 0: only the initial and final parameters");
-      v.integer("snapshot_every_steps", recording_every_steps,
-                {.min = 0, .max = step_count_max},
+      v.integer("snapshot_every_steps", recording_every_steps, at_least(0),
                 "steps between snapshots; 0: use the other snapshot keys if "
                 "set, else checkpoint.every_steps or evaluation.every_steps");
       v.integer("snapshot_steps", recording_steps, at_least(0),
@@ -440,7 +438,7 @@ void scenario::visit(scenario_visitor& visitor) {
         for (auto key :
              {"snapshot_every", "snapshot_steps", "snapshots_per_epoch"})
           v.mark_conflicting(key, "it conflicts with snapshot_every_steps");
-      v.integer("budget", recording_budget, at_least(0),
+      v.integer("budget", recording_budget, {.min = 0},
                 "target maximum file size in bytes; snapshots are thinned and "
                 "then stopped to meet it, but events are always recorded, and "
                 "the latest run snapshot is kept in run.caps-snapshot");
@@ -451,8 +449,7 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer("every", checkpoint_every, at_least(0),
                 "epochs between checkpoints of all nodes in checkpoints/, "
                 "written at evaluations (evaluation.every); 0 disables them");
-      v.integer("every_steps", checkpoint_every_steps,
-                {.min = 0, .max = step_count_max},
+      v.integer("every_steps", checkpoint_every_steps, at_least(0),
                 "steps between checkpoints, each with an evaluation and a "
                 "snapshot to resume from; 0: use every");
       if (checkpoint_every_steps > 0)

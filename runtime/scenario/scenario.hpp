@@ -22,10 +22,6 @@
 
 namespace caps {
 
-/// Upper limit of keys that count steps; keeps sums over nodes from
-/// overflowing.
-inline constexpr int64_t step_count_max = 1'000'000'000'000;
-
 /// Visitor over a scenario's tables, arrays of tables and their options.
 class scenario_visitor {
 public:

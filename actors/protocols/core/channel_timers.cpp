@@ -176,8 +176,8 @@ void channel::probe(pending_wait& wait, node_id id) {
   auto silence = node_.now() - std::max(member.since, peers_[id].last_heard);
   if (std::exchange(member.is_probed, true)) {
     member.distance = 0;
-    if (silence
-        >= (1 + std::max<int64_t>(1, plan().missed_max)) * plan().timeout) {
+    if (silence / (1 + std::max<int64_t>(1, plan().missed_max))
+        >= plan().timeout) {
       auto reason = fmt::format("it has been silent for {:.3f} s and answers "
                                 "no probe (communication.timeout is {})",
                                 to_seconds(silence), to_text(plan().timeout));

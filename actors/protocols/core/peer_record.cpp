@@ -1,6 +1,7 @@
 #include "actors/protocols/core/peer_record.hpp"
 
 #include "messages/base/median_mad.hpp"
+#include "messages/base/options.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,9 +19,10 @@ latency_window::duration latency_window::estimate(duration allowance) const {
   // 2.7 standard deviations of a normal distribution.
   constexpr int64_t deviations = 4;
   std::vector<duration> waits{samples_.begin(), samples_.end()};
-  if (waits.size() < samples_min)
-    return 4 * (std::ranges::max(waits) + allowance);
-  return median_plus_mad(std::move(waits), deviations) + allowance;
+  auto result = waits.size() < samples_min
+                  ? 4 * (std::ranges::max(waits) + allowance)
+                  : median_plus_mad(std::move(waits), deviations) + allowance;
+  return std::min(result, duration_max);
 }
 
 bool peer_record::is_new(const message_stamp& stamp) {

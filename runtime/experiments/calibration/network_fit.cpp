@@ -2,6 +2,7 @@
 
 #include "actors/network/flow_model.hpp"
 #include "actors/network/tcp_model.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "runtime/experiments/calibration/nelder_mead.hpp"
 #include "runtime/experiments/calibration/traffic_replay.hpp"
 

@@ -156,7 +156,7 @@ TEST_CASE("class window options are validated", "[partition_skew]") {
     = partition_data("class_windows", data, 8,
                      {{"classes_per_node", int64_t{1}}, {"shift", int64_t{1}}});
   CHECK(sizes(xs) == std::vector<int64_t>(8, 100));
-  constexpr auto huge = std::numeric_limits<int64_t>::max();
+  constexpr auto huge = caps::count_max;
   CHECK(partition_data("class_windows", data, 8, {{"shift", huge}}).size()
         == 8);
 }

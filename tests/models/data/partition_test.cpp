@@ -85,8 +85,7 @@ TEST_CASE("more shards than samples are refused", "[partition]") {
   CHECK(contains(partition_error("shards", 3),
                  "3 nodes x 2 shards from 5 samples"));
   CHECK(contains(
-    partition_error("shards", 3,
-                    {{"shards_per_node", std::numeric_limits<int64_t>::max()}}),
+    partition_error("shards", 3, {{"shards_per_node", caps::count_max}}),
     "from 5 samples"));
   caps::row_dataset rows{at::zeros({7, 2}), at::zeros({7})};
   CHECK_THROWS_AS(partition_data("shards", rows, 2), input_error);

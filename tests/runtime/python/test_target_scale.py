@@ -106,7 +106,7 @@ def test_long_transfer_has_the_rate_of_short_ones(box, loss):
     ],
 )
 def test_clock_does_not_overflow(box, settings):
-    output = box.train("s", *settings, "communication.timeout=1000000h", code=2)
+    output = box.train("s", *settings, "communication.timeout=262800h", code=2)
     assert "the simulated time exceeds 30 years" in output
 
 
