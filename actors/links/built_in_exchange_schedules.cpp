@@ -1,6 +1,7 @@
 #include "actors/links/base_k.hpp"
 #include "actors/links/exchange_schedule.hpp"
 #include "actors/links/moshpit.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 
 #include "messages/base/random_stream.hpp"
 
@@ -162,8 +163,12 @@ class rotation final : public exchange_schedule {
 public:
   rotation(int64_t interval, const std::vector<std::vector<int64_t>>& out)
     : interval_(interval), out_(out) {
+    int64_t degree_max = 1;
     for (const auto& xs : out_)
-      degree_max_ = std::max(degree_max_, static_cast<int64_t>(xs.size()));
+      degree_max = std::max(degree_max, static_cast<int64_t>(xs.size()));
+    round_ = checked_product(
+      {interval, degree_max},
+      "communication.interval: the number of steps per round");
   }
 
   bool due(int64_t step, node_id from, node_id to) const override {
@@ -179,7 +184,7 @@ public:
            && partner((step + 1) / interval_ - 1, from) == to;
   }
 
-  int64_t round() const override { return interval_ * degree_max_; }
+  int64_t round() const override { return round_; }
 
 private:
   node_id partner(int64_t turn, node_id of) const {
@@ -191,7 +196,7 @@ private:
 
   int64_t interval_;
   std::vector<std::vector<int64_t>> out_;
-  int64_t degree_max_ = 1;
+  int64_t round_;
 };
 
 class rotation_factory final : public exchange_schedule_factory {
@@ -325,7 +330,10 @@ public:
 class periodic_schedule final : public exchange_schedule {
 public:
   periodic_schedule(schedule_ptr each, int64_t steps)
-    : inner_(std::move(each)), steps_(steps) {}
+    : inner_(std::move(each)), steps_(steps),
+      round_(checked_product({steps, inner_->round()},
+                             "protocol.local_steps: the number of steps per "
+                             "round of [communication]")) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
     return (step + 1) % steps_ == 0
@@ -340,7 +348,7 @@ public:
 
   bool symmetric() const override { return inner_->symmetric(); }
 
-  int64_t round() const override { return steps_ * inner_->round(); }
+  int64_t round() const override { return round_; }
 
   bool averages_in_groups() const override {
     return inner_->averages_in_groups();
@@ -356,6 +364,7 @@ public:
 private:
   schedule_ptr inner_;
   int64_t steps_;
+  int64_t round_;
 };
 
 template <class T>

@@ -1,5 +1,6 @@
 #include "models/tensor/parameter_layout.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/name_list.hpp"
 
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <functional>
-#include <numeric>
 
 #include <fnmatch.h>
 
@@ -17,9 +16,13 @@ namespace caps {
 
 namespace {
 
+/// Above any model or target, and low enough for sums of bytes over tensors.
+constexpr int64_t tensor_numel_max = 10 * count_max;
+
 int64_t product(const std::vector<int64_t>& shape, size_t first = 0) {
-  return std::accumulate(shape.begin() + static_cast<std::ptrdiff_t>(first),
-                         shape.end(), int64_t{1}, std::multiplies<>{});
+  return checked_product(
+    {shape.begin() + static_cast<std::ptrdiff_t>(first), shape.end()},
+    "model: the size of a tensor", tensor_numel_max);
 }
 
 void mix(uint64_t& hash, std::string_view bytes) {

@@ -1,6 +1,7 @@
 #include "runtime/engine/communication_setup.hpp"
 
 #include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/privacy_plan.hpp"
@@ -117,7 +118,9 @@ exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
       {topology.out, topology.directed, static_cast<uint64_t>(scenario.seed)});
   });
   auto factory = scenario.protocol.factory();
-  result.schedule = with_local_steps(std::move(each), factory->local_steps());
+  result.schedule = locations.locate("protocol.local_steps", [&] {
+    return with_local_steps(std::move(each), factory->local_steps());
+  });
   if (factory->servers().servers == 0)
     result.mode = resolve_mode(scenario, factory->uses(result), locations);
   if (result.mode == communication_mode::async
@@ -149,6 +152,11 @@ plan_communication(scenario& scenario, const source_map& locations) {
   communication = make_exchange_plan(scenario, topology, locations);
   communication.ring = std::move(ring);
   reset_unused_keys(scenario, factory->uses(communication), locations);
+  locations.locate("evaluation.rounds", [&] {
+    checked_product(
+      {scenario.rounds_every, communication.schedule->round()},
+      "evaluation.rounds: the number of steps between measurements");
+  });
   if (factory->servers().servers == 0)
     scenario.mode = mode_name(communication.mode);
   return {std::move(topology), std::move(communication)};

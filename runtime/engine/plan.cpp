@@ -1,6 +1,7 @@
 #include "runtime/engine/plan.hpp"
 
 #include "actors/node/initial_weights.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/mixing/fastest_mixing.hpp"
@@ -321,6 +322,23 @@ augmentation plan_augmentation(const run_plan& plan,
   return result;
 }
 
+/// Refuses a run in which a node would make more than `count_max` steps.
+void check_step_count(const scenario& x, int64_t steps_per_epoch,
+                      const source_map& locations) {
+  auto check = [&](const std::string& key, int64_t count, int64_t steps_each) {
+    locations.locate(key, [&] {
+      checked_product({count, steps_each}, key + ": the number of steps");
+    });
+  };
+  if (x.steps == 0 && x.rounds == 0)
+    check("training.epochs", x.epochs, steps_per_epoch);
+  if (auto rounds = x.protocol.factory()->servers().rounds) {
+    if (rounds->local_steps == 0)
+      check("protocol.local_epochs", rounds->local_epochs, steps_per_epoch);
+    check("training.rounds", x.rounds, rounds->local_steps_of(steps_per_epoch));
+  }
+}
+
 /// Makes a federated protocol's round the unit of all lengths and intervals.
 void count_rounds(const scenario& scenario, const federated_rounds& rounds,
                   training_config& training) {
@@ -360,6 +378,7 @@ training_config plan_training(const run_plan& plan,
                      .merge_single_sample
                      = plan.model->layout().unsharded().buffer_numel() > 0};
   result.steps_per_epoch = steps_per_epoch(plan, result.sampling);
+  check_step_count(x, result.steps_per_epoch, locations);
   for (const auto& shard : plan.node_shards)
     result.shard_sizes.push_back(
       sampler{shard, result.sampling, random_stream{0}}.samples_per_epoch());

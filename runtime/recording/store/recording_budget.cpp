@@ -1,5 +1,7 @@
 #include "runtime/recording/store/recording_budget.hpp"
 
+#include "messages/base/options.hpp"
+
 #include <algorithm>
 
 namespace caps {
@@ -29,7 +31,7 @@ void recording_budget::use(size_t bytes) {
     remaining_bytes_ -= remaining_bytes_ / 4;
     if (remaining_bytes_ < 4)
       remaining_bytes_ = 0;
-    every_ *= 2;
+    every_ = std::min(2 * every_, count_max);
   }
 }
 
