@@ -1,5 +1,6 @@
 #include "models/data/factories.hpp"
 #include "models/data/row_dataset.hpp"
+#include "models/tensor/memory.hpp"
 
 #include <ATen/ops/empty.h>
 
@@ -31,6 +32,10 @@ public:
   bool reads_files() const override { return false; }
 
   dataset_pair make(const data_source& source) const override {
+    require_memory(static_cast<double>(groups_)
+                     * static_cast<double>(rows_ + test_rows_)
+                     * static_cast<double>(features_ + 1) * sizeof(double),
+                   "data.groups, rows, test_rows and features: the samples");
     auto solutions = draw_solutions({source.seed, -1, "data solutions"});
     return {draw_rows(rows_, solutions, {source.seed, -1, "data train"}),
             draw_rows(test_rows_, solutions, {source.seed, -1, "data test"})};

@@ -1,6 +1,7 @@
 // Label-independent partitions with equal shard sizes.
 
 #include "models/data/partition_schemes.hpp"
+#include "models/tensor/memory.hpp"
 
 namespace caps {
 
@@ -30,6 +31,9 @@ class shared_partition : public partition_factory {
 public:
   shards make(const partition_request& request, random_stream&) const override {
     require_samples(request, 1, "shared");
+    require_memory(static_cast<double>(request.nodes)
+                     * static_cast<double>(request.samples.size_bytes()),
+                   "nodes.count: the shards of partition 'shared'");
     return shards(
       static_cast<size_t>(request.nodes),
       std::vector<int64_t>{request.samples.begin(), request.samples.end()});

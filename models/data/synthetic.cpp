@@ -1,5 +1,7 @@
+#include "messages/base/checked_arithmetic.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/image_dataset.hpp"
+#include "models/tensor/memory.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -59,6 +61,7 @@ public:
   bool reads_files() const override { return false; }
 
   dataset_pair make(const data_source& source) const override {
+    check_size();
     auto means = draw_means({source.seed, -1, "data means"});
     return make_image_datasets(
       draw_images(train_, means, {source.seed, -1, "data train"}),
@@ -67,6 +70,16 @@ public:
   }
 
 private:
+  void check_size() const {
+    auto size = static_cast<double>(
+      checked_product({channels_, height_, width_},
+                      "data.channels, height and width: the size of an image"));
+    require_memory(
+      static_cast<double>(train_ + test_) * (size + sizeof(int64_t))
+        + static_cast<double>(classes_) * size * sizeof(double),
+      "data.train, test, classes, channels, height and width: the images");
+  }
+
   size_t pixels() const {
     return static_cast<size_t>(channels_ * height_ * width_);
   }

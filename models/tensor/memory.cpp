@@ -1,5 +1,9 @@
 #include "models/tensor/memory.hpp"
 
+#include "messages/base/errors.hpp"
+
+#include <fmt/format.h>
+
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -57,6 +61,13 @@ uint64_t memory_limit_bytes(uint64_t processes) {
   if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur < result)
     result = std::min<uint64_t>(result, processes * limit.rlim_cur);
   return std::min(result, cgroup_memory_limit());
+}
+
+void require_memory(double bytes, std::string_view what) {
+  if (auto limit = static_cast<double>(memory_limit_bytes()); bytes > limit)
+    throw input_error(fmt::format(
+      "{} need at least {:.1f} GB of memory, but only {:.1f} GB are available",
+      what, bytes / 1e9, limit / 1e9));
 }
 
 } // namespace caps

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 namespace caps {
 
@@ -8,5 +9,11 @@ namespace caps {
 /// like it together: the minimum of physical memory, `RLIMIT_AS` and the cgroup
 /// limit.
 uint64_t memory_limit_bytes(uint64_t processes = 1);
+
+/// Refuses a size from a scenario before it is allocated.
+/// @param bytes a lower bound; computed in floating point, it cannot overflow
+/// @param what names the keys and the items, as in "nodes.count: 8 nodes"
+/// @throws input_error if `bytes` exceeds `memory_limit_bytes()`
+void require_memory(double bytes, std::string_view what);
 
 } // namespace caps

@@ -23,6 +23,7 @@ namespace {
 /// Returns the complete bipartite graph of workers and servers. Server ids
 /// follow worker ids.
 graph connect_servers(int64_t workers, int64_t servers) {
+  require_memory_for_edges(workers, servers);
   auto result = empty_graph(workers + servers);
   for (int64_t server = workers; server < workers + servers; ++server)
     for (int64_t worker = 0; worker < workers; ++worker)
@@ -55,7 +56,9 @@ graph build_topology(const scenario& scenario, const ring_layout& ring,
       "protocol.sites", [&] { return connect_sites({scenario.nodes, sites}); });
   auto servers = scenario.protocol.factory()->servers().servers;
   if (servers > 0)
-    return connect_servers(scenario.nodes, servers);
+    return locations.locate("protocol.servers", [&] {
+      return connect_servers(scenario.nodes, servers);
+    });
   if (scenario.protocol.factory()->forms_ring())
     return ring_graph(ring, scenario.nodes);
   if (scenario.protocol.factory()->program())

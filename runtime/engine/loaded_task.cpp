@@ -5,6 +5,7 @@
 #include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
 #include "models/nets/torchscript.hpp"
+#include "models/tensor/memory.hpp"
 #include "models/training/native_task.hpp"
 #include "runtime/bridge/python_task.hpp"
 #include "runtime/engine/data_metadata.hpp"
@@ -71,8 +72,11 @@ loaded_task load_native_task(const scenario& scenario,
   auto data = load_scenario_data(scenario, locations);
   auto model = locations.locate("model", [&] {
     auto shape = data.train->shape();
-    return with_loss(scenario.model.factory()->make(shape), scenario.loss,
-                     shape);
+    auto network = scenario.model.factory()->make(shape);
+    auto numel = network->layout().numel();
+    require_memory(sizeof(float) * static_cast<double>(numel),
+                   fmt::format("model: {} parameters", numel));
+    return with_loss(std::move(network), scenario.loss, shape);
   });
   auto start = locations.locate("model.init_from", [&] {
     return load_initial_weights(scenario, model->layout());

@@ -553,13 +553,22 @@ void check_node_count(const run_plan& plan, const source_map& locations) {
     here = std::min(here, rounds->concurrency_of(x.nodes));
   auto needed
     = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
-  auto limit = static_cast<double>(memory_limit_bytes());
   locations.locate("nodes.count", [&] {
-    if (needed > limit)
-      throw input_error(
-        fmt::format("nodes.count: {} nodes with {} parameters need at least "
-                    "{:.1f} GB of memory, but only {:.1f} GB are available",
-                    here, numel, needed / 1e9, limit / 1e9));
+    require_memory(
+      needed,
+      fmt::format("nodes.count: {} nodes with {} parameters", here, numel));
+  });
+}
+
+/// Every process lists all samples, even those that it never loads.
+void check_sample_count(const run_plan& plan, const source_map& locations) {
+  // The split, the shards, the nodes' configurations and their samplers.
+  constexpr double bytes_per_sample = 4 * sizeof(int64_t);
+  auto samples = plan.data.train->size();
+  auto key = plan.scenario.node_sizes.empty() ? "data" : "data.node_sizes";
+  locations.locate(key, [&] {
+    require_memory(bytes_per_sample * static_cast<double>(samples),
+                   fmt::format("{}: the indices of {} samples", key, samples));
   });
 }
 
@@ -626,7 +635,16 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     x.dtype = "float64";
   check_data_loading(x, *result.data.train, locations);
   check_node_count(result, locations);
+  check_sample_count(result, locations);
   allow_payloads_of(result.model->layout());
+  // Refuses more nodes than samples before their graph is built.
+  begin("partitioning the data");
+  auto split = locations.locate("data.validation", [&] {
+    return validation_split(x, result.data.train->size());
+  });
+  result.validation_samples = std::move(split.validation);
+  result.node_shards
+    = partition_samples(x, result.data, split.train, locations);
   auto servers = x.protocol.factory()->servers().servers;
   begin("building the topology");
   exchange_plan communication;
@@ -639,13 +657,6 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   begin("computing the spectral gap");
   if (servers == 0)
     result.mixing_properties = analyze_mixing(result.mixing);
-  begin("partitioning the data");
-  auto split = locations.locate("data.validation", [&] {
-    return validation_split(x, result.data.train->size());
-  });
-  result.validation_samples = std::move(split.validation);
-  result.node_shards
-    = partition_samples(x, result.data, split.train, locations);
   plan_client_test_sets(result, locations);
   result.training = plan_training(result, locations);
   if (runs_program)

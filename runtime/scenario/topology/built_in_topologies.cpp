@@ -47,6 +47,7 @@ public:
 class full final : public topology_factory {
 public:
   graph make(int64_t nodes, random_stream&) const override {
+    require_memory_for_edges(nodes, nodes - 1);
     auto result = empty_graph(nodes);
     for (int64_t i = 0; i < nodes; ++i)
       for (int64_t j = i + 1; j < nodes; ++j)
@@ -141,6 +142,7 @@ public:
 
   graph make(int64_t nodes, random_stream&) const override {
     node_grid box{nodes, grid_shape_};
+    require_memory_for_edges(nodes, std::ssize(box.axis_neighbors(0)));
     auto result = empty_graph(nodes);
     for (int64_t i = 0; i < nodes; ++i)
       for (auto j : box.axis_neighbors(i))
@@ -161,6 +163,7 @@ public:
   }
 
   graph make(int64_t nodes, random_stream&) const override {
+    require_memory_for_edges(nodes, std::min(max_degree_, nodes - 1));
     base_graphs graphs{nodes, max_degree_};
     auto result = empty_graph(nodes);
     for (int64_t step = 0; step < graphs.steps(); ++step)

@@ -1,6 +1,7 @@
 #include "runtime/scenario/topology/graph.hpp"
 
 #include "models/mixing/mixing.hpp"
+#include "models/tensor/memory.hpp"
 
 #include <fmt/format.h>
 
@@ -48,6 +49,15 @@ graph empty_graph(int64_t nodes, bool directed) {
   result.out.resize(static_cast<size_t>(nodes));
   result.directed = directed;
   return result;
+}
+
+void require_memory_for_edges(int64_t nodes, int64_t degree) {
+  // In the graph, the mixing matrix and the configurations of both ends.
+  constexpr double bytes_per_neighbor = 44;
+  require_memory(
+    bytes_per_neighbor * static_cast<double>(nodes)
+      * static_cast<double>(degree),
+    fmt::format("nodes.count: {} nodes with {} neighbors each", nodes, degree));
 }
 
 void add_edge(graph& g, int64_t from, int64_t to) {

@@ -27,6 +27,11 @@ struct graph {
 /// A graph of `nodes` nodes without edges.
 graph empty_graph(int64_t nodes, bool directed = false);
 
+/// Call before building a graph whose degree may grow with its nodes.
+/// @param degree the mean number of neighbors
+/// @throws input_error if a plan with that many edges exceeds the memory
+void require_memory_for_edges(int64_t nodes, int64_t degree);
+
 /// Adds an edge if it is absent, in both directions unless the graph is
 /// directed.
 /// @throws input_error for an invalid node id or a self-loop

@@ -25,6 +25,8 @@ public:
   }
 
   graph make(int64_t nodes, random_stream& stream) const override {
+    require_memory_for_edges(
+      nodes, std::llround(probability_ * static_cast<double>(nodes - 1)));
     for (int draw = 0; draw < draws_max; ++draw) {
       auto result = empty_graph(nodes);
       for (int64_t i = 0; i < nodes; ++i)
@@ -64,6 +66,7 @@ public:
         "no regular graph has {} nodes of degree {}: the degree must be below "
         "the number of nodes, and their product must be even",
         nodes, degree_));
+    require_memory_for_edges(nodes, degree_);
     for (int draw = 0; draw < draws_max; ++draw) {
       auto result = empty_graph(nodes);
       if (pair_up(result, stream) && is_connected(result))
@@ -125,6 +128,7 @@ public:
   }
 
   graph make(int64_t nodes, random_stream& stream) const override {
+    require_memory_for_edges(nodes, std::min(2 * reach_, nodes - 1));
     for (int draw = 0; draw < draws_max; ++draw) {
       auto result = draw_once(nodes, stream);
       if (is_connected(result))
