@@ -28,6 +28,10 @@ if(CAPS_SANITIZE)
     # GCC 12 reports false positives in std::regex under sanitizers.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   target_link_options(caps_options INTERFACE -fsanitize=${CAPS_SANITIZE})
+  # GCC's "undefined" leaves out conversions of floats that no integer can hold.
+  if(CAPS_SANITIZE MATCHES "undefined")
+    target_compile_options(caps_options INTERFACE -fsanitize=float-cast-overflow)
+  endif()
   # ThreadSanitizer does not support the fences of Boost.Asio, which only
   # lock-free callers need.
   if(CAPS_SANITIZE STREQUAL "thread")
