@@ -12,7 +12,10 @@ namespace {
 
 class table_writer final : public option_visitor {
 public:
-  explicit table_writer(std::string& out) : out_(out) {}
+  /// @param paths receives the declared paths, with `prefix` before their keys
+  table_writer(std::string& out, std::map<std::string, std::string>& paths,
+               std::string prefix)
+    : out_(out), paths_(paths), prefix_(std::move(prefix)) {}
 
   void boolean(std::string_view name, bool& value, std::string_view) override {
     line(name, value ? "true" : "false");
@@ -31,6 +34,18 @@ public:
   void text(std::string_view name, std::string& value,
             std::string_view) override {
     line(name, toml_string(value));
+  }
+
+  void file(std::string_view name, std::string& value,
+            std::string_view doc) override {
+    text(name, value, doc);
+    add_path(name, value);
+  }
+
+  void entry_point(std::string_view name, std::string& value,
+                   std::string_view doc) override {
+    text(name, value, doc);
+    add_path(name, entry_point_file(value));
   }
 
   void inline_table(std::string_view name, std::string& value,
@@ -73,7 +88,14 @@ private:
     fmt::format_to(std::back_inserter(out_), "{} = {}\n", name, value);
   }
 
+  void add_path(std::string_view name, const std::string& path) {
+    if (!path.empty())
+      paths_[prefix_ + std::string{name}] = path;
+  }
+
   std::string& out_;
+  std::map<std::string, std::string>& paths_;
+  std::string prefix_;
 };
 
 class scenario_writer final : public scenario_visitor {
@@ -82,7 +104,8 @@ public:
              const body& options) override {
     if (!name.empty())
       fmt::format_to(std::back_inserter(out), "\n[{}]\n", name);
-    table_writer writer{out};
+    table_writer writer{out, paths,
+                        name.empty() ? "" : fmt::format("{}.", name)};
     options(writer);
   }
 
@@ -90,14 +113,15 @@ public:
   tables(std::string_view name, std::string_view, size_t size,
          const std::function<void(size_t)>&,
          const std::function<void(size_t, option_visitor&)>& entry) override {
-    table_writer writer{out};
     for (size_t i = 0; i < size; ++i) {
       fmt::format_to(std::back_inserter(out), "\n[[{}]]\n", name);
+      table_writer writer{out, paths, fmt::format("{}[{}].", name, i)};
       entry(i, writer);
     }
   }
 
   std::string out;
+  std::map<std::string, std::string> paths;
 };
 
 } // namespace
@@ -126,6 +150,14 @@ std::string to_toml(scenario x) {
   scenario_writer writer;
   x.visit(writer);
   return std::move(writer.out);
+}
+
+std::map<std::string, std::string> declared_paths(scenario x) {
+  scenario_writer writer;
+  x.visit(writer);
+  for (size_t i = 0; i < x.plugins.size(); ++i)
+    writer.paths[fmt::format("plugins.load[{}]", i)] = x.plugins[i];
+  return std::move(writer.paths);
 }
 
 } // namespace caps
