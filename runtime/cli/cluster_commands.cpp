@@ -102,9 +102,10 @@ void add_policy_options(CLI::App& app, join_options& options) {
            "only that entry point), or directory of such files, that runs may "
            "execute; repeatable [none]");
   add("--scenario", allowed.scenario,
-      "Serve only runs of this scenario (TOML) [any]");
+      "Serve only runs of this scenario (TOML), with its files as they are now "
+      "[any]");
   auto budget = add("--max-epsilon", allowed.max_epsilon,
-                    "Serve only private runs, until all of them together have "
+                    "Serve runs of --scenario until all runs together have "
                     "spent this epsilon on this host [no limit]")
                   ->type_name("EPSILON")
                   ->check(CLI::Range(1e-6, 1e3));

@@ -42,6 +42,7 @@ caps_sources(cluster GROUP transport
 
 caps_sources(cluster GROUP agents
   control/agent.cpp
+  control/approved_scenario.cpp
   control/child_process.cpp
   control/control_plane.cpp
   control/fork_server.cpp
@@ -49,6 +50,7 @@ caps_sources(cluster GROUP agents
   control/host_budget.cpp
   control/host_policy.cpp
   control/launch_spec.cpp
+  control/pinned_files.cpp
   control/shard_transfer.cpp
   control/worker_launcher.cpp)
 

@@ -1,5 +1,6 @@
 #include "runtime/run/run_scenario.hpp"
 
+#include "runtime/cluster/control/approved_scenario.hpp"
 #include "runtime/cluster/control/host_budget.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
@@ -45,8 +46,9 @@ exit_code run_with_launch_spec(const run_options& options,
   settings.setup = &setup;
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job);
+  check_pinned_files(spec.policy); // reading a scenario executes its code
   auto loaded = load_run(options, with_host_policy(registry, spec));
-  check_host_scenario(loaded.scenario, spec, registry);
+  check_host_scenario(loaded.scenario, spec);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)
     ::close(options.launch_spec_fd);

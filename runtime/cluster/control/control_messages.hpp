@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ struct launch_request {
   uint64_t threads = 1;
   /// The process's heartbeat timeout; zero selects an adaptive one.
   caf::timespan failure_timeout{0};
+  /// The `shared_file_digests` of the scenario, in a run on several hosts.
+  std::map<std::string, std::string> file_digests{};
 };
 
 /// Waits for the agent's processes to exit, and kills those that do not.
@@ -97,7 +100,8 @@ typename Inspector::result_type inspect(Inspector& f, heartbeat_request& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, launch_request& x) {
-  return f(x.spec, x.name, x.scenario, x.threads, x.failure_timeout);
+  return f(x.spec, x.name, x.scenario, x.threads, x.failure_timeout,
+           x.file_digests);
 }
 
 template <class Inspector>

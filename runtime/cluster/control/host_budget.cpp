@@ -2,7 +2,6 @@
 
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/engine/accountant.hpp"
-#include "runtime/engine/node_data.hpp"
 
 #include <fmt/format.h>
 
@@ -36,30 +35,6 @@ unique_fd lock_ledger(const std::filesystem::path& folder) {
 }
 
 } // namespace
-
-void check_host_privacy(const scenario& received, const host_policy& policy) {
-  if (policy.max_epsilon == 0)
-    return;
-  auto require = [](bool holds, const char* key, const char* setting) {
-    if (!holds)
-      throw policy_refusal(fmt::format(
-        "{}: this host has a privacy budget (join --max-epsilon); set {}", key,
-        setting));
-  };
-  const auto& options = received.privacy;
-  require(options.level == "sample"
-            || (options.level == "client" && options.noise_at == "clients"),
-          "privacy.level",
-          "it to \"sample\", or to \"client\" with privacy.noise_at = "
-          "\"clients\"");
-  require(received.clock == "real", "clock.kind", "it to \"real\"");
-  // Otherwise, the processes would compare digests of the data.
-  require(!received.node_sizes.empty(), "data.node_sizes",
-          "it, so that each host reads only its own data");
-  // Otherwise, the host would fit it on a file of the head's choice.
-  require(!reads_node_files(received) || !received.data_schema.empty(),
-          "data.schema", "it");
-}
 
 unique_fd apply_host_budget(run_plan& plan, const launch_spec& spec) {
   const auto& policy = spec.policy;

@@ -9,10 +9,6 @@
 
 namespace caps {
 
-/// @throws policy_refusal if the host has a budget, and the scenario's nodes
-///   would not add their own secret noise
-void check_host_privacy(const scenario& received, const host_policy& policy);
-
 /// Limits the nodes of this process to what is left of the host's budget.
 /// @returns a lock on the host's ledger, to be held until the run ends
 /// @throws policy_refusal if the rest of the run does not fit the budget

@@ -5,14 +5,11 @@
 #include "messages/types.hpp"
 #include "models/data/private_data.hpp"
 #include "models/data/published_data.hpp"
-#include "runtime/cluster/control/host_budget.hpp"
+#include "runtime/cluster/control/approved_scenario.hpp"
 #include "runtime/engine/accountant.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/communication_setup.hpp"
-#include "runtime/engine/membership_plan.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/scenario/writer.hpp"
+#include "runtime/scenario/node_count.hpp"
 
 #include <fmt/format.h>
 
@@ -21,7 +18,6 @@
 #include <limits>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <utility>
 
 namespace caps {
@@ -192,42 +188,6 @@ private:
   std::vector<node_id> nodes_;
 };
 
-/// Resolves a scenario as the head of a cluster run does.
-std::string resolve_approved_scenario(const fs::path& file,
-                                      const host_policy& policy) {
-  auto registry = built_in_components();
-  // The file can name a test set that only the head reads.
-  registry.policy = [access = host_access{policy, {}}](const resource& x) {
-    return x.type != resource::kind::code || access(x);
-  };
-  auto loaded = load_scenario(file, {}, registry);
-  loaded.scenario.clock = "real";
-  default_to_elastic_membership(loaded);
-  normalize_scenario(loaded);
-  return to_toml(loaded.scenario);
-}
-
-/// Returns the first key of `received` that differs, or an empty string. Both
-/// are results of `to_toml`.
-std::string first_differing_key(const std::string& received,
-                                const std::string& approved) {
-  std::istringstream first{received + "[end]\n"};
-  std::istringstream second{approved + "[end]\n"};
-  std::string table;
-  for (std::string line, expected; std::getline(first, line);) {
-    std::getline(second, expected);
-    if (line != expected)
-      return line.empty() || line.starts_with('[')
-               ? "the list of tables"
-               : table + line.substr(0, line.find(' '));
-    if (line.starts_with('[')) {
-      std::erase_if(line, [](char c) { return c == '[' || c == ']'; });
-      table = line + ".";
-    }
-  }
-  return {};
-}
-
 /// Withholds the text of `content` if it has type `T`.
 /// @param summary returns what may be said about a `T`
 template <class T, class F>
@@ -261,13 +221,18 @@ host_policy make_host_policy(const host_permissions& permissions,
     if (auto secret = resolved_path(path); !path.empty() && !secret.empty())
       result.secrets.push_back(secret);
   if (permissions.max_epsilon > 0) {
+    if (permissions.scenario.empty())
+      throw input_error(
+        "--max-epsilon requires --scenario FILE, because other settings can "
+        "reveal data without spending the budget; ask the head's owner for the "
+        "scenario, and read it");
     accountant{"rdp", permissions.delta}.epsilon({}); // fails if it is missing
     result.max_epsilon = permissions.max_epsilon;
     result.delta = permissions.delta;
     result.ledger_folder = fs::absolute(ledger_folder);
   }
   if (!permissions.scenario.empty())
-    result.scenario = resolve_approved_scenario(permissions.scenario, result);
+    approve_scenario(result, permissions.scenario, host_access{result, {}});
   return result;
 }
 
@@ -278,11 +243,12 @@ components with_host_policy(components registry, const launch_spec& spec) {
   return registry;
 }
 
-void check_host_scenario(scenario& received, const launch_spec& spec,
-                         const components& registry) {
+void check_host_scenario(const scenario& received, const launch_spec& spec) {
   if (!spec.policy.is_enforced)
     return;
-  check_host_privacy(received, spec.policy);
+  if (std::ssize(spec.placement.processes_of_nodes())
+      != count_all_nodes(received))
+    throw policy_refusal("a head must place exactly the nodes of the scenario");
   if (reads_node_files(received) && received.node_sizes.empty())
     throw policy_refusal("data.node_sizes: a head must send this key");
   // Servers have no data. The plan rejects a wrong number of sizes.
@@ -291,24 +257,6 @@ void check_host_scenario(scenario& received, const launch_spec& spec,
       .check_node_paths(
         {resource::kind::file, node_path_key, received.node_path, {}},
         std::ssize(received.node_sizes));
-  if (spec.policy.scenario.empty())
-    return;
-  auto approved
-    = parse_scenario(spec.policy.scenario, "--scenario", {}, registry).scenario;
-  // The head determines these unless the scenario does.
-  approved.name = received.name;
-  approved.privacy.ledger = received.privacy.ledger;
-  if (reads_node_files(approved) && approved.data_schema.empty())
-    approved.data_schema = received.data_schema;
-  if (reads_node_files(approved) && approved.node_sizes.empty())
-    approved.node_sizes = received.node_sizes;
-  omit_test_set(approved);
-  if (auto key = first_differing_key(to_toml(received), to_toml(approved));
-      !key.empty())
-    throw policy_refusal(
-      key
-      + ": differs from the scenario that this host has approved; its owner "
-        "can start `join` with another --scenario");
 }
 
 caf::message withhold_text(caf::message content) {

@@ -25,7 +25,7 @@ struct host_permissions {
   std::vector<std::string> code;
   /// The only scenario that may run; empty for any.
   std::filesystem::path scenario;
-  /// The privacy budget of all runs together; 0 for none.
+  /// The privacy budget of all runs together; 0 for none. Requires `scenario`.
   double max_epsilon = 0;
   double delta = 1e-5;
 
@@ -56,10 +56,9 @@ host_policy make_host_policy(const host_permissions& permissions,
 components with_host_policy(components registry, const launch_spec& spec);
 
 /// Applies the rules that concern the whole scenario.
-/// @throws policy_refusal if it is not the approved one, or would read the data
-///   of other hosts' nodes
-void check_host_scenario(scenario& received, const launch_spec& spec,
-                         const components& registry);
+/// @throws policy_refusal if it does not fit the placement, or would read the
+///   data of other hosts' nodes
+void check_host_scenario(const scenario& received, const launch_spec& spec);
 
 /// Replaces the text of an error or warning that leaves a host with a policy.
 inline constexpr auto withheld_text = "the details are in the host's own log";

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,6 +33,20 @@ struct network_spec {
   uint16_t head_port = 0;
 };
 
+/// How a host checks runs against its scenario; see approved_scenario.hpp.
+struct scenario_approval {
+  /// Keys whose values the head chooses.
+  std::vector<std::string> open_keys{};
+  /// Keys whose values the host has computed from its files.
+  std::vector<std::string> derived_keys{};
+  /// Digests that the head must send, by key.
+  std::map<std::string, std::string> shared_files{};
+  /// Digests that must not change on the host, by path.
+  std::map<std::string, std::string> pinned_files{};
+  /// Whether a head has sent a wrong digest or derived value.
+  bool is_withdrawn = false;
+};
+
 /// The limits that a host sets for the runs of a head; see host_policy.hpp.
 struct host_policy {
   /// False if the head acts for the host's own user.
@@ -43,6 +58,7 @@ struct host_policy {
   std::vector<std::string> code{};
   /// The resolved text of the approved scenario; empty for any.
   std::string scenario{};
+  scenario_approval approval{};
   /// The host's privacy budget, 0 for none, and the ledger that counts it.
   double max_epsilon = 0;
   double delta = 0;
@@ -78,8 +94,14 @@ struct launch_spec {
 };
 
 template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, scenario_approval& x) {
+  return f(x.open_keys, x.derived_keys, x.shared_files, x.pinned_files,
+           x.is_withdrawn);
+}
+
+template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, host_policy& x) {
-  return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario,
+  return f(x.is_enforced, x.readable, x.secrets, x.code, x.scenario, x.approval,
            double_bits{x.max_epsilon}, double_bits{x.delta}, x.ledger_folder);
 }
 

@@ -3,6 +3,7 @@
 #include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/pinned_files.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/engine/resumed_run.hpp"
@@ -113,6 +114,8 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
   auto for_hosts = plan.scenario;
   omit_test_set(for_hosts);
   request_.scenario = to_toml(for_hosts);
+  if (settings_.network)
+    request_.file_digests = shared_file_digests(for_hosts);
   request_.failure_timeout = failure_timeout_of(plan.membership.get());
   request_.spec.network = settings_.network;
   request_.spec.run = shards_.run;

@@ -4,6 +4,7 @@
 #include "messages/base/options.hpp"
 #include "models/kernels/device/device.hpp"
 #include "runtime/cluster/control/agent.hpp"
+#include "runtime/cluster/control/approved_scenario.hpp"
 #include "runtime/cluster/control/control_plane.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
 #include "runtime/cluster/control/shard_transfer.hpp"
@@ -64,12 +65,14 @@ struct session_outcome {
 /// This host's files and log in one session with a head.
 class host_session final : public agent_delegate {
 public:
-  host_session(const host_service_settings& settings, const identity& identity,
+  host_session(host_service_settings& settings, const identity& identity,
                int listener)
     : settings_(settings), own_(identity), listener_(listener) {}
 
   fs::path prepare(launch_request& request) override {
     outcome_.had_run = outcome_.lost_run = true;
+    auto text = admit_scenario(settings_.policy, request.scenario,
+                               request.file_digests);
     auto& spec = request.spec;
     auto& network = spec.network.value();
     network.identity = fs::absolute(settings_.identity);
@@ -80,7 +83,7 @@ public:
                                     checked_run_id(network.run));
     spec.part = shard_ = shard_path(spec.run, spec.process);
     auto file = folder_.emplace().path() / "scenario.toml";
-    if (!(std::ofstream{file} << request.scenario << std::flush))
+    if (!(std::ofstream{file} << text << std::flush))
       throw error(
         fmt::format("{}: cannot write file; is the disk full?", file.string()));
     log(fmt::format("running '{}' as process {}", request.name, spec.process));
@@ -168,7 +171,8 @@ private:
     return true;
   }
 
-  const host_service_settings& settings_;
+  /// A refusal can withdraw the approval in its policy for later sessions.
+  host_service_settings& settings_;
   const identity& own_;
   int listener_;
   std::optional<scratch_directory> folder_;

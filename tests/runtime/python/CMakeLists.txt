@@ -98,11 +98,12 @@ caps_pytest(edge_compression ${bin}/python ${here}/test_edge_compression.py
 caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
   REQUIRES python.pip_install)
 caps_pytest(policy ${bin}/python ${here}/test_policy.py REQUIRES python.pip_install)
+caps_pytest(approval ${bin}/python ${here}/test_approval.py REQUIRES python.pip_install)
 caps_pytest(privacy ${bin}/python ${here}/test_privacy.py REQUIRES python.pip_install)
 caps_pytest(policy_variants ${bin}/python ${here}/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
-  APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  python.approval APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.federated APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)

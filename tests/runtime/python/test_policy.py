@@ -52,6 +52,8 @@ class Pair:
     def __init__(self, path, address):
         self.path, self.address = path, address
         self.head, self.host = Sandbox(path / "head"), Sandbox(path / "host")
+        for sandbox in self.head, self.host:
+            sandbox.environment["XDG_STATE_HOME"] = str(sandbox.path / "state")
         self.write("s.toml", SCENARIO)
         for name in "head/test.csv", "head/train-0.csv", "host/train-1.csv":
             self.write(name, TABLE)
@@ -69,17 +71,28 @@ class Pair:
         file.write_text(text)
         return file
 
-    def train(self, *settings, allow=(), code=5):
-        """Returns the head's output, and keeps the host's in `log`."""
-        join = ["join", self.address, "--identity=identity", "--threads=1", "--once"]
-        with self.host.start(*join, "--token-file=token", "--keep-identity", *allow) as agent:
+    @contextlib.contextmanager
+    def serve(self, *flags):
+        """Runs `join`, and keeps its output in `log`."""
+        join = ["join", self.address, "--identity=identity", "--threads=1"]
+        with self.host.start(*join, "--token-file=token", "--keep-identity", *flags) as agent:
             try:
-                flags = ["--hosts=hosts.toml", "--force"]
-                output = self.head.train("../s", *settings, flags=flags, code=code)
+                yield
+                if "--once" not in flags:
+                    agent.terminate()
                 self.log = agent.communicate(timeout=60)[0]
             finally:
                 agent.kill()
-        return output
+
+    def request(self, *settings, code=5):
+        """Starts a run on the head, and returns its output."""
+        flags = ["--hosts=hosts.toml", "--force"]
+        return self.head.train("../s", *settings, flags=flags, code=code)
+
+    def train(self, *settings, allow=(), code=5):
+        """Serves one run, and returns the head's output."""
+        with self.serve("--once", *allow):
+            return self.request(*settings, code=code)
 
     def assert_secret_stays_on_host(self, output):
         assert SECRET not in output

@@ -381,15 +381,21 @@ class Clinic(Pair):
 
     def __init__(self, path, address):
         super().__init__(path, address)
-        for sandbox in self.head, self.host:
-            sandbox.environment["XDG_STATE_HOME"] = str(sandbox.path / "state")
         random = np.random.default_rng(1)
         self.row = random.normal(size=FEATURES)
         public = np.tile([[1.0], [-1.0]], (4, FEATURES))  # standardization changes nothing
-        write_table(path / "head/test.csv", public, np.arange(8) % 2)
+        for side in "head", "host":
+            write_table(path / side / "test.csv", public, np.arange(8) % 2)
         write_table(path / "head/train-0.csv", 0 * public, np.arange(8) % 2)
         write_table(path / "host/train-1.csv", np.tile(self.row, (8, 1)), np.zeros(8))
         assert HERE in (path / "s.toml").read_text()
+
+    def approve(self, *settings):
+        """Returns the flags of a host with a budget that approves an attack with `settings`."""
+        keys = dict(x.split("=", 1) for x in [*self.ATTACK, *settings])
+        lines = [f"{key} = {repr(x) if x[0].isalpha() else x}" for key, x in keys.items()]
+        self.write("approved.toml", "\n".join(["include = 's.toml'", *lines]))
+        return ["--scenario=../approved.toml", "--max-epsilon=1"]
 
     def reconstruct(self, *settings, **options):
         """Returns how well the update of the weight matrix correlates with the secret row."""
@@ -412,15 +418,13 @@ def test_a_head_reconstructs_a_row_only_without_privacy(clinic, level):
     assert clinic.reconstruct() > 0.999
     private = [*level, "privacy.target_epsilon=1"]
     # Chance alone gives 0.045, with the same standard deviation.
-    assert clinic.reconstruct(*private, allow=["--max-epsilon=1"]) < 0.27
+    assert clinic.reconstruct(*private, allow=clinic.approve(*private)) < 0.27
 
 
 def test_a_host_enforces_its_budget_over_all_runs(clinic):
     def attack(*settings, code=5):
-        return clinic.train(*clinic.ATTACK, *settings, allow=["--max-epsilon=1"], code=code)
+        return clinic.train(*clinic.ATTACK, *settings, allow=clinic.approve(*settings), code=code)
 
-    assert "privacy.level: this host has a privacy budget" in attack()
-    assert "privacy.noise_at" in attack(*SERVER, "privacy.noise_multiplier=100")
     weak = ["privacy.level=sample", "privacy.noise_multiplier=0.5", "privacy.delta=0.9"]
     assert "but its limit is 1" in attack(*weak)
     assert "to inf" in attack("privacy.level=sample", "privacy.noise_multiplier=1e-155")
@@ -437,4 +441,5 @@ def test_a_head_cannot_split_a_row_into_windows_of_text(clinic):
     files = f"path='{HERE}/test.txt', node_path='{HERE}/train-{{node}}.txt', node_sizes=[7, 7]"
     settings = [f"data={{name='text', context_length=4, {files}}}", "privacy.level=sample"]
     settings += ["model={name='gpt', layers=1, heads=1, width=8}", "privacy.noise_multiplier=50"]
-    assert "any file can be read as text" in clinic.train(*settings, allow=["--max-epsilon=1"])
+    allow = clinic.approve("privacy.level=sample", "privacy.noise_multiplier=50")
+    assert "data.name, " in clinic.train(*clinic.ATTACK, *settings, allow=allow)

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "runtime/scenario/scenario.hpp"
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+namespace caps {
+
+/// Returns the SHA-256 of a file, or of the names and contents in a directory.
+/// Follows links. The result is empty if anything is missing, unreadable, or
+/// neither a regular file nor a directory.
+std::string content_digest(const std::filesystem::path& path);
+
+/// Whether `key` names the dataset, which is never pinned.
+bool is_dataset_key(const std::string& key);
+
+/// Returns the `content_digest` of each file that must be the same on the head
+/// and on a host that has approved `scenario`, by key.
+std::map<std::string, std::string>
+shared_file_digests(const scenario& scenario);
+
+} // namespace caps
