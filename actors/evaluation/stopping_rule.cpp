@@ -20,7 +20,7 @@ stopping_config::objective(const metric_names& available) const {
         ? selection.primary(available)
         : selection.objective(column ? column->metric : options.metric);
   if (options.mode != "auto")
-    result.minimize = options.mode == "min";
+    result.higher_is_better = options.mode == "max";
   return result;
 }
 

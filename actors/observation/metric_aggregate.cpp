@@ -43,9 +43,9 @@ metric_set metric_statistics::mean() const {
 std::optional<double>
 metric_statistics::worst(const metric_objective& objective) const {
   auto i = totals_.find(objective.name);
-  if (i == totals_.end())
+  if (i == totals_.end() || !objective.higher_is_better.has_value())
     return std::nullopt;
-  return objective.minimize ? i->second.max : i->second.min;
+  return *objective.higher_is_better ? i->second.min : i->second.max;
 }
 
 void metric_aggregate::add(const metrics_row& row, bool trains) {

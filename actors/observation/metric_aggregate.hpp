@@ -21,7 +21,8 @@ public:
   /// exponential of the mean loss, not a mean of perplexities.
   metric_set mean() const;
 
-  /// Returns a metric's worst value, which is NaN if any value is.
+  /// Returns a metric's worst value, which is NaN if any value is. A metric
+  /// without a direction has none.
   std::optional<double> worst(const metric_objective& objective) const;
 
 private:

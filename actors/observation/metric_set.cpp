@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -14,22 +13,8 @@ namespace {
 constexpr std::array<std::string_view, 3> built_in_metrics{
   loss_metric, accuracy_metric, perplexity_metric};
 
-constexpr std::array minimized_words{
-  "loss", "perplexity", "ppl", "nll",  "bpb", "bpc", "error", "err",
-  "mse",  "rmse",       "mae", "mape", "wer", "cer", "brier", "ece"};
-
 std::string canonical_metric_name(const std::string& name) {
   return name == "accuracy" ? accuracy_metric : name;
-}
-
-bool is_minimized_by_default(const std::string& name) {
-  auto words = ' ' + name + ' ';
-  std::ranges::transform(words, words.begin(), [](unsigned char c) {
-    return std::isalpha(c) != 0 ? static_cast<char>(std::tolower(c)) : ' ';
-  });
-  return std::ranges::any_of(minimized_words, [&](const std::string& word) {
-    return words.find(' ' + word + ' ') != std::string::npos;
-  });
 }
 
 } // namespace
@@ -61,7 +46,12 @@ metric_names metric_set::names() const {
 double metric_objective::score(double value) const {
   if (std::isnan(value))
     return -std::numeric_limits<double>::infinity();
-  return minimize ? -value : value;
+  return higher_is_better.value() ? value : -value;
+}
+
+void metric_selection::declare(const std::string& metric,
+                               bool higher_is_better) {
+  directions[canonical_metric_name(metric)] = higher_is_better;
 }
 
 metric_objective
@@ -76,9 +66,11 @@ metric_selection::primary(const metric_names& available) const {
 
 metric_objective metric_selection::objective(const std::string& metric) const {
   auto canonical = canonical_metric_name(metric);
-  if (mode != "auto" && canonical == canonical_metric_name(name))
-    return {canonical, mode == "min"};
-  return {canonical, is_minimized_by_default(canonical)};
+  if (auto i = directions.find(canonical); i != directions.end())
+    return {canonical, i->second};
+  if (std::ranges::count(built_in_metrics, canonical) > 0)
+    return {canonical, canonical == accuracy_metric};
+  return {canonical, std::nullopt};
 }
 
 } // namespace caps

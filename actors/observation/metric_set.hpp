@@ -53,25 +53,36 @@ private:
 /// A metric and the direction in which it improves.
 struct metric_objective {
   std::string name = accuracy_metric;
-  bool minimize = false;
+  /// Empty if the direction was not declared.
+  std::optional<bool> higher_is_better = true;
 
   /// Maps a value to a scale on which larger is better and NaN is worst.
+  /// @pre the direction is declared
   double score(double value) const;
 };
 
-/// The scenario keys `evaluation.metric` and `evaluation.mode`.
+/// Whether higher values are better, by metric.
+using metric_directions = std::map<std::string, bool>;
+
+/// The field of summary.json, and of a recording's metadata, that has
+/// `metric_selection::directions` if there are any.
+inline constexpr auto metric_directions_key = "higher_is_better";
+
+/// A run's primary metric and the directions of its metrics.
 struct metric_selection {
   /// The primary metric, or "auto".
   std::string name = "auto";
-  /// Direction of `name`: "min", "max" or "auto".
-  std::string mode = "auto";
+  /// Those that the task or the scenario declares.
+  metric_directions directions{};
+
+  /// Sets the direction of `metric`, replacing an earlier one.
+  void declare(const std::string& metric, bool higher_is_better);
 
   /// Returns the selected metric. "auto" selects perplexity if it is available,
   /// else accuracy, else loss.
   metric_objective primary(const metric_names& available) const;
 
-  /// Returns any metric with its direction. Unless `mode` applies, names with a
-  /// word such as "loss", "error" or "mse" are minimized and others maximized.
+  /// Returns any metric. It has a direction if it is declared or built in.
   metric_objective objective(const std::string& metric) const;
 };
 

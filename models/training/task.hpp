@@ -7,6 +7,7 @@
 #include "models/training/evaluation.hpp"
 #include "models/training/gradient.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -166,6 +167,8 @@ struct loaded_task {
   bool needs_float64 = false;
   task_optimizers optimizers{};
   std::optional<task_privacy> privacy{};
+  /// The direction of each metric that declares one.
+  std::map<std::string, bool> higher_is_better{};
 };
 
 } // namespace caps

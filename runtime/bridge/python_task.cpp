@@ -195,6 +195,23 @@ public:
     });
   }
 
+  /// Evaluates a few samples with the initial weights, and adds the metrics'
+  /// directions and the warnings about them to `loaded`.
+  void try_evaluation(const std::string& split, int64_t batch_size,
+                      loaded_task& loaded) const {
+    worker_message request;
+    request.fields = {{"split", split}, {"batch_size", batch_size}};
+    const auto& start = describe().start;
+    pool_.run("try_evaluation", [&](python_worker& worker) {
+      constexpr int64_t max_batches = 32; // task.timeout applies to each
+      worker.assign(start.weights, start.buffers);
+      auto reply = worker.call("try_evaluation", request, max_batches);
+      reply.fields.at("higher_is_better").get_to(loaded.higher_is_better);
+      for (const auto& text : reply.fields.at("warnings"))
+        loaded.data.warnings.push_back(text);
+    });
+  }
+
   /// Implements `dataset::load_node`. Other workers load the node on first use.
   node_data_summary load_node(int64_t node) const {
     node_data_summary result;
@@ -335,6 +352,10 @@ loaded_task start_python_task(const scenario& scenario) {
   if (description.fields.contains("test"))
     data.test = std::make_shared<remote_dataset>(description, "test",
                                                  scenario.task.python);
+  if (data.test != nullptr || scenario.validation > 0 || scenario.folds > 0
+      || scenario.client_holdout > 0)
+    model->try_evaluation(data.test != nullptr ? "test" : "train",
+                          scenario.evaluation_batch_size, result);
   description.fields.at("node_sizes").get_to(data.node_sizes);
   for (int64_t size : description.fields.at("test_node_sizes")) {
     auto& [ids, train, test] = data.clients;

@@ -38,7 +38,7 @@ sample_set test_samples(const run_plan& plan) {
 }
 
 stopping_config stopping_of(const run_plan& plan) {
-  return {plan.scenario.stopping, plan.scenario.evaluation_metric,
+  return {plan.scenario.stopping, plan.metrics,
           !plan.validation_samples.empty()};
 }
 

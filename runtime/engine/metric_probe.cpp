@@ -100,10 +100,41 @@ void check_stopping_metric(const run_plan& plan) {
 
 } // namespace
 
+metric_selection select_metrics(const scenario& scenario,
+                                const metric_directions& of_task) {
+  metric_selection result{scenario.evaluation_metric};
+  for (const auto& [name, higher_is_better] : of_task)
+    result.declare(name, higher_is_better);
+  if (scenario.evaluation_mode != "auto")
+    result.declare(result.name, scenario.evaluation_mode == "max");
+  auto monitored = stopping_config{scenario.stopping, result}.objective({});
+  if (monitored.higher_is_better.has_value()
+      && !result.objective(monitored.name).higher_is_better.has_value())
+    result.declare(monitored.name, *monitored.higher_is_better);
+  return result;
+}
+
+void plan_metrics(run_plan& plan, const metric_directions& of_task,
+                  const source_map& locations) {
+  plan.metrics = select_metrics(plan.scenario, of_task);
+  auto require_direction = [&](const std::string& table,
+                               const metric_objective& metric) {
+    if (metric.higher_is_better.has_value())
+      return;
+    check_selected_metrics(plan); // the name may be misspelled
+    throw input_error(fmt::format(
+      "{0}: {1}.metric: the metric '{2}' does not declare whether lower or "
+      "higher values are better; add {1}.mode = \"min\" or {1}.mode = \"max\"",
+      locations.location(table + ".metric"), table, metric.name));
+  };
+  auto available = declared_metrics(plan);
+  require_direction("evaluation", plan.metrics.primary(available));
+  require_direction("stopping", stopping_of(plan).objective(available));
+}
+
 void check_selected_metrics(const run_plan& plan) {
-  const auto& selection = plan.scenario.evaluation_metric;
   check_reported(plan, "evaluation.metric",
-                 selection.primary(declared_metrics(plan)).name);
+                 plan.metrics.primary(declared_metrics(plan)).name);
   if (plan.scenario.stopping.is_enabled())
     check_stopping_metric(plan);
 }

@@ -19,6 +19,17 @@ metric_names probe_metrics(const run_plan& plan);
 /// classifier, this computes one gradient with the initial weights.
 bool has_training_accuracy(const run_plan& plan);
 
+/// Decides the direction of each metric. In order of precedence, it comes from
+/// `evaluation.mode`, the task, the built-in metrics and `stopping.mode`.
+metric_selection select_metrics(const scenario& scenario,
+                                const metric_directions& of_task);
+
+/// Sets `plan.metrics`.
+/// @throws input_error if `evaluation.metric` or `stopping.metric` has no
+///   direction
+void plan_metrics(run_plan& plan, const metric_directions& of_task,
+                  const source_map& locations);
+
 /// @throws input_error if the run will not report `evaluation.metric` or
 ///   `stopping.metric`
 void check_selected_metrics(const run_plan& plan);

@@ -17,6 +17,7 @@
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/network_plan.hpp"
 #include "runtime/engine/optimizer_plan.hpp"
 #include "runtime/engine/parameter_shards.hpp"
@@ -621,7 +622,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_arithmetic(x, locations);
   begin(uses_python(x) ? "loading the task" : "loading the data");
   auto runs_program = x.protocol.factory()->program().has_value();
-  auto [model, data, needs_float64, optimizers, privacy]
+  auto [model, data, needs_float64, optimizers, privacy, directions]
     = runs_program ? load_program(x, locations) : load_task(x, locations);
   result.model = std::move(model);
   result.data = std::move(data);
@@ -683,6 +684,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   check_batch_size(result, locations);
   check_protocol(result, locations);
   plan_privacy(result, locations);
+  plan_metrics(result, directions, locations);
   plan_compute(result, locations);
   for (auto& text : find_ineffective_keys(result, locations))
     result.warnings.push_back(std::move(text));

@@ -2,6 +2,7 @@
 
 #include "actors/membership/membership.hpp"
 #include "actors/node/node.hpp"
+#include "actors/observation/metric_set.hpp"
 #include "models/data/partition.hpp"
 #include "models/mixing/mixing.hpp"
 #include "runtime/scenario/reader.hpp"
@@ -61,6 +62,8 @@ struct run_plan {
   client_test_sets client_tests{};
   /// The optimizers that the task brings; `training` has them ready to use.
   task_optimizers optimizers{};
+  /// The primary metric and that of [stopping] always have a direction.
+  metric_selection metrics{};
 };
 
 /// Describes a planned node for a protocol's `check` and `cost`.

@@ -118,7 +118,7 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
                         compressor));
   refuse_if(x.stopping.is_enabled(), "[stopping] depends on the loss");
   refuse_if(x.validation > 0 || x.folds > 0 || x.evaluation_per_client
-              || x.evaluation_metric.name != "auto",
+              || x.evaluation_metric != "auto",
             "data.validation, data.folds, evaluation.per_client and "
             "evaluation.metric need a trained model");
   refuse_if(x.checkpoint_every > 0 || x.checkpoint_every_steps > 0

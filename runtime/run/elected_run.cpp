@@ -185,7 +185,7 @@ exit_code resume_term(const std::filesystem::path& previous,
 exit_code lead(const leadership& leader, int64_t previous_term,
                const candidate_options& options, const components& registry) {
   auto committer = std::make_shared<term_committer>(leader, options);
-  external_observer observer{committer};
+  external_observer observer{[&](const run_plan&) { return committer; }};
   run_options own = options;
   own.out = term_directory(options.out, leader.term());
   own.extra_observer = &observer;

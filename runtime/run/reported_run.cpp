@@ -84,7 +84,7 @@ run_description describe_run(const run_plan& plan,
           .unit = training.unit,
           .length = runs_program ? 0 : training.length(),
           .steps_total = runs_program ? 0 : counted * training.steps_total(),
-          .selection = x.evaluation_metric,
+          .selection = plan.metrics,
           .declared = declared_metrics(plan),
           .target = describe_target(plan)};
 }
@@ -111,7 +111,7 @@ client_report_config describe_clients(const run_plan& plan) {
                                     : std::optional{servers.front().server},
           .batch_size = plan.scenario.evaluation_batch_size,
           .top_k = plan.scenario.evaluation_top_k,
-          .selection = plan.scenario.evaluation_metric};
+          .selection = plan.metrics};
 }
 
 /// Returns the factor by which mixing alone shrinks the consensus distance
@@ -434,8 +434,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     add_weights_files(all, out, plan.model, run_metadata);
   if (checkpoint_options checkpointing{
         intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
-        x.checkpoint_keep, x.checkpoint_best, plan.nodes.size(),
-        x.evaluation_metric, x.unit()};
+        x.checkpoint_keep, x.checkpoint_best, plan.nodes.size(), plan.metrics,
+        x.unit()};
       checkpointing.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               checkpointing, plan.model, run_metadata);
@@ -453,7 +453,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                    : nullptr;
   add_run_log(all, log, x.unit());
   if (options.extra_observer != nullptr)
-    all.add(options.extra_observer->observer);
+    all.add(options.extra_observer->make_observer(plan));
   if (!options.quiet && !options.json) {
     auto& terminal = all.add<console>(stdout, description);
     if (availability_stats != nullptr)

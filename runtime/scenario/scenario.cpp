@@ -376,24 +376,26 @@ void scenario::visit(scenario_visitor& visitor) {
       v.integer(
         "test_samples", test_samples, at_least(0),
         "size of a fixed random subset of the test set to evaluate on; 0: all");
-      v.integer("batch_size", evaluation_batch_size, at_least(1),
-                "evaluation batch size; affects only speed and memory; with "
-                "task.python, the default is training.batch_size");
+      v.integer(
+        "batch_size", evaluation_batch_size, at_least(1),
+        "evaluation batch size; a task whose metrics are found to depend on it "
+        "gets a warning; with task.python, the default is training.batch_size");
       v.integer("top_k", evaluation_top_k, at_least(1),
                 "k of the top-k accuracy");
       v.boolean("mean_model", evaluation_mean_model,
                 "also evaluate the average of all peers' parameters "
                 "(the mean_model_test columns)");
       v.text(
-        "metric", evaluation_metric.name,
+        "metric", evaluation_metric,
         "primary metric, which ranks checkpoints and study runs: loss, "
         "accuracy, perplexity or a metric of the task; auto: perplexity if "
         "available, else accuracy, else loss");
       v.choice(
-        "mode", evaluation_metric.mode, {"auto", "min", "max"},
-        "whether the primary metric is minimized or maximized; auto: min if "
-        "its name has a word such as loss, perplexity, error, mse or mae");
-      if (evaluation_metric.name == "auto")
+        "mode", evaluation_mode, {"auto", "min", "max"},
+        "whether the primary metric is minimized or maximized; auto: as the "
+        "metric declares, by being built in or with higher_is_better; any "
+        "other metric requires min or max");
+      if (evaluation_metric == "auto")
         v.mark_conflicting("mode", "it requires evaluation.metric");
       v.boolean("per_client", evaluation_per_client,
                 "evaluate the final model, or each peer's own, on each "

@@ -3,7 +3,6 @@
 #include "actors/compute/compute_model.hpp"
 #include "actors/evaluation/stopping_options.hpp"
 #include "actors/links/link_model.hpp"
-#include "actors/observation/metric_set.hpp"
 #include "actors/observation/progress_unit.hpp"
 #include "messages/base/file_digest.hpp"
 #include "models/nets/loss.hpp"
@@ -170,7 +169,9 @@ struct scenario {
   int64_t evaluation_batch_size = caps::evaluation_batch_size;
   int64_t evaluation_top_k = 1;
   bool evaluation_mean_model = true;
-  metric_selection evaluation_metric;
+  /// Planning resolves these two into `run_plan::metrics`.
+  std::string evaluation_metric = "auto";
+  std::string evaluation_mode = "auto";
   bool evaluation_per_client = false;
   double client_holdout = 0;
 

@@ -73,7 +73,7 @@ struct reported_results {
   void add(const run_plan& plan) {
     if (!plan.training.is_timing_only) {
       auto available = probe_metrics(plan);
-      primary.insert(plan.scenario.evaluation_metric.primary(available).name);
+      primary.insert(plan.metrics.primary(available).name);
       tested.merge(available);
     }
     auto tokens = count_tokens(plan);

@@ -2,6 +2,7 @@
 
 #include "messages/base/options.hpp"
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/format/recording_file.hpp"
@@ -42,8 +43,7 @@ bool has_own_recording(const std::filesystem::path& folder,
 /// Returns an observer that reports `metric` and lets the study stop the run;
 /// null if there is no metric.
 std::unique_ptr<external_observer> report_to_study(json_channel& study,
-                                                   const std::string& metric,
-                                                   const scenario& resolved) {
+                                                   const std::string& metric) {
   if (metric.empty())
     return nullptr;
   auto result = std::make_unique<external_observer>();
@@ -55,10 +55,11 @@ std::unique_ptr<external_observer> report_to_study(json_channel& study,
         study.send({{"position", position}, {"value", to_text(value)}});
         canceled = study.receive() != "true";
       };
-  auto has_servers = resolved.protocol.factory()->servers().servers > 0;
-  result->observer = std::make_shared<trial_metric_observer>(
-    metric, has_servers ? 1 : static_cast<size_t>(resolved.nodes), on_value,
-    resolved.evaluation_metric);
+  result->make_observer = [metric, on_value](const run_plan& plan) {
+    auto measured = plan.training.servers.empty() ? plan.scenario.nodes : 1;
+    return std::make_shared<trial_metric_observer>(
+      metric, static_cast<size_t>(measured), on_value, plan.metrics);
+  };
   return result;
 }
 
@@ -75,7 +76,7 @@ exit_code resume_or_start_trial(const trial_options& options,
   if (options.resume
       && parse_recording_level(resolved.recording) >= recording_level::events
       && has_own_recording(options.out, text)) {
-    auto observer = report_to_study(study, options.metric, resolved);
+    auto observer = report_to_study(study, options.metric);
     resume_options resume;
     resume.recording = options.out;
     resume.threads = threads;
@@ -92,7 +93,7 @@ exit_code resume_or_start_trial(const trial_options& options,
       // The partial run is unusable: start over.
     }
   }
-  auto observer = report_to_study(study, options.metric, resolved);
+  auto observer = report_to_study(study, options.metric);
   run_options start = options;
   start.threads = threads;
   start.force = true;

@@ -52,15 +52,20 @@ json_object describe_length(loaded_scenario loaded) {
 
 json_object describe_objective(loaded_scenario loaded,
                                const json_object& metric) {
-  auto selection = loaded.scenario.evaluation_metric;
+  auto selection = select_metrics(loaded.scenario, {});
   auto name = metric.is_null() ? selection.name : metric.get<std::string>();
-  auto objective = name != "auto"
-                     ? selection.objective(name)
-                     : selection.primary(probe_metrics(
-                         plan_with_native_kernels(std::move(loaded))));
+  auto objective = selection.objective(name);
+  if (!objective.higher_is_better.has_value()) { // the task may declare it
+    auto plan = plan_with_native_kernels(std::move(loaded));
+    objective = name == "auto" ? plan.metrics.primary(probe_metrics(plan))
+                               : plan.metrics.objective(name);
+  }
+  json_object minimize;
+  if (objective.higher_is_better.has_value())
+    minimize = !*objective.higher_is_better;
   metric_format format{objective.name};
   return {{"name", objective.name},
-          {"minimize", objective.minimize},
+          {"minimize", minimize},
           {"scale", format.scale},
           {"digits", format.digits}};
 }

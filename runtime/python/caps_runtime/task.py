@@ -30,7 +30,8 @@ class Task:
         metrics: Further metrics of an evaluation. Over the whole set: a torchmetrics object,
             or a dictionary of such objects and of functions ``f(targets, predictions)``, which
             receive NumPy arrays. Or ``metrics(model, batch)`` returns batch means by name.
-            ``"accuracy"`` is a fraction.
+            ``"accuracy"`` is a fraction. The attribute ``higher_is_better`` of an object or
+            function over the whole set declares its direction.
         predict: ``predict(model, batch)`` returns the pair of predictions and targets for
             metrics over the whole set. By default, the predictions are the model's outputs
             for a batch ``(input, target)``, or the logits of a Hugging Face classifier.

@@ -64,6 +64,9 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   meta["clock"] = x.clock;
   meta["progress_unit"] = unit_name(x.unit());
   meta["layout"] = layout_text(plan.model->layout());
+  if (!plan.metrics.directions.empty())
+    meta[metric_directions_key]
+      = nlohmann::json(plan.metrics.directions).dump();
   for (auto& [key, value] : data_metadata(plan))
     meta[key] = std::move(value);
   meta["started"]

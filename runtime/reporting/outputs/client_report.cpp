@@ -49,7 +49,10 @@ public:
 
   double mean() const { return *totals_.mean().get(objective_.name); }
 
-  double worst() const { return *totals_.worst(objective_); }
+  /// NaN, which is null in JSON, if the metric has no direction.
+  double worst() const {
+    return totals_.worst(objective_).value_or(std::nan(""));
+  }
 
   /// Interpolates linearly, as numpy.percentile does.
   double percentile(int percent) const {

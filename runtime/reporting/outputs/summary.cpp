@@ -48,7 +48,8 @@ json_object to_json(const metrics_row& x, const metric_names& names,
 }
 
 json_object to_json(const metric_objective& x) {
-  return {{"name", x.name}, {"mode", x.minimize ? "min" : "max"}};
+  return {{"name", x.name},
+          {"mode", x.higher_is_better.value() ? "max" : "min"}};
 }
 
 json_object to_json(const stopping_report& x, progress_unit unit) {
@@ -238,6 +239,8 @@ void summary::finish(const run_end& end) {
     add_throughput(out, throughput_->conclude());
   out["consensus_distance"] = to_json(consensus_distance_);
   out["primary_metric"] = to_json(run_.selection.primary(metrics.names));
+  if (!run_.selection.directions.empty())
+    out[metric_directions_key] = run_.selection.directions;
   for (const auto& [key, value] : metrics.fields(run_.selection))
     out[key] = to_json(value);
   if (privacy_ != nullptr) {

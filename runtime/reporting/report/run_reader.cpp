@@ -161,8 +161,7 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.seed = table["seed"].value_or(int64_t{0});
   to.nodes = table["nodes"]["count"].value_or(int64_t{0});
   to.length = table["training"][unit_plural(to.unit)].value_or(int64_t{0});
-  to.selection = {table["evaluation"]["metric"].value_or("auto"),
-                  table["evaluation"]["mode"].value_or("auto")};
+  to.selection.name = table["evaluation"]["metric"].value_or("auto");
   if (auto faults = table["fault"].as_array())
     for (auto& x : *faults)
       if (auto one = x.as_table(); one && one->at_path("kind") == "join")
@@ -190,6 +189,7 @@ void read_summary(const fs::path& folder, finished_run& to) {
     return;
   }
   set_outcome(x->end, to);
+  to.selection.directions = x->directions;
   to.version = x->version;
   to.arithmetic = x->arithmetic;
   to.wall_seconds = x->wall_seconds;
@@ -386,6 +386,7 @@ finished_run read_recorded_run(recording_file& file) {
 
 void read_recorded_metadata(recording_file& file, finished_run& to) {
   to.recording = file.path();
+  to.selection.directions = read_metric_directions(file);
   to.version = file.meta("version").value_or(to.version);
   to.started = file.meta("started").value_or("");
   to.has_scenario_changes = file.meta("changes").has_value();

@@ -51,6 +51,7 @@ read_run_summary(const std::filesystem::path& folder) {
     result.end = parse_run_end(x, "exit_code", "error");
     result.wall_seconds = x.at("wall_seconds").get<double>();
     result.version = x.value("version", "");
+    result.directions = x.value(metric_directions_key, metric_directions{});
     if (x.contains("arithmetic"))
       result.arithmetic = parse_cpu_kernels(x.at("arithmetic").dump()).text();
     for (const auto& [key, value] : x.items())
@@ -69,6 +70,15 @@ std::optional<run_end> read_run_end(recording_file& file) {
     return std::nullopt;
   try {
     return parse_run_end(x, "code", "text");
+  } catch (const nlohmann::json::exception& e) {
+    throw_corrupt_json(file.path(), e);
+  }
+}
+
+metric_directions read_metric_directions(recording_file& file) {
+  auto text = file.meta(metric_directions_key).value_or("{}");
+  try {
+    return nlohmann::json::parse(text).get<metric_directions>();
   } catch (const nlohmann::json::exception& e) {
     throw_corrupt_json(file.path(), e);
   }

@@ -21,6 +21,7 @@ struct run_summary {
   std::string arithmetic;
   /// All top-level numeric fields, such as "mean_test_acc".
   std::map<std::string, double> numbers;
+  metric_directions directions;
 
   /// Returns a numeric field; `nullopt` if it is missing or not a number.
   std::optional<double> number(const std::string& key) const;
@@ -34,5 +35,9 @@ read_run_summary(const std::filesystem::path& folder);
 /// Reads how a recorded run ended; `nullopt` if it is running or was killed.
 /// @throws data_error if a field has the wrong type
 std::optional<run_end> read_run_end(recording_file& file);
+
+/// Reads the directions that a recorded run's task and scenario declared.
+/// @throws data_error if they are corrupt
+metric_directions read_metric_directions(recording_file& file);
 
 } // namespace caps

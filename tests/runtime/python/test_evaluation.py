@@ -9,6 +9,7 @@ import pytest
 import torch
 
 import caps_runtime as caps
+from caps_runtime._worker import accumulator
 from caps_runtime._worker.errors import TaskError
 from caps_runtime._worker.objective import Objective
 from caps_runtime._worker.whole_set import WholeSetMetrics
@@ -35,6 +36,7 @@ def test_every_output_has_the_value_of_the_whole_set(trained):
     assert sum(float(rows[-1][f"test_count_{c}"]) for c in range(3)) == 40
     summary = json.loads((trained.path / "out/summary.json").read_text())
     assert summary["mean_test_f1"] == pytest.approx(sum(expected) / 2)
+    assert summary["higher_is_better"] == {"f1": True, **{f"count_{c}": False for c in range(3)}}
     mean = {name: (nodes[0][name] + nodes[1][name]) / 2 for name in nodes[0]}
     assert summary["mean_model_test_f1"] == f1_of(trained, mean)
     with open(trained.path / "out/clients.csv") as file:
@@ -71,6 +73,24 @@ def compute(metrics, predict=None, batches=None):
     task = caps.Task(torch.nn.Identity(), [], metrics=metrics, predict=predict)
     batches = batches or [(torch.ones(2, 3), torch.ones(2)), (torch.ones(1, 3), torch.ones(1))]
     return WholeSetMetrics(Objective(task, "none")).compute(batches)
+
+
+@pytest.mark.parametrize("batch_size", [1, 3, 9, 20])
+def test_updates_do_not_depend_on_the_batch_size(monkeypatch, batch_size):
+    class SumOfEachUpdate:
+        def reset(self):
+            self.sums = []
+
+        def update(self, predictions, targets):
+            self.sums.append(predictions.sum())
+
+        def compute(self):
+            return torch.stack(self.sums)
+
+    monkeypatch.setattr(accumulator, "_ELEMENTS_PER_UPDATE", 4)
+    values = torch.arange(14.0)
+    found = compute({"sum": SumOfEachUpdate()}, batches=[(x, x) for x in values.split(batch_size)])
+    assert list(found.values()) == [x.sum() for x in values.split([4, 4, 6])]
 
 
 def test_lists_dictionaries_and_half_precision():

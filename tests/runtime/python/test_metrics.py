@@ -7,6 +7,9 @@ import runpy
 import pytest
 import torch
 from safetensors import safe_open
+from safetensors.torch import load_file
+
+import caps_runtime as caps
 
 MISS = 'miss/"p", <b>@0.5'
 
@@ -33,7 +36,7 @@ def test_summary_matches_pytorch(trained):
         "mean_model_test_perplexity": math.exp(mean_loss),
         f"mean_test_{MISS}": sum(misses) / 3,
         f"worst_test_{MISS}": max(misses),
-        "worst_test_likelihood": 1 - max(misses),
+        "worst_test_likelihood": None,  # it has no direction
         f"mean_model_test_{MISS}": mean_miss,
         "mean_test_undefined": None,
     }
@@ -64,3 +67,32 @@ def test_unknown_primary_metric_is_rejected_before_training(sandbox):
     error = sandbox.train("custom_metrics", "evaluation.metric=f1", code=2)
     assert "no metric 'f1'; choose one of: loss, perplexity, likelihood" in error
     assert not (sandbox.path / "out").exists()
+
+
+@pytest.mark.parametrize("table", ["evaluation", "stopping"])
+def test_a_selected_metric_needs_a_direction(sandbox, table):
+    settings = [f"{table}.metric=likelihood", "stopping.patience=1"]
+    assert f'add {table}.mode = "min" or' in sandbox.train("custom_metrics", *settings, code=2)
+
+
+def test_a_metric_declares_its_direction(tmp_path):
+    def score(targets, predictions):
+        return ((targets - predictions) ** 2).mean()
+
+    def loss(model, batch):
+        mean = torch.nn.functional.mse_loss(model(batch[0]), batch[1])
+        return mean, {"root": mean.sqrt(), "noise": torch.rand(())}
+
+    score.higher_is_better = False
+    inputs = torch.linspace(-1, 1, 8)[:, None]
+    samples, model = list(zip(inputs, 3 * inputs)), torch.nn.Linear(1, 1, bias=False)
+    settings = {"nodes.count": 1, "training.epochs": 5, "optimizer.lr": 0.1, "stopping.patience": 1}
+    settings |= {"evaluation.metric": "score", "checkpoint.best": True}
+    task = caps.Task(model, samples, samples, loss, {"score": score})
+    run = caps.run({}, task, settings, out=tmp_path / "out", threads=1, quiet=True)
+    errors = run.metrics["test_score"]
+    assert len(errors) == 5
+    model.load_state_dict(load_file(run.folder / "checkpoints/best/0.safetensors"))
+    assert score(3 * inputs, model(inputs)).item() == pytest.approx(errors.min())
+    (warning,) = [x for x in run.summary["warnings"] if "evaluation.batch_size" in x]
+    assert "'root' depends on" in warning

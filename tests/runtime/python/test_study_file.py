@@ -220,3 +220,10 @@ def test_every_cell_of_the_shipped_studies_is_valid():
             check_options(study, Options())
             for cell in (cell for table in study.tables for cell in table.cells):
                 queries.scenario(study.base, cell.settings)
+
+
+def test_a_search_needs_the_direction_of_its_metric():
+    search = 'metric = "virtual_seconds"\n' + ONE_TABLE + GRID
+    with pytest.raises(RunError, match='add best = "smallest" or'):
+        parse(search)
+    assert parse('best = "smallest"\n' + search).smallest

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import copy
+import contextlib
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 import numpy as np
 import torch
 
+from .accumulator import Accumulator
 from .errors import TaskError
 from .objective import Objective, checked_metrics, describe_value, is_accumulator
 
@@ -30,22 +31,45 @@ class WholeSetMetrics:
 
     def compute(self, batches: Iterable[Any]) -> dict[str, float]:
         """Returns the metrics of the model on all `batches`."""
+        return self._compute(self._metrics, map(self._predict, batches))
+
+    def directions(self, batches: Iterable[Any]) -> dict[str, bool]:
+        """Returns ``higher_is_better`` for each result of the metrics that have that attribute.
+
+        The names of a vector's or dictionary's entries are found by computing it on `batches`.
+        """
+        declaring = [
+            (name, metric)
+            for name, metric in _members(self._metrics)
+            if isinstance(getattr(metric, "higher_is_better", None), bool)
+        ]
+        result, pairs = {}, []
+        for name, metric in declaring:
+            names = [name]
+            with contextlib.suppress(Exception):  # it may be undefined for few samples
+                pairs = pairs or [self._predict(x) for x in batches]
+                names = list(self._compute({name: metric}, pairs))
+            result.update(dict.fromkeys(names, metric.higher_is_better))
+        return result
+
+    def _compute(
+        self, metrics: dict[str, Any], pairs: Iterable[tuple[Any, Any]]
+    ) -> dict[str, float]:
         accumulators = {
-            name: _fresh_copy(metric, self._objective.device)
-            for name, metric in self._metrics.items()
+            name: Accumulator(name, metric, self._objective.device)
+            for name, metric in metrics.items()
             if is_accumulator(metric)
         }
-        has_functions = len(accumulators) < len(self._metrics)
+        has_functions = len(accumulators) < len(metrics)
         predictions, targets = [], []
-        for batch in batches:
-            prediction, target = self._predict(batch)
+        for prediction, target in pairs:
             if has_functions:
                 predictions.append(_to_host(prediction))
                 targets.append(_to_host(target))
             for accumulator in accumulators.values():
-                accumulator.update(prediction, target)
+                accumulator.add(prediction, target)
         result = {}
-        for name, metric in self._metrics.items():
+        for name, metric in metrics.items():
             if name in accumulators:
                 value = accumulators[name].compute()
             else:
@@ -87,11 +111,13 @@ def _by_name(metrics: Any) -> dict[Any, Any]:
     return dict(metrics)
 
 
-def _fresh_copy(accumulator: Any, device: torch.device) -> Any:
-    """`reset` alone is not enough: a MetricCollection groups its metrics by its first batch."""
-    result = copy.deepcopy(accumulator)
-    result.reset()
-    return result.to(device) if hasattr(result, "to") else result
+def _members(metrics: Any) -> Iterator[tuple[str, Any]]:
+    """Yields the metrics by name, with the members of a MetricCollection in its place."""
+    for name, metric in metrics.items():
+        if isinstance(metric, torch.nn.ModuleDict):
+            yield from _members(metric)
+        else:
+            yield name, metric
 
 
 def _default_predict(model: torch.nn.Module, batch: Any) -> tuple[Any, Any]:

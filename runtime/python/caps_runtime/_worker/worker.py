@@ -6,6 +6,7 @@ import copy
 import functools
 from collections.abc import Callable, Sequence
 from typing import Any
+from warnings import catch_warnings, simplefilter
 
 import numpy as np
 import torch
@@ -23,6 +24,7 @@ from .data import (
     to_device,
 )
 from .errors import CorruptModelError, TaskError, format_error
+from .evaluation_trial import EvaluationTrial
 from .generators import Generators
 from .inventory import take_inventory
 from .loader import Loader
@@ -208,6 +210,23 @@ class Worker(RequestHandler):
         self._guard.check()
         values = torch.tensor(list(metrics.values()), dtype=torch.float64, device="cpu")
         return {"metrics": list(metrics)}, {"values": values}
+
+    def try_evaluation(self, _: Tensors, split: str, batch_size: int) -> Reply:
+        """Returns the directions of the metrics and the warnings about them."""
+        source = self._splits[split]
+        if isinstance(source, (StreamSplit, PrivateSplit)):  # these are never evaluated
+            return {"higher_is_better": {}, "warnings": []}, {}
+
+        def read(seed: int, samples: Sequence[int]) -> tuple[Any, float]:
+            return self._batch({}, digest(seed, samples[0]), split, samples)
+
+        self._vectors.load()
+        trial = EvaluationTrial(self._objective, self._whole_set, read, source.size, batch_size)
+        with catch_warnings():
+            simplefilter("ignore")  # such as that a class has no samples
+            fields = {"higher_is_better": trial.directions(), "warnings": trial.warnings()}
+        self._guard.check()
+        return fields, {}
 
     def predict(self, tensors: Tensors) -> Reply:
         """Returns the outputs of a TorchScript model."""

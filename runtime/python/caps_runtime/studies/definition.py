@@ -118,7 +118,8 @@ class Objective:
     """A metric of the model, such as "acc", with its direction and usual display."""
 
     name: str = "acc"
-    minimize: bool = False
+    #: None if nothing declares the direction; the study then ranks nothing by this metric.
+    minimize: bool | None = False
     scale: float = 100.0
     digits: int = 2
 
@@ -133,7 +134,7 @@ class Study:
 
     Attributes:
         metric: The value in the main tables, which ranks the rows of a search.
-        smallest: Whether its smallest value is the best.
+        smallest: Whether its smallest value is the best; may be None without a search.
         tolerance: The smallest difference from a published value that is marked.
         objective: The metric of `target` and of the learning curves: the one that `metric`
             aggregates, or else the scenario's primary metric.
@@ -145,7 +146,7 @@ class Study:
     seeds: list[int]
     tables: list[Table]
     metric: Metric
-    smallest: bool
+    smallest: bool | None
     tolerance: float
     objective: Objective
     target: float | None

@@ -97,7 +97,7 @@ class Queries:
                         kind="objective", scenario=str(base), settings=settings, metric=metric
                     )
                 )
-        return Objective()
+        return Objective(metric or "acc")  # no run will have a value to rank
 
     def metrics(self, folder: Path) -> data.RunData:
         """Return the metrics of a run, without opening its recording."""

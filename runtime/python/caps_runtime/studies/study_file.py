@@ -53,14 +53,12 @@ def parse(
     objective = find_objective(base, cells, metric_of_field(field))
     field = field or f"mean_test_{objective.name}"
     aggregates = metric_of_field(field) is not None
-    usual = objective if aggregates else Objective(field, minimize=False, scale=1.0, digits=2)
+    usual = objective if aggregates else Objective(field, minimize=None, scale=1.0, digits=2)
     metric = Metric(
         field, field, keys.finite("scale", usual.scale), _read_digits(keys, usual.digits)
     )
-    best = keys.get("best", "smallest" if usual.minimize else "largest")
-    if best not in ("largest", "smallest"):
-        keys.require("best").expected('"largest" or "smallest"')
-    smallest = best == "smallest"
+    needs_direction = any(x.is_search for x in tables) or (aggregates and keys.find("target"))
+    smallest = _read_direction(keys, field, usual.minimize, is_needed=bool(needs_direction))
     if aggregates:
         objective = replace(objective, minimize=smallest)
     target = _read_target(keys.find("target"), objective)
@@ -68,6 +66,27 @@ def parse(
     return Study(
         name, base, seeds, tables, metric, smallest, tolerance, objective, target, secondary
     )
+
+
+def _read_direction(
+    keys: Keys, field: str, declared: bool | None, *, is_needed: bool
+) -> bool | None:
+    """Return whether the smallest value of `field` is the best; None if that is unknown."""
+    if declared is None and field.startswith("worst_test_"):
+        keys.require("metric").fail(
+            f"metric: '{field}' needs a direction in the scenario; add evaluation.metric = "
+            f'"{metric_of_field(field)}" and evaluation.mode = "min" or "max" there'
+        )
+    if best := keys.find("best"):
+        if best.scalar(str) not in ("largest", "smallest"):
+            best.expected('"largest" or "smallest"')
+        return best.value == "smallest"
+    if declared is None and is_needed:
+        keys.require("metric").fail(
+            f"metric: '{field}' does not declare whether lower or higher values are better; "
+            'add best = "smallest" or best = "largest"'
+        )
+    return declared
 
 
 def _read_seeds(entry: Entry) -> list[int]:

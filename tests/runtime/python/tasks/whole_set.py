@@ -19,6 +19,8 @@ def macro_f1(targets, logits):
 class ClassCounts:
     """Has the interface of a torchmetrics object, and a vector as its result."""
 
+    higher_is_better = False
+
     def reset(self):
         self.counts = torch.zeros(3)
 

@@ -41,13 +41,14 @@ TEST_CASE("the primary metric has a default and a direction",
   CHECK(automatic.primary({"loss", "perplexity", "acc"}).name == "perplexity");
   CHECK(automatic.primary({"loss", "acc", "f1"}).name == "acc");
   CHECK(automatic.primary({"loss", "f1"}).name == "loss");
-  for (auto name : {"perplexity", "aux_loss", "RMSE", "top5/error"})
-    CHECK(automatic.objective(name).minimize);
-  for (auto name : {"accuracy", "f1", "answer_match"})
-    CHECK_FALSE(automatic.objective(name).minimize);
-  metric_selection fid{"fid", "min"};
-  CHECK(fid.primary({"acc", "fid"}).minimize);
-  CHECK_FALSE(fid.objective("acc").minimize);
+  for (auto name : {"loss", "perplexity"})
+    CHECK_FALSE(automatic.objective(name).higher_is_better.value());
+  for (auto name : {"aux_loss", "RMSE", "top5/error", "f1"})
+    CHECK_FALSE(automatic.objective(name).higher_is_better.has_value());
+  metric_selection fid{"fid"};
+  fid.declare("fid", false);
+  CHECK_FALSE(fid.primary({"acc", "fid"}).higher_is_better.value());
+  CHECK(fid.objective("accuracy").higher_is_better.value());
   CHECK(fid.primary({}).score(std::nan("")) < fid.primary({}).score(1e300));
 }
 
