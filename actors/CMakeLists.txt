@@ -1,6 +1,6 @@
 # The actors of a run and the built-in protocols.
 caps_library(actors OPTIMIZE -O1 PRECOMPILE
-  LINK caps::messages caps::models)
+  LINK caps::messages caps::models Boost::headers)
 
 caps_sources(actors GROUP core
   protocols/core/attributed.cpp

@@ -10,6 +10,7 @@
 #include <caf/meta/type_name.hpp>
 #include <caf/type_id.hpp>
 
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -55,6 +56,22 @@ struct training_metric {
   double mean = 0;
 };
 
+/// Repeated uses of a Poisson-subsampled Gaussian mechanism with sensitivity 1,
+/// which is all that a privacy accountant needs.
+struct privacy_event {
+  double noise_multiplier = 0;
+  double sampling_rate = 1;
+  int64_t steps = 0;
+
+  /// Whether a run can have produced it; for events from files and other hosts.
+  bool is_valid() const noexcept {
+    return noise_multiplier >= 0 && noise_multiplier <= 1e9 && sampling_rate > 0
+           && sampling_rate <= 1 && steps >= 0 && steps <= int64_t{1} << 48;
+  }
+
+  auto operator<=>(const privacy_event&) const = default;
+};
+
 /// A node's model and training metrics, sent to the evaluator at each
 /// evaluation and when the node ends. It becomes a row of metrics.csv. Resuming
 /// a run uses a `run_snapshot` instead.
@@ -93,9 +110,10 @@ struct node_snapshot {
   int64_t compute_time = 0;
   /// Mini-batches that the node has trained on since then.
   int64_t batches = 0;
-  /// The node's privacy steps so far; negative if it adds no noise.
-  int64_t privacy_steps = -1;
-  /// Whether its privacy budget allows no further one.
+  /// The privacy steps on the node's data so far, with its own mechanism first;
+  /// empty if it adds no noise.
+  std::vector<privacy_event> privacy_events{};
+  /// Whether its privacy budget allows no further step.
   bool is_budget_spent = false;
 };
 
@@ -258,6 +276,13 @@ typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
 }
 
 template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, privacy_event& x) {
+  return f(caf::meta::type_name("privacy_event"),
+           double_bits{x.noise_multiplier}, double_bits{x.sampling_rate},
+           x.steps);
+}
+
+template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
   return f(
     caf::meta::type_name("node_snapshot"), snapshot.stamp, snapshot.position,
@@ -266,7 +291,7 @@ typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
     double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
     snapshot.messages_sent, snapshot.edges, snapshot.weights, snapshot.buffers,
     snapshot.train_samples, snapshot.train_metrics, snapshot.compute_time,
-    snapshot.batches, snapshot.privacy_steps, snapshot.is_budget_spent);
+    snapshot.batches, snapshot.privacy_events, snapshot.is_budget_spent);
 }
 
 template <class Inspector>

@@ -60,9 +60,9 @@ metrics_row row_of(const node_snapshot& snapshot) {
   row.bytes_sent = snapshot.bytes_sent;
   row.messages_sent = snapshot.messages_sent;
   row.crashed = snapshot.crashed;
-  if (snapshot.privacy_steps >= 0)
+  if (!snapshot.privacy_events.empty())
     row.privacy.set(privacy_steps_metric,
-                    static_cast<double>(snapshot.privacy_steps));
+                    static_cast<double>(snapshot.privacy_events[0].steps));
   return row;
 }
 
@@ -132,9 +132,9 @@ metric_set to_metric_set(const evaluation& x) {
 
 void evaluator_state::take(node_snapshot snapshot) {
   add_earlier_traffic(snapshot);
-  if (snapshot.privacy_steps >= 0)
+  if (!snapshot.privacy_events.empty())
     config.observer->notify(privacy_spent{
-      snapshot.stamp.source, snapshot.privacy_steps, snapshot.final});
+      snapshot.stamp.source, snapshot.privacy_events, snapshot.final});
   if (snapshot.is_budget_spent)
     budget_spent_at = std::min(snapshot.position,
                                budget_spent_at.value_or(snapshot.position));

@@ -80,6 +80,17 @@ tensor_payload node_reporter::weights_payload() {
   return training_.idles() ? tensor_payload{} : to_payload(own);
 }
 
+void node_reporter::add_privacy_steps(node_snapshot& snapshot,
+                                      privacy_budget& privacy) {
+  try {
+    snapshot.privacy_events = privacy.events();
+    snapshot.is_budget_spent = privacy.is_spent();
+  } catch (const std::exception& e) {
+    status_.fail_in_report(
+      fmt::format("node {}: {}", config_.id, message_of(e)));
+  }
+}
+
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  privacy_budget* privacy) {
   const auto& links = messenger_.links();
@@ -93,10 +104,8 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   snapshot.crashed = when == trigger::crash;
   snapshot.time = messenger_.now().count();
   batches.move_to(snapshot, environment_.train->shape());
-  if (privacy != nullptr && privacy->mechanism().noise_multiplier > 0) {
-    snapshot.privacy_steps = privacy->steps();
-    snapshot.is_budget_spent = privacy->is_spent();
-  }
+  if (privacy != nullptr && privacy->config().adds_noise(config_.id))
+    add_privacy_steps(snapshot, *privacy);
   if (environment_.is_timing_only || privacy != nullptr) {
     snapshot.train_loss = snapshot.train_accuracy
       = std::numeric_limits<double>::quiet_NaN();

@@ -109,6 +109,7 @@ private:
   /// Returns the weights to evaluate and save: the protocol's
   /// `reported_weights`, or else the parameters, unless the node is a client.
   tensor_payload weights_payload();
+  void add_privacy_steps(node_snapshot& snapshot, privacy_budget& privacy);
 
   const node_environment& environment_;
   const node_config& config_;

@@ -1,6 +1,6 @@
 #include "actors/node/privacy_budget.hpp"
 
-#include "actors/node/privacy_ledger.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
@@ -9,20 +9,78 @@
 
 namespace caps {
 
-int64_t privacy_budget::steps() {
-  if (!config_->is_simulated() && !has_read_ledger_) {
-    steps_ = std::max(steps_, read_ledger(*config_, id_));
-    has_read_ledger_ = true;
-  }
-  return steps_;
+privacy_budget::privacy_budget(std::shared_ptr<const privacy_config> config,
+                               uint64_t seed, node_id id)
+  : config_(std::move(config)), seed_(seed), id_(id),
+    accounts_{{&config_->run}} {
+  if (config_->host)
+    accounts_.push_back({&*config_->host});
+}
+
+std::vector<privacy_event>
+privacy_budget::events_in(const privacy_scope& scope) const {
+  if (config_->is_simulated())
+    return {config_->event_of(id_, simulated_steps_)};
+  return privacy_ledger::read(scope.ledger).events_of(scope.account_of(id_));
+}
+
+std::vector<privacy_event> privacy_budget::events() const {
+  std::vector result{config_->event_of(id_, 0)};
+  for (const auto& event : events_in(config_->run))
+    add_steps(result, event);
+  return result;
+}
+
+bool privacy_budget::affords_step(account& own,
+                                  std::vector<privacy_event> events) const {
+  add_steps(events, config_->event_of(id_, 1));
+  auto is_covered = [&](const privacy_event& event) {
+    return event.steps <= steps_of(own.affordable, event);
+  };
+  if (!own.scope->spare_steps || std::ranges::all_of(events, is_covered))
+    return true;
+  auto spare = own.scope->spare_steps(events);
+  if (!spare)
+    return false;
+  for (auto& event : events)
+    event.steps += *spare;
+  own.affordable = std::move(events);
+  return true;
+}
+
+bool privacy_budget::is_spent() {
+  return std::ranges::any_of(accounts_, [this](account& own) {
+    return own.scope->spare_steps && !affords_step(own, events_in(*own.scope));
+  });
+}
+
+/// Checks again under the lock, because other nodes and runs share the ledger.
+bool privacy_budget::enter_step(account& own) const {
+  auto is_entered = false;
+  privacy_ledger::update(own.scope->ledger, [&](privacy_ledger& ledger) {
+    auto name = own.scope->account_of(id_);
+    if (!ledger.accounts.contains(name))
+      throw data_error(fmt::format("{}: the privacy ledger has lost the steps "
+                                   "of node {}; restore it from a backup",
+                                   own.scope->ledger.string(), id_));
+    is_entered = affords_step(own, ledger.events_of(name));
+    if (is_entered)
+      add_steps(ledger.accounts[name], config_->event_of(id_, 1));
+  });
+  return is_entered;
 }
 
 std::optional<private_random> privacy_budget::spend() {
+  if (!config_->adds_noise(id_))
+    throw error("[privacy] has no noise for this node, so it releases nothing");
   if (is_spent())
     return std::nullopt;
-  if (!config_->is_simulated())
-    write_ledger(*config_, id_, steps_ + 1);
-  return random("noise", steps_++);
+  if (config_->is_simulated())
+    return random("noise", simulated_steps_++);
+  for (auto& own : accounts_)
+    if (!enter_step(own))
+      return std::nullopt;
+  return private_random{};
 }
 
 private_random privacy_budget::random(std::string_view purpose,
@@ -34,9 +92,7 @@ private_random privacy_budget::random(std::string_view purpose,
 }
 
 void privacy_budget::visit_state(state_visitor& visitor) {
-  steps_ = steps();
-  visit_value(visitor, "privacy_steps", steps_);
-  has_read_ledger_ = false;
+  visit_value(visitor, "privacy_steps", simulated_steps_);
 }
 
 } // namespace caps

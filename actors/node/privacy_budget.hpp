@@ -7,19 +7,20 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace caps {
 
 class state_visitor;
 
-/// Counts a node's privacy steps, and hands out their randomness while the
-/// budget lasts. The count survives crashes of the node.
+/// Decides whether a node may release another noised value, from its ledgers
+/// and its noise alone, and hands out the randomness for that value. The
+/// functions throw `error` if a ledger or the accountant fails.
 class privacy_budget {
 public:
   /// @param seed used only by a simulation
   privacy_budget(std::shared_ptr<const privacy_config> config, uint64_t seed,
-                 node_id id)
-    : config_(std::move(config)), seed_(seed), id_(id) {}
+                 node_id id);
 
   const privacy_config& config() const noexcept { return *config_; }
 
@@ -27,29 +28,42 @@ public:
     return config_->nodes.at(static_cast<size_t>(id_));
   }
 
-  /// Privacy steps so far, including those whose result was discarded.
-  /// @throws data_error if the ledger is corrupt
-  int64_t steps();
+  /// Returns what the run's ledger has for the node's data, including steps
+  /// whose result was discarded. The node's own mechanism comes first.
+  std::vector<privacy_event> events() const;
 
-  bool is_spent() { return steps() >= mechanism().max_steps; }
+  /// Whether one more step would exceed a limit.
+  bool is_spent();
 
-  /// Counts one step and returns its randomness. Empty if the budget is spent:
-  /// the caller must then release nothing that depends on the data.
-  /// @throws error if the ledger cannot be read or written
+  /// Enters one step in all ledgers, and returns its randomness. Empty if the
+  /// budget is spent: the caller must then release nothing that depends on the
+  /// data.
+  /// @throws error if the node has no noise
   std::optional<private_random> spend();
 
   /// Returns further secret randomness, for the `index`-th use of `purpose`.
   private_random random(std::string_view purpose, int64_t index) const;
 
-  /// A restored count is at least that of the ledger.
+  /// Saves or restores the count of a simulation. No snapshot changes a ledger.
   void visit_state(state_visitor& visitor);
 
 private:
+  struct account {
+    const privacy_scope* scope;
+    /// Steps that are known to be within the limit, so that few steps need the
+    /// accountant.
+    std::vector<privacy_event> affordable{};
+  };
+
+  std::vector<privacy_event> events_in(const privacy_scope& scope) const;
+  bool affords_step(account& own, std::vector<privacy_event> events) const;
+  bool enter_step(account& own) const;
+
   std::shared_ptr<const privacy_config> config_;
   uint64_t seed_;
   node_id id_;
-  int64_t steps_ = 0;
-  bool has_read_ledger_ = false;
+  std::vector<account> accounts_;
+  int64_t simulated_steps_ = 0;
 };
 
 } // namespace caps

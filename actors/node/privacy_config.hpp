@@ -1,8 +1,11 @@
 #pragma once
 
+#include "actors/node/privacy_ledger.hpp"
+
 #include <cstdint>
 #include <filesystem>
-#include <limits>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,10 +29,9 @@ struct node_mechanism {
   double noise_multiplier = 0;
   /// Probability that a protected sample or client is part of a step.
   double sampling_rate = 1;
-  /// Privacy steps of the whole run, if the node takes part in all rounds.
+  /// Privacy steps of the whole run, if the node takes part in all rounds. Only
+  /// a forecast: no guarantee rests on it.
   int64_t planned_steps = 0;
-  /// Privacy steps that its budget allows.
-  int64_t max_steps = std::numeric_limits<int64_t>::max();
 };
 
 /// Adaptive clipping (Andrew et al. 2021, algorithm 1).
@@ -39,6 +41,26 @@ struct adaptive_clipping {
   double learning_rate = 0.2;
   /// Standard deviation of the noise on their count.
   double count_noise = 0;
+};
+
+/// A limit on epsilon. Returns how many steps can be added to each event before
+/// their composition exceeds it; empty if it already does. Thread-safe.
+using epsilon_limit
+  = std::function<std::optional<int64_t>(const std::vector<privacy_event>&)>;
+
+/// A ledger in which nodes count their steps, and the limit on them.
+struct privacy_scope {
+  /// Empty in a simulation, which draws its noise from the seed.
+  std::filesystem::path ledger{};
+  /// See `ledger_account`. If empty, all nodes may have the same data.
+  std::string partition{};
+  /// Null without a limit.
+  epsilon_limit spare_steps{};
+
+  ledger_account account_of(node_id node) const {
+    return partition.empty() ? ledger_account{"all", no_node}
+                             : ledger_account{partition, node};
+  }
 };
 
 /// The differential privacy of a run.
@@ -52,12 +74,22 @@ struct privacy_config {
   double client_rate = 1;
   /// By node id.
   std::vector<node_mechanism> nodes{};
-  /// The run's name in `ledger_folder`. If empty, the run is a simulation: it
-  /// keeps no ledger, and draws its noise from the seed.
-  std::string ledger{};
-  std::filesystem::path ledger_folder{};
+  /// The scenario's ledger and budget.
+  privacy_scope run{};
+  /// Those of `join --max-epsilon`, which cover all runs and nodes of a host.
+  std::optional<privacy_scope> host{};
 
-  bool is_simulated() const noexcept { return ledger.empty(); }
+  bool is_simulated() const noexcept { return run.ledger.empty(); }
+
+  bool adds_noise(node_id node) const {
+    return event_of(node, 0).noise_multiplier > 0;
+  }
+
+  /// Returns `steps` privacy steps of a node as an event.
+  privacy_event event_of(node_id node, int64_t steps) const {
+    const auto& own = nodes.at(static_cast<size_t>(node));
+    return {own.noise_multiplier / sensitivity(), own.sampling_rate, steps};
+  }
 
   /// The sensitivity in clipping norms. A sample or client is added or removed,
   /// unless the server sees who uploads: then its update is replaced.

@@ -4,9 +4,15 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
 
+#include <boost/interprocess/sync/file_lock.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <mutex>
 #include <sstream>
+#include <thread>
 
 namespace caps {
 
@@ -14,60 +20,113 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto ledger_extension = ".ledger";
-
-/// The name includes the mechanism, so a run that reuses the name of a ledger
-/// with other settings overwrites nothing.
-fs::path ledger_file(const privacy_config& privacy, node_id node) {
-  auto event = event_of(privacy, node, 0);
-  return privacy.ledger_folder
-         / fmt::format("{}-node{}-noise{}-rate{}{}", privacy.ledger, node,
-                       event.noise_multiplier, event.sampling_rate,
-                       ledger_extension);
+auto has_mechanism_of(const privacy_event& like) {
+  return [&like](const privacy_event& event) {
+    return event.noise_multiplier == like.noise_multiplier
+           && event.sampling_rate == like.sampling_rate;
+  };
 }
 
-privacy_event read_ledger_file(const fs::path& file) {
-  privacy_event result;
-  std::istringstream text{text_of_file(file)};
-  text >> result.noise_multiplier >> result.sampling_rate >> result.steps;
-  if (!text || result.steps < 0)
-    throw data_error(fmt::format(
-      "{}: corrupt privacy ledger: expected a noise multiplier, a sampling "
-      "rate and a number of steps; restore it from a backup",
-      file.string()));
-  return result;
+/// Locks a file beside the ledger, because writing replaces the ledger itself.
+boost::interprocess::file_lock lock_ledger(const fs::path& file) {
+  using clock = std::chrono::steady_clock;
+  auto refusal = [&](std::string_view reason) {
+    return error(fmt::format("{}: cannot write the privacy ledger: {}",
+                             file.string(), reason));
+  };
+  auto name = file.parent_path() / ("." + file.stem().string() + ".lock");
+  std::error_code ignored; // opening reports the problem
+  fs::create_directories(file.parent_path(), ignored);
+  if (!std::ofstream{name, std::ios::app})
+    throw refusal("make its directory writable");
+  try {
+    boost::interprocess::file_lock result{name.c_str()};
+    for (auto end = clock::now() + std::chrono::minutes{1};
+         !result.try_lock();) {
+      if (clock::now() > end)
+        throw refusal("another process keeps it locked; end that process");
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    }
+    return result;
+  } catch (const boost::interprocess::interprocess_exception& e) {
+    throw refusal(e.what());
+  }
 }
 
 } // namespace
 
-privacy_event event_of(const privacy_config& privacy, node_id node,
-                       int64_t steps) {
-  const auto& own = privacy.nodes.at(static_cast<size_t>(node));
-  return {own.noise_multiplier / privacy.sensitivity(), own.sampling_rate,
-          steps};
+int64_t steps_of(const std::vector<privacy_event>& events,
+                 const privacy_event& like) {
+  auto found = std::ranges::find_if(events, has_mechanism_of(like));
+  return found != events.end() ? found->steps : 0;
 }
 
-int64_t read_ledger(const privacy_config& privacy, node_id node) {
-  auto file = ledger_file(privacy, node);
-  std::error_code problem; // anything but a missing file fails the reading
-  return fs::exists(file, problem) || problem ? read_ledger_file(file).steps
-                                              : 0;
+void add_steps(std::vector<privacy_event>& events, const privacy_event& more) {
+  auto found = std::ranges::find_if(events, has_mechanism_of(more));
+  if (found != events.end())
+    found->steps += more.steps;
+  else
+    events.push_back(more);
 }
 
-void write_ledger(const privacy_config& privacy, node_id node, int64_t steps) {
-  auto event = event_of(privacy, node, steps);
-  std::error_code ignored; // writing reports the problem
-  fs::create_directories(privacy.ledger_folder, ignored);
-  write_file(ledger_file(privacy, node),
-             fmt::format("{} {} {}\n", event.noise_multiplier,
-                         event.sampling_rate, event.steps));
+privacy_ledger privacy_ledger::read(const fs::path& file) {
+  privacy_ledger result;
+  if (std::error_code problem;
+      fs::symlink_status(file, problem).type() == fs::file_type::not_found)
+    return result;
+  auto content = text_of_file(file);
+  auto is_intact = content.ends_with('\n');
+  for (std::istringstream text{content};
+       is_intact && !(text >> std::ws).eof();) {
+    ledger_account account;
+    privacy_event event;
+    text >> account.partition >> account.node >> event.noise_multiplier
+      >> event.sampling_rate >> event.steps;
+    is_intact = text && event.is_valid();
+    if (is_intact)
+      add_steps(result.accounts[account], event);
+  }
+  if (!is_intact)
+    throw data_error(fmt::format(
+      "{}: corrupt privacy ledger: expected lines with a partition, a node, a "
+      "noise multiplier, a sampling rate and a number of steps; restore it "
+      "from a backup",
+      file.string()));
+  return result;
 }
 
-std::vector<privacy_event> read_all_ledgers(const fs::path& folder) {
+void privacy_ledger::update(
+  const fs::path& file, const std::function<void(privacy_ledger&)>& change) {
+  static std::mutex mutex; // a file lock excludes only other processes
+  std::lock_guard threads{mutex};
+  auto processes = lock_ledger(file);
+  auto ledger = read(file);
+  change(ledger);
+  std::string text;
+  for (const auto& [account, events] : ledger.accounts)
+    for (const auto& event : events)
+      text += fmt::format("{} {} {} {} {}\n", account.partition, account.node,
+                          event.noise_multiplier, event.sampling_rate,
+                          event.steps);
+  if (!text.empty())
+    write_file(file, text);
+}
+
+std::vector<privacy_event>
+privacy_ledger::events_of(const ledger_account& account) const {
+  std::map<std::string, std::vector<privacy_event>> largest;
+  for (const auto& [other, events] : accounts) {
+    if (other.partition == account.partition && other.node != account.node)
+      continue;
+    auto& known = largest[other.partition];
+    for (auto event : events)
+      if ((event.steps -= steps_of(known, event)) > 0)
+        add_steps(known, event);
+  }
   std::vector<privacy_event> result;
-  for (const auto& file : folder_entries(folder))
-    if (file.extension() == ledger_extension)
-      result.push_back(read_ledger_file(file));
+  for (const auto& [partition, events] : largest)
+    for (const auto& event : events)
+      add_steps(result, event);
   return result;
 }
 

@@ -1,38 +1,56 @@
 #pragma once
 
-#include "actors/node/privacy_config.hpp"
 #include "messages/types.hpp"
 
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
 #include <vector>
-
-// On the real clock, a node counts each privacy step in a file before it takes
-// it. No restart, resume or snapshot can then undo the count.
 
 namespace caps {
 
-/// Repeated uses of a Poisson-subsampled Gaussian mechanism with sensitivity 1,
-/// which is all that an accountant needs.
-struct privacy_event {
-  double noise_multiplier = 0;
-  double sampling_rate = 1;
-  int64_t steps = 0;
+/// The data that a ledger charges for a step.
+struct ledger_account {
+  /// Identifies how a run has divided the data among its nodes; one word.
+  std::string partition;
+  node_id node = no_node;
+
+  auto operator<=>(const ledger_account&) const = default;
 };
 
-/// Returns `steps` privacy steps of a node as an event.
-privacy_event event_of(const privacy_config& privacy, node_id node,
-                       int64_t steps);
+/// Stands for steps that nobody can count any more. Its epsilon is infinite.
+inline constexpr privacy_event unknown_privacy_steps{0, 1, 1};
 
-/// Returns the steps that the ledger has for a node of this run.
-/// @throws data_error if its file is corrupt
-int64_t read_ledger(const privacy_config& privacy, node_id node);
+/// Returns the steps that `events` has for the mechanism of `like`.
+int64_t steps_of(const std::vector<privacy_event>& events,
+                 const privacy_event& like);
 
-/// Replaces that count, and flushes it to disk.
-/// @throws error if the file cannot be written
-void write_ledger(const privacy_config& privacy, node_id node, int64_t steps);
+/// Adds `more` to the event with its mechanism, or appends it.
+void add_steps(std::vector<privacy_event>& events, const privacy_event& more);
 
-/// Returns the events of all runs and nodes in an existing folder.
-/// @throws data_error if a file is corrupt
-std::vector<privacy_event>
-read_all_ledgers(const std::filesystem::path& folder);
+/// The privacy steps that have been taken on a dataset, by any mechanism and in
+/// any run. A step is on disk before it is taken, so no restart, resume or
+/// snapshot can undo it. The file has one line for each account and mechanism:
+///
+///     partition node noise_multiplier sampling_rate steps
+struct privacy_ledger {
+  std::map<ledger_account, std::vector<privacy_event>> accounts;
+
+  /// Returns an empty ledger if the file does not exist.
+  /// @throws data_error if it is corrupt or unreadable
+  static privacy_ledger read(const std::filesystem::path& file);
+
+  /// Reads the file, calls `change` and flushes the result to disk, while no
+  /// other thread or process can.
+  /// @throws error if the file cannot be locked, read or written
+  static void update(const std::filesystem::path& file,
+                     const std::function<void(privacy_ledger&)>& change);
+
+  /// Returns the events whose composition bounds the privacy loss of the data
+  /// of `account`. The nodes of one partition have disjoint data. In any other
+  /// partition, a sample may have been on the node that took the most steps.
+  std::vector<privacy_event> events_of(const ledger_account& account) const;
+};
 
 } // namespace caps

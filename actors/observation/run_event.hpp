@@ -198,13 +198,18 @@ struct stopping_report {
 };
 
 /// A node's privacy steps so far, also after the results of the run are final.
-/// Not replayed on resume.
 struct privacy_spent {
   node_id node = no_node;
-  int64_t steps = 0;
+  /// See `node_snapshot::privacy_events`.
+  std::vector<privacy_event> events;
   /// Whether the node takes no more.
   bool is_final = false;
 };
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
+  return f(x.node, x.events, x.is_final);
+}
 
 /// Anything that a run reports to its observer; `run_end` comes last. The
 /// snapshots of parameter server shards are merged and attributed to the first

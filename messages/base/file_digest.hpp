@@ -20,6 +20,8 @@ public:
   /// Throws `input_error` if `content` does not match the digest.
   void check(std::string_view content, const std::string& file) const;
 
+  const std::string& text() const noexcept { return value_; }
+
 private:
   std::string value_;
 };

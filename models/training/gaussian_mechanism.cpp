@@ -76,6 +76,8 @@ void clipped_sum::add_clipped(const at::Tensor& terms) {
 at::Tensor clipped_sum::release(double noise_multiplier, double denominator,
                                 private_random& random) && {
   auto deviation = noise_multiplier * clip_norm_;
+  if (!(deviation > 0))
+    throw error("cannot release a private sum without noise");
   for (auto& value :
        std::span{sum_.data_ptr<double>(), static_cast<size_t>(sum_.numel())})
     value = (value + deviation * random.normal()) / denominator;

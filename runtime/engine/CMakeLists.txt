@@ -37,6 +37,7 @@ caps_sources(engine GROUP engine
 
 caps_sources(engine GROUP privacy
   accountant.cpp
+  privacy_ledgers.cpp
   privacy_plan.cpp)
 
 caps_sources(engine GROUP network

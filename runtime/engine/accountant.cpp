@@ -9,6 +9,8 @@
 #include <map>
 #include <mutex>
 
+#include <unistd.h>
+
 namespace caps {
 
 namespace {
@@ -24,19 +26,28 @@ nlohmann::json events_json(const std::vector<privacy_event>& events) {
 /// Calls a method of `Accountant` in caps_runtime/_accountant.py.
 nlohmann::json ask_accountant(const accountant& settings, const char* method,
                               const nlohmann::json& arguments) {
+  struct session {
+    python_service service{"accountant"};
+    std::map<std::string, nlohmann::json> answers;
+  };
   static std::mutex mutex;
-  static std::map<std::string, nlohmann::json> answers;
+  // A forked worker must not share the connection of its parent.
+  static std::map<pid_t, session> sessions;
   std::lock_guard lock{mutex};
+  auto& [service, answers] = sessions[::getpid()];
   auto request = nlohmann::json::array(
                    {settings.method, settings.delta, method, arguments})
                    .dump();
   if (auto known = answers.find(request); known != answers.end())
     return known->second;
-  static python_service service{"accountant"};
   return answers[request] = nlohmann::json::parse(service.ask(request));
 }
 
 } // namespace
+
+void accountant::start() {
+  accountant{"rdp", 1}.epsilon({});
+}
 
 double accountant::epsilon(const std::vector<privacy_event>& events) const {
   auto result
@@ -57,14 +68,13 @@ double accountant::noise_multiplier(double target, double sampling_rate,
   return result.get<double>();
 }
 
-std::optional<int64_t>
-accountant::spare_steps(double limit, const std::vector<privacy_event>& growing,
-                        const std::vector<privacy_event>& fixed) const {
-  auto result = ask_accountant(*this, "spare_steps",
-                               {{"limit", limit},
-                                {"growing", events_json(growing)},
-                                {"fixed", events_json(fixed)}});
-  return result.is_null() ? std::nullopt : std::optional{result.get<int64_t>()};
+epsilon_limit accountant::limit(double max_epsilon) const {
+  return [*this, max_epsilon](const std::vector<privacy_event>& events) {
+    auto spare = ask_accountant(
+      *this, "spare_steps",
+      {{"limit", max_epsilon}, {"events", events_json(events)}});
+    return spare.is_null() ? std::nullopt : std::optional{spare.get<int64_t>()};
+  };
 }
 
 } // namespace caps

@@ -1,12 +1,12 @@
 #include "runtime/engine/privacy_plan.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"
-#include "messages/base/files.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
 #include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/privacy_ledgers.hpp"
 
 #include <fmt/format.h>
 
@@ -119,12 +119,9 @@ node_mechanism gradient_mechanism(const run_plan& plan,
             std::min(steps, static_cast<double>(count_max)))};
 }
 
-/// Returns a mechanism with no planned steps if the node adds no noise.
 node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
                             const node_config& node) {
   auto rounds = plan.training.steps_total();
-  if (node.duties.has_data == (privacy.mode == privacy_mode::server))
-    return {};
   if (privacy.mode == privacy_mode::gradients)
     return gradient_mechanism(plan, node);
   // Sampling does not hide a client from the server that samples it.
@@ -132,8 +129,7 @@ node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
           .planned_steps = rounds};
 }
 
-void plan_noise_and_budget(const scenario& x, privacy_config& privacy,
-                           node_id id) {
+void plan_noise(const scenario& x, privacy_config& privacy, node_id id) {
   const auto& options = x.privacy;
   auto& own = privacy.nodes[static_cast<size_t>(id)];
   own.noise_multiplier = options.noise_multiplier;
@@ -142,17 +138,14 @@ void plan_noise_and_budget(const scenario& x, privacy_config& privacy,
       = privacy.sensitivity()
         * accountant_of(x).noise_multiplier(
           options.target_epsilon, own.sampling_rate, own.planned_steps);
-    own.max_steps = own.planned_steps;
   } else if (options.max_epsilon > 0) {
-    own.max_steps
-      = accountant_of(x)
-          .spare_steps(options.max_epsilon, {event_of(privacy, id, 0)})
-          .value_or(0);
-    if (own.max_steps == 0)
+    auto spare = privacy.run.spare_steps({privacy.event_of(id, 1)});
+    if (!spare)
       throw input_error(fmt::format("the first step of node {} would exceed "
                                     "privacy.max_epsilon; increase it or "
                                     "privacy.noise_multiplier",
                                     id));
+    own.planned_steps = std::min(own.planned_steps, 1 + *spare);
   }
 }
 
@@ -256,22 +249,18 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
     result.client_rate
       = static_cast<double>(sampled) / static_cast<double>(x.nodes);
   }
-  if (x.clock == "real") {
-    result.ledger = options.ledger;
-    result.ledger_folder = state_folder() / "privacy";
-    privacy_refusal{locations}(
-      result.ledger_folder.is_relative(), "privacy.level",
-      "the privacy ledger needs a directory; set HOME or XDG_STATE_HOME");
-  } else if (!options.ledger.empty()) {
+  if (x.clock != "real" && !options.ledger.empty())
     plan.warnings.emplace_back(
       "privacy.ledger: has no effect, because a simulation keeps no ledger");
-  }
   locations.locate("privacy", [&] {
-    for (const auto& node : plan.nodes)
-      if (result.nodes.emplace_back(mechanism_of(plan, result, node))
-            .planned_steps
-          > 0)
-        plan_noise_and_budget(x, result, node.id);
+    result.run = run_privacy_scope(plan);
+    for (const auto& node : plan.nodes) {
+      auto& own = result.nodes.emplace_back();
+      if (node.duties.has_data == (result.mode == privacy_mode::server))
+        continue;
+      own = mechanism_of(plan, result, node);
+      plan_noise(x, result, node.id);
+    }
     result.adaptive = plan_adaptive_clipping(x, result);
   });
   plan.training.privacy = std::make_shared<privacy_config>(std::move(result));

@@ -54,6 +54,10 @@ struct run_settings {
   const run_snapshot* from = nullptr;
   /// Recording shards of a multi-process run.
   recording_shard_paths parts = {};
+  /// Whether the run has started before, even if it has no snapshot.
+  bool resumes = false;
+  /// Whether nodes may run on other machines.
+  bool has_remote_hosts = false;
 };
 
 /// The receivers of a run's results and events. They must outlive the run.

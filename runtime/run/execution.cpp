@@ -9,6 +9,7 @@
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/node_data.hpp"
+#include "runtime/engine/privacy_ledgers.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -18,6 +19,7 @@
 #include "runtime/run/resource_estimate.hpp"
 
 #include <cstdio>
+#include <numeric>
 #include <utility>
 
 #include <unistd.h>
@@ -75,6 +77,10 @@ execution::execution(const run_plan& plan, run_settings& settings,
   if (auto warning
       = check_memory(plan, hosts_ ? std::nullopt : std::optional{processes}))
     warnings_.push_back(*warning);
+  settings.has_remote_hosts = hosts_.has_value();
+  std::vector<node_id> local_nodes(hosts_ ? 0 : plan.nodes.size());
+  std::iota(local_nodes.begin(), local_nodes.end(), node_id{0});
+  open_privacy_ledgers(plan, local_nodes, settings.resumes);
   if (hosts_) {
     check_placement(plan, *hosts_);
     if (auto text = transfer_timeout_warning(plan))
@@ -146,6 +152,7 @@ exit_code run_launched_worker(const run_plan& plan,
   // The head does not know this host's memory.
   if (spec.network && !nodes.empty())
     check_host_memory(plan, nodes);
+  open_privacy_ledgers(plan, nodes, spec.incarnation > 0 || spec.resume_time);
   for (const auto& x : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", spec.process, x);
   auto recording = make_shard_recorder(plan, spec);

@@ -404,7 +404,9 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   }
   std::optional<privacy_report> privacy;
   if (plan.training.privacy != nullptr
-      && !privacy.emplace(plan, all).warning().empty())
+      && !privacy.emplace(plan, settings.has_remote_hosts, all)
+            .warning()
+            .empty())
     all.warn(privacy->warning());
   watch_faults(plan, all);
   watch_stragglers(plan, all);

@@ -58,7 +58,7 @@ exit_code run_with_launch_spec(const run_options& options,
     omit_test_set(loaded.scenario);
   auto plan = make_plan(std::move(loaded), &setup);
   if (joins) {
-    auto ledger_lock = apply_host_budget(plan, spec);
+    apply_host_budget(plan, spec);
     setup.end();
     return run_launched_worker(plan, settings, spec, options.scenario);
   }

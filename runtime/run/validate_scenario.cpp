@@ -94,13 +94,11 @@ void print_task_optimizers(const task_optimizers& x) {
           x.outer->name);
 }
 
-/// Before a run, the report counts all planned steps.
 void print_privacy(const run_plan& plan) {
   if (plan.training.privacy == nullptr)
     return;
   null_observer no_outputs;
-  auto text = privacy_report{plan, no_outputs}.text();
-  print("# {}\n", text.substr(0, text.find('\n')));
+  print("# {}\n", privacy_report{plan, false, no_outputs}.forecast());
 }
 
 void print_estimate(const run_options& options, const resource_estimate& x) {

@@ -38,8 +38,8 @@ void privacy_options::describe(option_visitor& visitor) {
                "the noise multiplier");
   visitor.text("ledger", ledger,
                "name under which the nodes count their privacy steps on the "
-               "real clock; empty: a new one. Runs with the same name and "
-               "settings share their budget");
+               "real clock; empty: a new one. Runs with the same name are "
+               "composed: epsilon and its limit cover all of them");
   if (!is_enabled())
     for (auto key : {"noise_multiplier", "target_epsilon", "max_epsilon",
                      "delta", "accountant", "clip_norm", "ledger"})

@@ -27,6 +27,11 @@ struct privacy_options {
 
   bool is_enabled() const { return level != "none"; }
 
+  /// The epsilon that no node may exceed; 0 for none.
+  double budget() const {
+    return target_epsilon > 0 ? target_epsilon : max_epsilon;
+  }
+
   void describe(option_visitor& visitor);
 };
 

@@ -223,7 +223,7 @@ inline auto fields(const node_snapshot& x) {
   const auto& [stamp, epoch, final, crashed, time, train_loss, train_accuracy,
                learning_rate, bytes_sent, messages_sent, edges, weights,
                buffers, train_samples, train_metrics, compute_time, batches,
-               privacy_steps, is_budget_spent] = x;
+               privacy_events, is_budget_spent] = x;
   std::vector<std::pair<std::string, double>> metrics;
   for (const auto& [name, mean] : train_metrics)
     metrics.emplace_back(name, mean);
@@ -231,7 +231,7 @@ inline auto fields(const node_snapshot& x) {
     fields(stamp), train_samples, epoch,          final,          crashed,
     time,          train_loss,    train_accuracy, learning_rate,  bytes_sent,
     messages_sent, fields(edges), weights,        buffers,        metrics,
-    compute_time,  batches,       privacy_steps,  is_budget_spent};
+    compute_time,  batches,       privacy_events, is_budget_spent};
 }
 
 inline node_finished sample(of<node_finished>, const sample_actors& actors) {

@@ -9,10 +9,8 @@
 
 namespace caps {
 
-/// Limits the nodes of this process to what is left of the host's budget.
-/// @returns a lock on the host's ledger, to be held until the run ends
+/// Makes the nodes of this process enter their steps in the host's ledger too.
 /// @throws policy_refusal if the rest of the run does not fit the budget
-[[nodiscard]] unique_fd apply_host_budget(run_plan& plan,
-                                          const launch_spec& spec);
+void apply_host_budget(run_plan& plan, const launch_spec& spec);
 
 } // namespace caps

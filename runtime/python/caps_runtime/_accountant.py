@@ -66,12 +66,10 @@ class Accountant:
         units = _smallest(suffices, _NOISE_RESOLUTION, _MAX_NOISE * _NOISE_RESOLUTION)
         return None if units is None else units / _NOISE_RESOLUTION
 
-    def spare_steps(
-        self, limit: float, growing: Sequence[Event], fixed: Sequence[Event]
-    ) -> int | None:
+    def spare_steps(self, limit: float, events: Sequence[Event]) -> int | None:
         def exceeds(extra: int) -> bool:
-            grown = [(noise, rate, steps + extra) for noise, rate, steps in growing]
-            return not self.epsilon([*fixed, *grown]) <= limit
+            grown = [(noise, rate, steps + extra) for noise, rate, steps in events]
+            return not self.epsilon(grown) <= limit
 
         if exceeds(0):
             return None

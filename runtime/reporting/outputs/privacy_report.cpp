@@ -1,5 +1,6 @@
 #include "runtime/reporting/outputs/privacy_report.hpp"
 
+#include "actors/node/privacy_budget.hpp"
 #include "runtime/engine/privacy_plan.hpp"
 #include "runtime/os/python_command.hpp"
 
@@ -8,14 +9,33 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace caps {
 
-privacy_report::privacy_report(const run_plan& plan, run_observer& next)
-  : plan_(plan), config_(*plan.training.privacy), next_(next),
+namespace {
+
+bool lacks_steps(const std::vector<privacy_event>& events) {
+  return steps_of(events, unknown_privacy_steps) > 0;
+}
+
+std::vector<privacy_event> events_in_local_ledger(const run_plan& plan,
+                                                  node_id id) {
+  return privacy_budget{plan.training.privacy, 0, id}.events();
+}
+
+} // namespace
+
+privacy_report::privacy_report(const run_plan& plan, bool has_remote_hosts,
+                               run_observer& next)
+  : plan_(plan), config_(*plan.training.privacy),
+    has_remote_hosts_(has_remote_hosts), next_(next),
     accountant_(accountant_of(plan.scenario)) {
+  for (const auto& node : plan.nodes)
+    if (config_.adds_noise(node.id))
+      spent_[node.id] = {node.id, {config_.event_of(node.id, 0)}};
   try {
-    accountant_.epsilon({});
+    accountant::start();
   } catch (const missing_python_error& e) {
     warning_ = fmt::format("epsilon was not computed, but summary.json has "
                            "what an accountant needs: {}",
@@ -23,114 +43,136 @@ privacy_report::privacy_report(const run_plan& plan, run_observer& next)
   }
 }
 
-void privacy_report::add(step_counts& counts, node_id node,
-                         int64_t steps) const {
-  auto event = event_of(config_, node, steps);
-  if (event.noise_multiplier == 0)
+/// A ledger never forgets, so a report with fewer steps than the last one comes
+/// from another ledger.
+void privacy_report::add(privacy_spent report) {
+  std::lock_guard lock{mutex_};
+  auto known = spent_.find(report.node);
+  if (known == spent_.end())
     return;
-  // Nodes with the same sampling rate have the same noise.
-  auto& largest = counts.try_emplace(event.sampling_rate, event).first->second;
-  largest.steps = std::max(largest.steps, steps);
+  auto& last = known->second;
+  auto is_kept = [&](const privacy_event& event) {
+    return steps_of(report.events, event) >= event.steps;
+  };
+  if (!report.events.empty()
+      && std::ranges::all_of(report.events, &privacy_event::is_valid)
+      && std::ranges::all_of(last.events, is_kept))
+    last = std::move(report);
+  else if (!lacks_steps(last.events))
+    last.events.push_back(unknown_privacy_steps);
 }
 
-/// A node that has sent no final report may have taken all of its steps.
-privacy_report::step_counts privacy_report::final_counts() const {
-  std::lock_guard lock{mutex_};
-  auto result = counts_;
-  for (node_id id = 0; const auto& own : config_.nodes) {
-    if (!finished_.contains(id) && own.noise_multiplier > 0) {
-      add(result, id, std::min(own.planned_steps, own.max_steps));
-      if (!config_.is_simulated()) // if it ran on this machine
-        add(result, id, read_ledger(config_, id));
+/// A node without a final report may have taken any number of further steps.
+void privacy_report::add_unreported_nodes() {
+  std::vector<node_id> unknown;
+  for (std::lock_guard lock{mutex_}; const auto& [id, last] : spent_) {
+    if (!last.is_final) {
+      history events;
+      try {
+        if (!config_.is_simulated() && !has_remote_hosts_)
+          events = events_in_local_ledger(plan_, id);
+      } catch (const error&) {
+        // The warning below covers an unreadable ledger.
+      }
+      add({id, std::move(events), true});
     }
-    ++id;
+    if (lacks_steps(last.events))
+      unknown.push_back(id);
   }
+  for (auto id : unknown)
+    next_.notify(node_event{
+      {},
+      0,
+      fmt::format("the epsilon of node {} is unknown, because the node or its "
+                  "ledger was lost; its steps are in the ledger '{}' of each "
+                  "host that ran it",
+                  id, plan_.scenario.privacy.ledger),
+      event_severity::warning});
+}
+
+/// Of the nodes that differ only in their own steps, keeps that with the most.
+std::vector<privacy_report::history> privacy_report::worst_histories() const {
+  std::map<history, int64_t> most;
+  for (std::lock_guard lock{mutex_}; const auto& [id, last] : spent_) {
+    auto events = last.events;
+    auto steps = std::exchange(events.front().steps, 0);
+    most[events] = std::max(most[events], steps);
+  }
+  std::vector<history> result;
+  for (const auto& [events, steps] : most)
+    result.emplace_back(events).front().steps = steps;
   return result;
+}
+
+std::optional<double> privacy_report::epsilon_of(const history& events) const {
+  if (!warning_.empty() || lacks_steps(events))
+    return std::nullopt;
+  return accountant_.epsilon(events);
 }
 
 /// The nodes' data are disjoint, so their budgets do not add up.
-std::optional<double>
-privacy_report::largest_epsilon(const step_counts& counts) const {
-  if (!warning_.empty())
-    return std::nullopt;
-  double result = 0;
-  for (const auto& [rate, event] : counts)
-    result = std::max(result, accountant_.epsilon({event}));
+std::optional<double> privacy_report::largest_epsilon() const {
+  std::optional<double> result;
+  for (const auto& events : worst_histories()) {
+    auto epsilon = epsilon_of(events);
+    if (!epsilon)
+      return std::nullopt;
+    result = std::max(result, epsilon);
+  }
   return result;
 }
 
-/// A node that adds noise has its own epsilon, and a server that of the run.
-metrics_row privacy_report::with_epsilon(metrics_row row) {
-  step_counts counts;
+/// A node that adds noise has its own epsilon. A server has that of the run if
+/// all steps behind its model are reported, which only simulated rounds ensure.
+metrics_row privacy_report::with_epsilon(metrics_row row) const {
   std::lock_guard lock{mutex_};
-  if (auto steps = row.privacy.get(privacy_steps_metric)) {
-    add(counts, row.node, std::llround(*steps));
-    add(counts_, row.node, std::llround(*steps));
-  } else if (row.node >= plan_.scenario.nodes) {
-    counts = counts_;
-    // Unlike clients, workers report a position after their server does.
-    auto done = static_cast<double>(row.position)
-                / static_cast<double>(plan_.training.length());
-    for (node_id id = 0; !plan_.training.has_idle_nodes && id < row.node;
-         ++id) {
-      const auto& own = config_.nodes[static_cast<size_t>(id)];
-      auto due = std::llround(done * static_cast<double>(own.planned_steps));
-      add(counts, id, std::min<int64_t>(due, own.max_steps));
-    }
-  } else {
-    return row;
+  auto steps = row.privacy.get(privacy_steps_metric);
+  if (auto last = spent_.find(row.node); steps && last != spent_.end()) {
+    auto events = last->second.events;
+    events.front().steps = std::llround(*steps); // it may have reported again
+    row.privacy.set(epsilon_metric, epsilon_of(events));
+  } else if (row.node >= plan_.scenario.nodes && config_.is_simulated()
+             && plan_.training.has_idle_nodes) {
+    row.privacy.set(epsilon_metric, largest_epsilon());
   }
-  row.privacy.set(epsilon_metric, largest_epsilon(counts));
   return row;
 }
 
-bool privacy_report::reveals_sampling(const run_event& event) const {
-  auto is_client = [&](node_id node) { return node < plan_.scenario.nodes; };
-  auto result = false;
-  match(
-    event, [&](const metrics_row& x) { result = is_client(x.node); },
-    [&](const step_progress& x) { result = is_client(x.node); },
-    [&](const edge_row&) { result = true; },
-    [&](const link_report&) { result = true; });
-  return result;
-}
-
 void privacy_report::notify(const run_event& event) {
-  auto is_secret
-    = config_.mode == privacy_mode::server && !config_.is_simulated();
-  if (is_secret && reveals_sampling(event))
-    return;
-  if (const auto* spent = std::get_if<privacy_spent>(&event)) {
-    std::lock_guard lock{mutex_};
-    add(counts_, spent->node, spent->steps);
-    if (spent->is_final)
-      finished_.insert(spent->node);
-  } else if (const auto* row = std::get_if<metrics_row>(&event)) {
-    auto result = with_epsilon(*row);
-    if (is_secret) // these count the sampled clients
-      result.bytes_sent = result.messages_sent = result.train_samples = 0;
-    next_.notify(result);
-  } else {
-    next_.notify(event);
-  }
+  if (const auto* spent = std::get_if<privacy_spent>(&event))
+    return add(*spent);
+  if (const auto* row = std::get_if<metrics_row>(&event))
+    return next_.notify(with_epsilon(*row));
+  if (std::holds_alternative<run_end>(event))
+    add_unreported_nodes();
+  next_.notify(event);
 }
 
 json_object privacy_report::json() const {
   const auto& options = plan_.scenario.privacy;
-  auto to_json = [](std::optional<double> epsilon) {
+  auto number = [](std::optional<double> epsilon) {
     return epsilon ? json_object(*epsilon) : json_object(nullptr);
   };
-  auto counts = final_counts();
+  auto describe = [&](const privacy_event& event) {
+    return json_object{
+      {"noise_multiplier", event.noise_multiplier * config_.sensitivity()},
+      {"sensitivity", config_.sensitivity()},
+      {"sampling_rate", event.sampling_rate},
+      {"steps", event.steps}};
+  };
   auto mechanisms = json_object::array();
-  for (const auto& [rate, event] : counts)
-    mechanisms.push_back(
-      {{"noise_multiplier", event.noise_multiplier * config_.sensitivity()},
-       {"sensitivity", config_.sensitivity()},
-       {"sampling_rate", rate},
-       {"steps", event.steps},
-       {"epsilon", to_json(largest_epsilon({{rate, event}}))}});
+  for (const auto& events : worst_histories()) {
+    auto entry = describe(events.front());
+    if (lacks_steps(events))
+      entry["steps"] = nullptr;
+    else
+      for (const auto& earlier : std::span{events}.subspan(1))
+        entry["composed_with"].push_back(describe(earlier));
+    entry["epsilon"] = number(epsilon_of(events));
+    mechanisms.push_back(std::move(entry));
+  }
   return {{"level", options.level},
-          {"epsilon", to_json(largest_epsilon(counts))},
+          {"epsilon", number(largest_epsilon())},
           {"delta", options.delta},
           {"accountant", options.accountant},
           {"randomness", config_.is_simulated() ? "seed" : "system"},
@@ -138,26 +180,44 @@ json_object privacy_report::json() const {
           {"mechanisms", mechanisms}};
 }
 
-std::string privacy_report::text() const {
+std::string privacy_report::guarantee() const {
   const auto& options = plan_.scenario.privacy;
-  auto counts = final_counts();
-  auto epsilon = largest_epsilon(counts);
+  auto epsilon = largest_epsilon();
   double least = std::numeric_limits<double>::infinity(), most = 0;
-  for (const auto& [rate, event] : counts) {
-    least = std::min(least, event.noise_multiplier * config_.sensitivity());
-    most = std::max(most, event.noise_multiplier * config_.sensitivity());
+  auto has_earlier = false;
+  for (const auto& events : worst_histories()) {
+    auto noise = events.front().noise_multiplier * config_.sensitivity();
+    least = std::min(least, noise);
+    most = std::max(most, noise);
+    has_earlier = has_earlier || events.size() > 1;
   }
   return fmt::format(
-    "privacy of a {}: epsilon {} at delta {} ({}), noise multiplier "
-    "{:.4g}{}\n{}",
-    options.level, epsilon ? fmt::format("{:.4g}", *epsilon) : "not computed",
+    "privacy of a {}: epsilon {} at delta {} ({}), noise multiplier {:.4g}{}{}",
+    options.level,
+    epsilon            ? fmt::format("{:.4g}", *epsilon)
+    : warning_.empty() ? "unknown"
+                       : "not computed",
     options.delta, options.accountant, least,
     most > least ? fmt::format(" to {:.4g}", most) : "",
-    config_.is_simulated()
-      ? "this is a simulation: its noise follows from the seed, and protects "
-        "nobody\n"
-      : "noise and sampling came from the operating system, and were not "
-        "recorded\n");
+    epsilon && has_earlier ? ", with the earlier runs in its ledger" : "");
+}
+
+std::string privacy_report::forecast() {
+  for (auto& [id, last] : spent_) {
+    last.events = events_in_local_ledger(plan_, id);
+    last.events.front().steps
+      += config_.nodes[static_cast<size_t>(id)].planned_steps;
+  }
+  return guarantee();
+}
+
+std::string privacy_report::text() const {
+  return guarantee()
+         + (config_.is_simulated()
+              ? "\nthis is a simulation: its noise follows from the seed, and "
+                "protects nobody\n"
+              : "\nnoise and sampling came from the operating system, and were "
+                "not recorded\n");
 }
 
 } // namespace caps

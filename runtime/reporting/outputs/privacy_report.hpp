@@ -5,54 +5,60 @@
 #include "runtime/reporting/outputs/json_output.hpp"
 
 #include <map>
-#include <memory>
 #include <mutex>
-#include <set>
 #include <string>
+#include <vector>
 
 namespace caps {
 
 struct run_plan;
 
-/// Stands before all outputs of a private run. It adds epsilon to the rows,
-/// and withholds the reports that would show whom a server has sampled in
-/// secret.
+/// Stands before all outputs of a private run, and adds epsilon to them. An
+/// epsilon is an upper bound on what the nodes have spent, or it is left out.
 class privacy_report final : public run_observer {
 public:
-  /// Starts the accountant. The arguments must outlive this object.
+  /// Starts the accountant. The references must outlive this object.
+  /// @param has_remote_hosts whether ledgers may be on other machines
   /// @pre `plan.training.privacy` is set
-  privacy_report(const run_plan& plan, run_observer& next);
+  privacy_report(const run_plan& plan, bool has_remote_hosts,
+                 run_observer& next);
 
   /// Why epsilon is not computed; empty if it is.
   const std::string& warning() const noexcept { return warning_; }
 
-  /// The guarantee so far, for summary.json.
+  /// The guarantee, for summary.json; call after the run.
   json_object json() const;
 
   /// The same in two lines, for the console.
   std::string text() const;
 
+  /// The first of these lines before a run, if it takes its planned steps.
+  /// @throws data_error if the ledger is corrupt
+  std::string forecast();
+
   void notify(const run_event& event) override;
 
 private:
-  /// The privacy steps of the nodes with the same mechanism, by sampling rate.
-  using step_counts = std::map<double, privacy_event>;
+  /// As in `node_snapshot::privacy_events`.
+  using history = std::vector<privacy_event>;
 
-  void add(step_counts& counts, node_id node, int64_t steps) const;
-  step_counts final_counts() const;
-  std::optional<double> largest_epsilon(const step_counts& counts) const;
-  metrics_row with_epsilon(metrics_row row);
-  bool reveals_sampling(const run_event& event) const;
+  void add(privacy_spent report);
+  void add_unreported_nodes();
+  std::vector<history> worst_histories() const;
+  std::optional<double> epsilon_of(const history& events) const;
+  std::optional<double> largest_epsilon() const;
+  metrics_row with_epsilon(metrics_row row) const;
+  std::string guarantee() const;
 
   const run_plan& plan_;
   const privacy_config& config_;
+  bool has_remote_hosts_;
   run_observer& next_;
   accountant accountant_;
   std::string warning_;
-  mutable std::mutex mutex_;
-  step_counts counts_;
-  /// The nodes whose count is final.
-  std::set<node_id> finished_;
+  mutable std::recursive_mutex mutex_;
+  /// The last report of each node that adds noise.
+  std::map<node_id, privacy_spent> spent_;
 };
 
 } // namespace caps

@@ -51,8 +51,9 @@ TEST_CASE("the log replays results and only final snapshots",
   log.report();
   event_types expected;
   notify_each_type(
-    expected, std::variant<node_loss, node_event, node_metrics, metrics_row,
-                           edge_row, round_row, view_row, node_snapshot>{});
+    expected,
+    std::variant<node_loss, node_event, node_metrics, metrics_row, edge_row,
+                 round_row, view_row, privacy_spent, node_snapshot>{});
   CHECK(seen.indices == expected.indices);
 }
 
