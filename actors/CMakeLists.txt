@@ -158,6 +158,7 @@ caps_sources(actors GROUP node
   node/node_status.cpp
   node/node_stepper.cpp
   node/outbox.cpp
+  node/release_policy.cpp
   node/payload_tensor.cpp
   node/protocol.cpp
   node/running_protocol.cpp

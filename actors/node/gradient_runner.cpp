@@ -86,8 +86,9 @@ void gradient_job::run() {
               : accumulate_gradient(tensors, batches.size(),
                                     environment->model->describe().sums_loss,
                                     compute);
-  if (environment->privacy && !private_batch) // even a token count is data
-    summary = {.samples = std::ssize(batches.front().samples)};
+  auto batch_size
+    = private_batch ? summary.samples : std::ssize(batches.front().samples);
+  summary = environment->disclosures.release(std::move(summary), batch_size);
   if (environment->max_grad_norm > 0)
     clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
   if (shared_gradient.defined())
@@ -366,7 +367,8 @@ void gradient_runner::visit_state(state_visitor& visitor,
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
   visit_random(visitor, "dropout stream", dropout_stream_);
-  if (sampler_ && environment_->train->is_private() && !environment_->privacy)
+  if (sampler_ && environment_->train->is_private()
+      && environment_->disclosures.allows(disclosure::data_digests))
     visit_data_digest(visitor, *environment_->train, id_);
   if (environment_->shared)
     visitor.integers("members", members_);

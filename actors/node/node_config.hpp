@@ -3,6 +3,7 @@
 #include "actors/compute/compute_service.hpp"
 #include "actors/links/link_model.hpp"
 #include "actors/node/protocol.hpp"
+#include "actors/node/release_policy.hpp"
 #include "actors/node/state_store.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/progress_unit.hpp"
@@ -107,6 +108,8 @@ struct training_config {
   bool is_timing_only = false;
   /// Null without differential privacy.
   std::shared_ptr<const privacy_config> privacy;
+  /// What may leave the nodes.
+  release_policy disclosures;
 
   /// Optimizer steps of each training node in the whole run.
   int64_t steps_total() const noexcept {

@@ -70,6 +70,9 @@ public:
     return training_.shard_weights();
   }
   privacy_budget* privacy() noexcept { return training_.privacy(); }
+  bool has_batch_statistics() const noexcept {
+    return training_.has_batch_statistics();
+  }
   int64_t step() const noexcept { return training_.step(); }
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }

@@ -125,9 +125,7 @@ void node_membership::enter(const node_view& view) {
   parts_.status.guarded([&] {
     parts_.protocol->neighbors_changed(changes);
     stop_waiting();
-    // Within a round, a client's model has no noise.
-    if (const auto* privacy = stepper_.privacy();
-        privacy != nullptr && privacy->config().mode != privacy_mode::gradients)
+    if (!parts_.disclosures.allows(disclosure::model))
       return;
     for (auto to : view.receivers)
       parts_.messenger.send_transfer(to,
@@ -175,7 +173,9 @@ node_membership::reject_update(const std::string& cause) {
     fmt::format("node {} rejects its update: its {}", parts_.id(), cause));
   caf::anon_send(service_,
                  update_rejected{parts_.messenger.next_stamp(), permanent,
-                                 parts_.status.divergence_text(cause)});
+                                 parts_.disclosures.release(
+                                   parts_.id(), error_code::diverged,
+                                   parts_.status.divergence_text(cause))});
   if (!permanent)
     return std::nullopt;
   return fmt::format("node {} is evicted after {} non-finite updates",

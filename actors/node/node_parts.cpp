@@ -9,12 +9,15 @@ node_parts::node_parts(caf::scheduled_actor& self,
                        node_config own)
   : environment(std::move(shared)),
     config(complete(std::move(own), *environment)),
+    disclosures(environment->disclosures.of_node(config.duties.has_data)),
     training(environment, config),
-    events(environment->events, config.id, config.role),
-    status(config.id, training, events), device(config.compute),
+    events(disclosures.allows(disclosure::trace) ? environment->events
+                                                 : nullptr,
+           config.id, config.role),
+    status(config.id, disclosures, training, events), device(config.compute),
     messenger(self, *environment, config, training, events, status, device),
-    reporter(*environment, config, training, events, status, messenger,
-             protocol),
+    reporter(*environment, config, disclosures, training, events, status,
+             messenger, protocol),
     joining(config, training, protocol, messenger) {}
 
 } // namespace caps

@@ -33,6 +33,7 @@ struct node_parts {
 
   std::shared_ptr<const node_environment> environment;
   node_config config;
+  release_policy disclosures;
   training_state training;
   event_tracer events;
   node_status status;

@@ -19,13 +19,14 @@ namespace caps {
 
 node_reporter::node_reporter(const node_environment& environment,
                              const node_config& config,
+                             const release_policy& disclosures,
                              const training_state& training,
                              event_tracer& events, node_status& status,
                              node_messenger& messenger,
                              running_protocol& running)
-  : environment_(environment), config_(config), training_(training),
-    events_(events), status_(status), messenger_(messenger),
-    protocol_(running) {}
+  : environment_(environment), config_(config), disclosures_(disclosures),
+    training_(training), events_(events), status_(status),
+    messenger_(messenger), protocol_(running) {}
 
 void node_reporter::open(const peer_table& peers) {
   coordinator_ = peers.coordinator;
@@ -44,6 +45,10 @@ void node_reporter::visit_state(state_visitor& visitor) {
 void node_reporter::send_marker(const snapshot_marker& x) {
   caf::anon_send(coordinator_, x);
   caf::anon_send(evaluator_, x);
+}
+
+message_stamp node_reporter::next_stamp() {
+  return disclosures_.release(messenger_.next_stamp());
 }
 
 bool node_reporter::is_byzantine() const {
@@ -95,7 +100,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  privacy_budget* privacy) {
   const auto& links = messenger_.links();
   node_snapshot snapshot;
-  snapshot.stamp = messenger_.next_stamp();
+  snapshot.stamp = next_stamp();
   auto was_idle = training_.units_begun() <= reported_;
   if (when != trigger::start)
     reported_ = std::max(training_.units_begun(), reported_ + 1);
@@ -106,7 +111,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   batches.move_to(snapshot, environment_.train->shape());
   if (privacy != nullptr && privacy->config().adds_noise(config_.id))
     add_privacy_steps(snapshot, *privacy);
-  if (environment_.is_timing_only || privacy != nullptr) {
+  if (environment_.is_timing_only) {
     snapshot.train_loss = snapshot.train_accuracy
       = std::numeric_limits<double>::quiet_NaN();
     snapshot.train_metrics.clear();
@@ -135,7 +140,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
     if ((is_personal || (has_own_layers && training_.idles())) && was_idle)
       snapshot.position = environment_.length();
   }
-  caf::anon_send(evaluator_, std::move(snapshot));
+  caf::anon_send(evaluator_, disclosures_.release(std::move(snapshot)));
 }
 
 void node_reporter::send_round_if_due() {
@@ -147,25 +152,25 @@ void node_reporter::send_round_if_due() {
       == 0)
     caf::anon_send(
       evaluator_,
-      node_report{messenger_.next_stamp(), messenger_.now().count(),
+      node_report{next_stamp(), messenger_.now().count(),
                   reports_model() ? weights_payload() : tensor_payload{}});
 }
 
 void node_reporter::send_offline() {
-  caf::anon_send(evaluator_, node_offline{messenger_.next_stamp()});
+  caf::anon_send(evaluator_, node_offline{next_stamp()});
 }
 
 void node_reporter::send_online() {
-  caf::anon_send(evaluator_,
-                 node_online{messenger_.next_stamp(), training_.position()});
+  caf::anon_send(evaluator_, node_online{next_stamp(), training_.position()});
 }
 
 void node_reporter::send_metrics(std::vector<metric_value> values) {
+  values = disclosures_.release(std::move(values));
   if (values.empty())
     return;
   node_metrics metrics;
   metrics.values = std::move(values);
-  metrics.stamp = messenger_.next_stamp();
+  metrics.stamp = next_stamp();
   metrics.position = reported_;
   metrics.time = messenger_.now().count();
   caf::anon_send(coordinator_, std::move(metrics));
@@ -184,25 +189,28 @@ bool node_reporter::is_progress_due() const {
 }
 
 void node_reporter::send_progress() {
-  caf::anon_send(coordinator_, progress{messenger_.next_stamp()});
+  caf::anon_send(coordinator_, progress{next_stamp()});
 }
 
 void node_reporter::send_end() {
   auto failure = status_.failure();
   if (!failure) {
-    caf::anon_send(coordinator_, node_finished{messenger_.next_stamp()});
+    caf::anon_send(coordinator_, node_finished{next_stamp()});
     return;
   }
-  failure->stamp = messenger_.next_stamp();
+  failure->stamp = next_stamp();
   caf::anon_send(coordinator_, std::move(*failure));
 }
 
 void node_reporter::log(event_severity severity, const std::string& text) {
+  auto line = disclosures_.release(config_.id, severity, text);
+  if (!line)
+    return;
   if (events_.is_traced())
-    events_.note(false, text);
-  caf::anon_send(coordinator_,
-                 node_event{messenger_.next_stamp(), messenger_.now().count(),
-                            text, severity});
+    events_.note(false, *line);
+  caf::anon_send(
+    coordinator_,
+    node_event{next_stamp(), messenger_.now().count(), *line, severity});
 }
 
 void node_reporter::record_weights(snapshot_reason reason, int64_t round) {

@@ -19,7 +19,8 @@
 namespace caps {
 
 /// Sends a node's results and status to the evaluator and the coordinator, and
-/// adds its weights to the recording. Call it during an event of the node.
+/// adds its weights to the recording, all through its `release_policy`. Call it
+/// during an event of the node.
 class node_reporter final : public node_log {
 public:
   /// The reason for a report.
@@ -27,6 +28,7 @@ public:
 
   /// The referenced objects must outlive this one.
   node_reporter(const node_environment& environment, const node_config& config,
+                const release_policy& disclosures,
                 const training_state& training, event_tracer& events,
                 node_status& status, node_messenger& messenger,
                 running_protocol& running);
@@ -103,6 +105,7 @@ public:
   void record_weights_if_due();
 
 private:
+  message_stamp next_stamp();
   bool reports_model() const;
   bool has_private_tensors() const;
   bool is_byzantine() const;
@@ -113,6 +116,7 @@ private:
 
   const node_environment& environment_;
   const node_config& config_;
+  const release_policy& disclosures_;
   const training_state& training_;
   event_tracer& events_;
   node_status& status_;

@@ -27,13 +27,18 @@ void node_status::conclude() noexcept {
   ends_ = true;
 }
 
+void node_status::set_failure(error_code code, const std::string& text) {
+  failure_ = node_failed{
+    {}, static_cast<uint8_t>(code), disclosures_.release(id_, code, text)};
+  if (events_.is_traced())
+    events_.note(true, failure_->text);
+}
+
 void node_status::fail(error_code code, const std::string& text) {
   if (is_finished())
     return;
-  if (events_.is_traced())
-    events_.note(true, text);
+  set_failure(code, text);
   conclude();
-  failure_ = node_failed{{}, static_cast<uint8_t>(code), text};
 }
 
 void node_status::fail(const std::exception& problem) {
@@ -45,15 +50,12 @@ void node_status::fail(const std::exception& problem) {
 void node_status::fail_in_report(const std::string& text) {
   conclude();
   if (!failure_)
-    failure_ = node_failed{{}, static_cast<uint8_t>(error_code::fault), text};
+    set_failure(error_code::fault, text);
 }
 
 void node_status::crash(const std::string& text) {
-  if (events_.is_traced())
-    events_.note(true, text);
+  set_failure(error_code::node_crashed, text);
   phase_ = phase::finished;
-  failure_
-    = node_failed{{}, static_cast<uint8_t>(error_code::node_crashed), text};
 }
 
 std::string node_status::divergence_text(const std::string& cause) const {

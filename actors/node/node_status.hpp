@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/node/event_tracer.hpp"
+#include "actors/node/release_policy.hpp"
 #include "actors/node/training_state.hpp"
 #include "messages/error_code.hpp"
 #include "messages/types.hpp"
@@ -26,8 +27,10 @@ public:
   enum class phase : uint8_t { idle, training, offline, finished };
 
   /// The referenced objects must outlive this one.
-  node_status(node_id id, const training_state& training, event_tracer& events)
-    : id_(id), training_(training), events_(events) {}
+  node_status(node_id id, const release_policy& disclosures,
+              const training_state& training, event_tracer& events)
+    : id_(id), disclosures_(disclosures), training_(training), events_(events) {
+  }
 
   bool is_idle() const noexcept { return phase_ == phase::idle; }
   bool is_training() const noexcept { return phase_ == phase::training; }
@@ -84,8 +87,10 @@ public:
 
 private:
   void fail(const std::exception& problem);
+  void set_failure(error_code code, const std::string& text);
 
   node_id id_;
+  const release_policy& disclosures_;
   const training_state& training_;
   event_tracer& events_;
   phase phase_ = phase::idle;

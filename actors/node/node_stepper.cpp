@@ -116,16 +116,12 @@ std::optional<std::string> node_stepper::complete_computation() {
     return fmt::format("training loss is {} at step {}", to_text(summary.loss),
                        step() + 1);
   if (const auto& values = job->tensors.gradient;
-      parts_.environment->is_elastic && !privacy_
+      parts_.environment->is_elastic && has_batch_statistics()
       && !std::isfinite(caps::norm(values, {0, values.numel()})))
     return fmt::format("gradient is not finite at step {}", step() + 1);
   auto count = job->count();
   optimizer().missing_gradients(std::move(job->tensors.missing));
   auto trains = parts_.protocol->trains_on_gradient();
-  if (privacy_ && !trains)
-    throw input_error("the protocol evaluates the loss on training data, which "
-                      "[privacy] withholds; use a protocol that needs only "
-                      "gradients");
   batch_metrics_.add_computation(elapsed, trains ? job->batch_count : 0);
   job->commit(parameters(), trains);
   if (auto personal = std::move(job->personal_gradient);
@@ -136,9 +132,9 @@ std::optional<std::string> node_stepper::complete_computation() {
                       parameters().gradient().read());
   gradients_.recycle(std::move(job));
   if (parts_.events.is_traced())
-    parts_.events.add_gradient(privacy_ ? std::nullopt
-                                        : std::optional{summary.loss},
-                               parameters().gradient().read());
+    parts_.events.add_gradient(
+      has_batch_statistics() ? std::optional{summary.loss} : std::nullopt,
+      parameters().gradient().read());
   if (trains)
     batch_metrics_.add(summary);
   parts_.protocol->process_gradient(
@@ -162,7 +158,7 @@ void node_stepper::inherit_samples(const node_view& view) {
 
 void node_stepper::count_gradient(double loss, int64_t correct,
                                   int64_t samples) {
-  if (parts_.events.is_traced() && !privacy_)
+  if (parts_.events.is_traced() && has_batch_statistics())
     parts_.events.add_loss(loss);
   batch_metrics_.add({loss, correct, samples});
 }
@@ -206,10 +202,12 @@ bool node_stepper::finish_step() {
 }
 
 void node_stepper::end_round() {
-  if (parts_.reporter.is_round_unreported())
+  auto reports = parts_.disclosures.allows(disclosure::participation);
+  if (reports && parts_.reporter.is_round_unreported())
     report_results(node_reporter::trigger::periodic);
   parts_.training.release_model();
-  parts_.reporter.send_progress();
+  if (reports)
+    parts_.reporter.send_progress();
 }
 
 void node_stepper::finish() {
@@ -219,7 +217,7 @@ void node_stepper::finish() {
 }
 
 bool node_stepper::ensure_finite(const std::string& when) {
-  if (attack())
+  if (attack() || !parts_.disclosures.allows(disclosure::model))
     return true;
   if (!parts_.training.are_finite()) {
     parts_.status.diverge("parameters are not finite " + when);

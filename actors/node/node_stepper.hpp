@@ -87,6 +87,9 @@ public:
   privacy_budget* privacy() noexcept override {
     return privacy_ ? &*privacy_ : nullptr;
   }
+  bool has_batch_statistics() const noexcept override {
+    return parts_.disclosures.allows(disclosure::batch_statistics);
+  }
   int64_t step() const noexcept override { return parts_.step(); }
   int64_t steps_total() const noexcept override {
     return parts_.training.steps_total();
@@ -126,7 +129,7 @@ private:
   }
 
   /// Returns whether weights and buffers are finite; fails the node otherwise.
-  /// A Byzantine node always passes.
+  /// A Byzantine node always passes, and so does one whose model is secret.
   bool ensure_finite(const std::string& when);
 
   caf::scheduled_actor& self_;

@@ -70,9 +70,11 @@ public:
   /// redistributed from absent nodes in the current view.
   virtual std::vector<int64_t> shard_weights() const = 0;
 
-  /// Null without differential privacy. With it, the node withholds the loss
-  /// and the accuracy of its batches: they are 0.
+  /// Null without differential privacy.
   virtual privacy_budget* privacy() noexcept { return nullptr; }
+
+  /// False if the loss and the accuracy of batches are withheld: they are 0.
+  virtual bool has_batch_statistics() const noexcept { return true; }
 
   // -- progress ---------------------------------------------------------------
 

@@ -157,8 +157,7 @@ void python_role::call_python(const role_class::handler& handler,
   offer_group(call, cause);
   call.add_argument("role", std::move(attributes));
   if (handler.takes_event)
-    call.add_argument("event",
-                      bind_event(call, cause, node().privacy() != nullptr));
+    call.add_argument("event", bind_event(call, cause));
   auto& calls = calls_[static_cast<size_t>(&handler - code_.handlers().data())];
   is_in_call_ = true;
   code_.code().run(call, node(), {step(), calls++});

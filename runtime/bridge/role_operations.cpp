@@ -173,8 +173,7 @@ void offer_operations(method_call& call, role& owner,
   attributes["is_late_joiner"] = owner.is_late_joiner();
 }
 
-nlohmann::json bind_event(method_call& call, const event& cause,
-                          bool is_private) {
+nlohmann::json bind_event(method_call& call, const event& cause) {
   auto result = bind_message(call, "event", cause);
   auto& received = result["received"] = nlohmann::json::array();
   for (const auto& content : cause.received)
@@ -185,11 +184,11 @@ nlohmann::json bind_event(method_call& call, const event& cause,
   result["request"] = std::pair{cause.request.from, cause.request.number};
   result["steps"] = cause.batches.steps;
   result["samples"] = cause.batches.samples;
-  result["correct"] = cause.batches.correct;
+  result["correct"] = cause.batches.is_withheld
+                        ? nlohmann::json{}
+                        : nlohmann::json(cause.batches.correct);
   // JSON has no infinity or NaN.
-  call.bind("event.loss", [&cause, is_private] {
-    if (is_private)
-      throw input_error("[privacy] withholds the training loss");
+  call.bind("event.loss", [&cause] {
     return named_values::field{"", cause.batches.loss()}.value;
   });
   return result;

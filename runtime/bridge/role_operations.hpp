@@ -58,7 +58,6 @@ void offer_operations(method_call& call, role& owner,
                       nlohmann::json& attributes);
 
 /// Offers the values of an event, and returns the attributes of `Event`.
-nlohmann::json bind_event(method_call& call, const event& cause,
-                          bool is_private);
+nlohmann::json bind_event(method_call& call, const event& cause);
 
 } // namespace caps

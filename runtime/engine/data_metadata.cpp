@@ -24,10 +24,11 @@ std::string split_digest(const std::shared_ptr<const dataset>& split,
 file_metadata data_metadata(const run_plan& plan) {
   file_metadata result;
   const auto& data = plan.data;
-  if (data.transform != nullptr)
+  const auto& disclosures = plan.training.disclosures;
+  if (data.transform != nullptr
+      && disclosures.allows(disclosure::preprocessing))
     result[preprocessing_key] = data.transform->json(plan.scenario.data_path);
-  // A digest would confirm a guess of the data.
-  if (plan.training.privacy == nullptr
+  if (disclosures.allows(disclosure::data_digests)
       && (!plan.scenario.task.python.empty()
           || plan.scenario.data.factory()->reads_files()))
     result[data_digest_key]

@@ -686,8 +686,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   plan_privacy(result, locations);
   plan_metrics(result, directions, locations);
   plan_compute(result, locations);
-  for (auto& text : find_ineffective_keys(result, locations))
-    result.warnings.push_back(std::move(text));
+  for (const auto& text : find_ineffective_keys(result, locations))
+    result.warn_of_scenario(text);
   add_data_warnings(result, split.train);
   add_thread_warnings(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.

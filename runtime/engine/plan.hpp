@@ -64,6 +64,14 @@ struct run_plan {
   task_optimizers optimizers{};
   /// The primary metric and that of [stopping] always have a direction.
   metric_selection metrics{};
+  /// The `warnings` that do not depend on any sample. The results of a private
+  /// run have only these.
+  std::vector<std::string> scenario_warnings{};
+
+  void warn_of_scenario(const std::string& text) {
+    warnings.push_back(text);
+    scenario_warnings.push_back(text);
+  }
 };
 
 /// Describes a planned node for a protocol's `check` and `cost`.

@@ -23,7 +23,8 @@ std::string guarantee_prefix(const privacy_options& options) {
 std::string partition_name(const run_plan& plan) {
   const auto& x = plan.scenario;
   auto digest = hash_ranges(std::array{x.seed}, x.data_name(), x.node_path,
-                            entry_point_name(x.task.python), x.task.digest.text(), x.task.arguments);
+                            entry_point_name(x.task.python),
+                            x.task.digest.text(), x.task.arguments);
   for (const auto& shard : plan.node_shards)
     digest = hash_ranges(std::array{digest}, shard);
   return guarantee_prefix(x.privacy) + checksum_text(digest);

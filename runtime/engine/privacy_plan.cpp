@@ -29,6 +29,13 @@ struct privacy_refusal {
   }
 };
 
+privacy_mode mode_of(const privacy_options& options) {
+  if (options.level == "sample")
+    return privacy_mode::gradients;
+  return options.noise_at == "server" ? privacy_mode::server
+                                      : privacy_mode::clients;
+}
+
 void resolve_client_level(scenario& x, const source_map& locations) {
   privacy_refusal refuse_if{locations};
   const auto* algorithm
@@ -54,9 +61,8 @@ void resolve_client_level(scenario& x, const source_map& locations) {
     dynamic_cast<federated_factory&>(*factory).weight_uniformly();
     return factory;
   });
-  if (x.clock != "real")
+  if (release_policy_of(x).allows(disclosure::trace))
     return;
-  // Events and snapshots show who was sampled, and their models without noise.
   refuse_if(
     x.recording == "payloads", "recording.level",
     "would reveal the updates that [privacy] protects; use \"metrics\"");
@@ -171,19 +177,29 @@ adaptive_clipping plan_adaptive_clipping(const scenario& x,
   return {options.clip_quantile, options.clip_lr, count_noise};
 }
 
-void warn_of_fitted_statistics(run_plan& plan) {
-  const auto& transform = plan.data.transform;
-  if (transform != nullptr && !plan.data.train->is_private()
-      && plan.scenario.data.factory()->reads_files()
-      && !published_datasets().contains(plan.scenario.data.name())
-      && (!transform->statistics.empty() || !transform->columns.empty()))
-    plan.warnings.emplace_back(
-      "privacy: the means, deviations and categories that are fitted on the "
-      "training data have no noise; use data.node_path, which fits them on the "
-      "test set");
+/// Preprocessing that is fitted on the training data shapes the model and is
+/// saved with it, and it lets one sample change the gradients of all others.
+void check_fitted_preprocessing(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (plan.data.transform == nullptr || plan.data.train->is_private()
+      || !x.data.factory()->reads_files()
+      || published_datasets().contains(x.data.name()))
+    return;
+  std::string reason
+    = "the classes, statistics, categories and vocabulary that are fitted on "
+      "the training data have no noise; use data.node_path, which fits them on "
+      "the test set";
+  privacy_refusal{locations}(x.clock == "real", "data.path", reason);
+  plan.warn_of_scenario("privacy: " + reason);
 }
 
 } // namespace
+
+release_policy release_policy_of(const scenario& x) {
+  if (!x.privacy.is_enabled())
+    return {};
+  return {mode_of(x.privacy), x.clock != "real"};
+}
 
 void resolve_privacy(scenario& x, const source_map& locations) {
   auto& options = x.privacy;
@@ -226,7 +242,7 @@ void adopt_task_privacy(run_plan& plan, const task_privacy& requested) {
   } else if (options.level != "sample"
              || options.noise_multiplier != requested.noise_multiplier
              || options.clip_norm != requested.clip_norm) {
-    plan.warnings.push_back(fmt::format(
+    plan.warn_of_scenario(fmt::format(
       "[privacy] replaces the noise multiplier {} and the clipping norm {} "
       "that the task gave to Opacus",
       requested.noise_multiplier, requested.clip_norm));
@@ -240,17 +256,16 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
     return;
   check_private_task(plan, locations);
   check_disjoint_shards(plan, locations);
-  warn_of_fitted_statistics(plan);
-  privacy_config result{.clip_norm = options.clip_norm};
+  check_fitted_preprocessing(plan, locations);
+  privacy_config result{.mode = mode_of(options),
+                        .clip_norm = options.clip_norm};
   if (options.level == "client") {
-    result.mode = options.noise_at == "server" ? privacy_mode::server
-                                               : privacy_mode::clients;
     auto sampled = x.protocol.factory()->servers().rounds->uploads_of(x.nodes);
     result.client_rate
       = static_cast<double>(sampled) / static_cast<double>(x.nodes);
   }
   if (x.clock != "real" && !options.ledger.empty())
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "privacy.ledger: has no effect, because a simulation keeps no ledger");
   locations.locate("privacy", [&] {
     result.run = run_privacy_scope(plan);
@@ -263,6 +278,7 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
     }
     result.adaptive = plan_adaptive_clipping(x, result);
   });
+  plan.training.disclosures = release_policy_of(x);
   plan.training.privacy = std::make_shared<privacy_config>(std::move(result));
 }
 

@@ -157,8 +157,10 @@ exit_code run_launched_worker(const run_plan& plan,
     print_diagnostic("process {}: warning: {}\n", spec.process, x);
   auto recording = make_shard_recorder(plan, spec);
   auto end = run_worker_process(plan, settings, spec, recording.get());
+  auto is_public
+    = end.text.empty() || plan.training.disclosures.allows(disclosure::text);
   if (recording)
-    recording->notify(end);
+    recording->notify(run_end{end.code, is_public ? end.text : withheld_text});
   if (!end.text.empty()) {
     print_diagnostic("process {}: error: {}\n", spec.process, end.text);
     write_exit_reason(spec, scenario_file, error{end.text});

@@ -3,7 +3,6 @@
 #include "actors/node/initial_weights.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
-#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/client_data.hpp"
 #include "runtime/engine/data_metadata.hpp"
@@ -141,6 +140,14 @@ void check_space_for_weights(const run_plan& plan,
                             "nodes need {}, but only {} are free",
                             folder.string(), plan.nodes.size(),
                             human_bytes(needed), human_bytes(free)));
+}
+
+/// Returns the warnings that the results may contain.
+std::vector<std::string> released_warnings(const run_plan& plan,
+                                           const report_options& options) {
+  return plan.training.disclosures.allows(disclosure::text)
+           ? all_warnings(plan, options)
+           : plan.scenario_warnings;
 }
 
 /// Replaces the earlier results with the new ones once the run has started or,
@@ -311,7 +318,7 @@ recorder* record(const run_plan& plan, const run_settings& settings,
     metadata.meta["changes"] = to_json(options.changes);
   if (options.parent)
     metadata.meta["parent"] = *options.parent;
-  if (auto warnings = all_warnings(plan, options); !warnings.empty())
+  if (auto warnings = released_warnings(plan, options); !warnings.empty())
     metadata.meta["warnings"] = nlohmann::json(warnings).dump(
       -1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (options.prefix_length > 0)
@@ -340,8 +347,7 @@ recording_shard_paths plan_recording_shards(const run_plan& plan,
 
 std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
                                               const launch_spec& spec) {
-  // The head chooses `part`, and must not get a client's model without noise.
-  if (spec.part.empty() || plan.scenario.privacy.level == "client")
+  if (spec.part.empty() || !plan.training.disclosures.allows(disclosure::trace))
     return nullptr;
   auto recorder_settings = recording_options(plan);
   auto processes = spec.placement.processes();
@@ -357,13 +363,8 @@ std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
       "process {}: error: recording stopped: {}; the run continues\n", i,
       reason);
   };
-  auto metadata = recording_metadata_of(plan);
-  if (spec.policy.is_enforced) {
-    recorder_settings.replacement_text = withheld_text;
-    metadata.meta.erase(preprocessing_key); // lists the values of text columns
-  }
   return std::make_unique<recorder>(std::move(recorder_settings),
-                                    std::move(metadata));
+                                    recording_metadata_of(plan));
 }
 
 exit_code run_and_report(const run_plan& plan, const run_settings& settings,
@@ -391,7 +392,11 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
 
   memory_meter memory;
   status_tracker all{[&] { return initial_weight_norm(plan.training); }};
-  for (const auto& text : all_warnings(plan, options)) {
+  auto warnings = released_warnings(plan, options);
+  for (const auto& text : all_warnings(plan, options))
+    if (options.quiet && std::ranges::count(warnings, text) == 0)
+      print_diagnostic("warning: {}\n", text); // no file has it
+  for (const auto& text : warnings) {
     log->warn("{}", text);
     all.warn(text);
   }

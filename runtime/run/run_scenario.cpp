@@ -58,6 +58,8 @@ exit_code run_with_launch_spec(const run_options& options,
     omit_test_set(loaded.scenario);
   auto plan = make_plan(std::move(loaded), &setup);
   if (joins) {
+    if (spec.policy.is_enforced)
+      plan.training.disclosures = plan.training.disclosures.on_guarded_host();
     apply_host_budget(plan, spec);
     setup.end();
     return run_launched_worker(plan, settings, spec, options.scenario);

@@ -1,5 +1,6 @@
 #include "actors/protocols/core/continuation.hpp"
 
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 
 namespace caps {
@@ -27,11 +28,19 @@ batch_totals& batch_totals::operator+=(const batch_totals& part) noexcept {
   samples += part.samples;
   correct += part.correct;
   loss_sum += part.loss_sum;
+  is_withheld = is_withheld || part.is_withheld;
   return *this;
 }
 
+double batch_totals::loss() const {
+  if (is_withheld)
+    throw input_error("[privacy] withholds the training loss; use a protocol "
+                      "that needs only gradients");
+  return reported_loss();
+}
+
 void batch_totals::add_to(named_values& values) const {
-  values.set({"loss", loss()});
+  values.set({"loss", reported_loss()});
   values.set({"correct", static_cast<double>(correct)});
   values.set({"samples", static_cast<double>(samples)});
 }

@@ -72,13 +72,19 @@ struct batch_totals {
   int64_t correct = 0;
   /// The losses of the batches, each times its number of samples.
   double loss_sum = 0;
+  /// Whether [privacy] has replaced `correct` and `loss_sum` by 0.
+  bool is_withheld = false;
 
   void add(const gradient_ready& batch);
 
   batch_totals& operator+=(const batch_totals& part) noexcept;
 
   /// The mean loss per sample; 0 without samples.
-  double loss() const noexcept {
+  /// @throws input_error if it `is_withheld`
+  double loss() const;
+
+  /// The same for messages that only feed the metrics; 0 if it `is_withheld`.
+  double reported_loss() const noexcept {
     return samples > 0 ? loss_sum / static_cast<double>(samples) : 0;
   }
 

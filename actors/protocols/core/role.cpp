@@ -173,6 +173,7 @@ void role::resume(continuation then, event result) {
     return;
   result.kept = std::move(then.kept);
   result.request = then.request;
+  result.batches.is_withheld = !node_.has_batch_statistics();
   call(then.handler, result);
 }
 
@@ -261,6 +262,10 @@ void role::train(int64_t steps, continuation then, std::string update) {
 }
 
 void role::evaluate(int64_t batches, continuation then) {
+  if (!node_.has_batch_statistics())
+    throw input_error("the protocol evaluates the loss on training data, which "
+                      "[privacy] withholds; use a protocol that needs only "
+                      "gradients");
   begin_computation({.use = computation::purpose::evaluation,
                      .remaining = batches,
                      .then = bind(std::move(then))});
@@ -343,6 +348,7 @@ void role::take_gradient(const gradient_ready& batch) {
   if (use == purpose::training && !computation_->update.empty()) {
     event argument;
     argument.batches = computation_->batches;
+    argument.batches.is_withheld = !node_.has_batch_statistics();
     argument.kept = computation_->then.kept;
     argument.request = computation_->then.request;
     call(std::string{computation_->update}, argument);

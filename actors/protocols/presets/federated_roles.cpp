@@ -62,11 +62,8 @@ public:
   }
 
   void add_metrics(std::vector<metric_value>& metrics) override {
-    if (privacy_) {
+    if (privacy_)
       metrics.push_back({"clip_norm", "", 0, privacy_->clip_norm()});
-      if (!node().privacy()->config().is_simulated())
-        return; // the number of sampled clients is secret
-    }
     auto uploads = static_cast<double>(aggregated_);
     metrics.push_back({"uploads", "", 0, uploads});
     if (!is_asynchronous_)

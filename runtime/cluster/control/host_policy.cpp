@@ -1,7 +1,5 @@
 #include "runtime/cluster/control/host_policy.hpp"
 
-#include "messages/error_code.hpp"
-#include "messages/membership.hpp"
 #include "messages/types.hpp"
 #include "models/data/private_data.hpp"
 #include "models/data/published_data.hpp"
@@ -188,19 +186,6 @@ private:
   std::vector<node_id> nodes_;
 };
 
-/// Withholds the text of `content` if it has type `T`.
-/// @param summary returns what may be said about a `T`
-template <class T, class F>
-void withhold_text_of(caf::message& content, F summary) {
-  if (!content.match_elements<T>())
-    return;
-  auto x = content.get_as<T>(0);
-  print_diagnostic("{}: {}\n", summary(x), x.text);
-  x.text
-    = fmt::format("node {}: {}; {}", x.stamp.source, summary(x), withheld_text);
-  content = caf::make_message(std::move(x));
-}
-
 } // namespace
 
 host_policy make_host_policy(const host_permissions& permissions,
@@ -257,18 +242,6 @@ void check_host_scenario(const scenario& received, const launch_spec& spec) {
       .check_node_paths(
         {resource::kind::file, node_path_key, received.node_path, {}},
         std::ssize(received.node_sizes));
-}
-
-caf::message withhold_text(caf::message content) {
-  withhold_text_of<node_failed>(content, [](const node_failed& x) {
-    return to_string(static_cast<error_code>(x.code));
-  });
-  withhold_text_of<node_event>(content, [](const node_event& x) {
-    return x.severity == event_severity::info ? "note" : "warning";
-  });
-  withhold_text_of<update_rejected>(
-    content, [](const update_rejected&) { return "non-finite update"; });
-  return content;
 }
 
 } // namespace caps

@@ -4,14 +4,11 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/scenario/reader.hpp"
 
-#include <caf/message.hpp>
-
 #include <filesystem>
 #include <string>
 #include <vector>
 
-// Protects a host from the head: limits what a run may read and execute, and
-// keeps the texts of errors and warnings, which can quote files, on the host.
+// Protects a host from the head: limits what a run may read and execute.
 
 namespace caps {
 
@@ -59,12 +56,5 @@ components with_host_policy(components registry, const launch_spec& spec);
 /// @throws policy_refusal if it does not fit the placement, or would read the
 ///   data of other hosts' nodes
 void check_host_scenario(const scenario& received, const launch_spec& spec);
-
-/// Replaces the text of an error or warning that leaves a host with a policy.
-inline constexpr auto withheld_text = "the details are in the host's own log";
-
-/// Prints the text of a node's message to standard error, and returns the
-/// message without it.
-caf::message withhold_text(caf::message content);
 
 } // namespace caps

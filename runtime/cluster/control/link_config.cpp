@@ -145,10 +145,10 @@ run_identity identity_of(const run_plan& plan) {
   run_identity result;
   result.version = fmt::format("{}, wire {}", version_text(), wire_version);
   result.layout = plan.model->layout().digest();
-  result.data
-    = plan.training.privacy != nullptr && plan.data.train->is_private()
-        ? 0
-        : digest_of(plan.data);
+  result.data = !plan.training.disclosures.allows(disclosure::data_digests)
+                    && plan.data.train->is_private()
+                  ? 0
+                  : digest_of(plan.data);
   for (const auto& file : plan.scenario.plugins)
     result.plugins.push_back(text_of_plugin(file));
   return result;

@@ -3,7 +3,6 @@
 #include "messages/payload_chunks.hpp"
 #include "runtime/cluster/control/authorization.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
-#include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/cluster/control/link_config.hpp"
 #include "runtime/cluster/control/peer_connections.hpp"
@@ -72,12 +71,16 @@ std::vector<T> take_report_batch(std::vector<T>& all) {
 /// Sends link statistics to the head until the run ends. The interval grows
 /// with the number of edges.
 run_over report_links(run_outcome_latch& over, data_plane& plane,
-                      const launch_spec& spec, const caf::actor& hub) {
+                      const launch_spec& spec,
+                      const release_policy& disclosures,
+                      const caf::actor& hub) {
   constexpr std::chrono::milliseconds interval{250};
   auto delay = interval;
   for (;;) {
     if (auto end = over.wait_for(delay))
       return *end;
+    if (!disclosures.allows(disclosure::participation))
+      continue;
     auto all = plane.traffic();
     auto edges = std::max(all.sent.size(), all.received.size());
     delay = interval * (1 + edges / report_edges_max);
@@ -146,8 +149,6 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& spec,
     result.route = std::bind_front(&peer_connections::handle, peers);
   }
   result.head = head;
-  if (spec.policy.is_enforced)
-    result.outgoing = withhold_text;
   result.limits = limits_of(plan, spec.placement, spec.process);
   result.authorize
     = [where = spec.placement](size_t process, node_id from, node_id to,
@@ -347,7 +348,8 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
     caf::anon_send(to_hub_here, hello);
     // Always returns: the link to the head and the heartbeat detect a lost
     // head.
-    auto end = report_links(*over, *plane, spec, to_hub_here);
+    auto end = report_links(*over, *plane, spec, plan.training.disclosures,
+                            to_hub_here);
     // The head gives no reason when it ends the run. A local process that loses
     // the head is never restarted.
     if (!end.text.empty() && plan.membership != nullptr && spec.network)

@@ -178,12 +178,11 @@ std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
 }
 
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
-  auto send
-    = [from, to, process, routes = routes_, outgoing = settings_.outgoing,
-       may_block = settings_.head.has_value()](const caf::message& x) {
-        if (auto link = routes->open(process))
-          link->send(from, to, outgoing ? outgoing(x) : x, may_block);
-      };
+  auto send = [from, to, process, routes = routes_,
+               may_block = settings_.head.has_value()](const caf::message& x) {
+    if (auto link = routes->open(process))
+      link->send(from, to, x, may_block);
+  };
   caf::actor_config config;
   return caf::make_actor<remote_proxy, caf::actor>(
     system_.next_actor_id(), system_.node(), &system_, config, send);

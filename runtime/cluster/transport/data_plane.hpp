@@ -51,9 +51,6 @@ public:
     std::optional<size_t> head{};
     /// Called on a worker's I/O thread with the head's route messages.
     std::function<void(const caf::message& content)> route{};
-    /// Rewrites each message of a local actor to another process, on the
-    /// sender's thread; may be empty.
-    std::function<caf::message(caf::message)> outgoing{};
   };
 
   using stream_factory = std::function<std::unique_ptr<byte_stream>()>;

@@ -85,7 +85,7 @@ class Event(ReceivedMessage):
         request: The request that this chain of handlers is answering, or None.
         steps: The batches of ``gradient``, ``train`` or ``evaluate``, or of the clients' uploads.
         samples: The samples in these batches.
-        correct: The correctly classified ones.
+        correct: The correctly classified ones; None under ``[privacy]``.
     """
 
     def __init__(
@@ -97,7 +97,7 @@ class Event(ReceivedMessage):
         request: Sequence[int],
         steps: int,
         samples: int,
-        correct: int,
+        correct: int | None,
         **message: Any,
     ) -> None:
         super().__init__(link, **message)

@@ -68,11 +68,9 @@ int64_t last_before_stop(recording_file& file) {
 int64_t last_before_failure(recording_file& file,
                             const std::string& error_text) {
   auto last = last_before_stop(file);
-  // A host that withholds an error's text records only the end of its message.
   query failure{file, "SELECT min(note.sequence) FROM note JOIN event ON "
                       "event.sequence = note.sequence AND destination = node "
-                      "WHERE note.kind = 'failure' AND (text = ?1 OR ?1 LIKE "
-                      "'node ' || node || ': %; ' || text)"};
+                      "WHERE note.kind = 'failure' AND text = ?"};
   failure.bind(error_text);
   auto first = failure.next() ? failure.integer(0) : std::nullopt;
   return first ? std::min(last, *first - 1) : last;

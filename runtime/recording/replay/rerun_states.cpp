@@ -120,7 +120,7 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
 }
 
 std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
-  if (plan_.training.privacy)
+  if (!plan_.training.disclosures.allows(disclosure::batch_statistics))
     throw input_error("[privacy] withholds the results of single batches");
   auto row = find_event(file_, event);
   if (!row || row->kind != event_kind::gradient_ready || !row->cause

@@ -253,8 +253,7 @@ void recorder::end(const event_end& event) {
 
 void recorder::note(node_id node, const event_ticket& event, bool failure,
                     const std::string& text) {
-  note_row x{event.sequence, event.time, node, failure,
-             options_.replacement_text.value_or(text)};
+  note_row x{event.sequence, event.time, node, failure, text};
   if (wal_)
     wal_->add(x);
   push(std::move(x), sizeof(note_row) + text.size());
@@ -339,13 +338,7 @@ void recorder::work() {
   emptied_.notify_all();
 }
 
-void recorder::finish(const run_end& outcome) {
-  auto end = outcome;
-  if (const auto& replacement = options_.replacement_text) {
-    if (!end.text.empty())
-      end.text = *replacement;
-    std::ranges::fill(end.warnings, *replacement);
-  }
+void recorder::finish(const run_end& end) {
   std::map<std::string, std::string> metadata{
     {"ended",
      nlohmann::json{{"code", static_cast<int>(end.code)},

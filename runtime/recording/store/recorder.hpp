@@ -56,8 +56,6 @@ struct recorder_options {
   /// Whether to request run snapshots. Each is a copy of the run's state in
   /// memory until it is written.
   bool takes_run_snapshots = true;
-  /// If set, is stored instead of the text of each note, warning and error.
-  std::optional<std::string> replacement_text{};
 };
 
 /// Summary of a finished recording.

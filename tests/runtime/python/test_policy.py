@@ -151,7 +151,7 @@ def test_a_traceback_during_training_stays_on_the_host(pair):
     pair.assert_secret_stays_on_host(output)
     with contextlib.closing(sqlite3.connect(pair.head.path / "out/run.caps")) as recording:
         notes = recording.execute("SELECT text FROM note WHERE node = 1").fetchall()
-    assert ("the details are in the host's own log",) in notes
+    assert ("node 1: fault; the details are in the host's own log",) in notes
 
 
 # -- check, and the commands that open a run --------------------------------------------------

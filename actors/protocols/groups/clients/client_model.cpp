@@ -80,11 +80,12 @@ void client_model::upload(const event& done, named_values values) {
       own.layout().counter_numel() > 0)
     values.set({counters_field, own.counters()});
   values.set({"@steps", static_cast<double>(batches.steps)});
-  values.set({"@loss", batches.loss()});
+  values.set({"@loss", batches.reported_loss()});
   values.set({"@correct", static_cast<double>(batches.correct)});
   values.set({"@samples", static_cast<double>(batches.samples)});
   if (codec_) // an adaptive compressor sees the round as one batch
-    codec_->observe({batches.loss(), batches.correct, batches.samples});
+    codec_->observe(
+      {batches.reported_loss(), batches.correct, batches.samples});
   answer(done, std::move(values), upload_kind(tier_of(owner_.node())));
 }
 

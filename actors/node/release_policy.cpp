@@ -1,0 +1,163 @@
+#include "actors/node/release_policy.hpp"
+
+#include "actors/node/privacy_config.hpp"
+#include "models/nets/net.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <limits>
+#include <mutex>
+#include <set>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Protocol metrics that follow from noised values.
+constexpr std::array<std::string_view, 1> noised_metrics{"clip_norm"};
+
+/// Those that count messages and time.
+constexpr auto participation_metrics = std::to_array<std::string_view>(
+  {"bytes_saved", "late_clients", "pairs_averaged", "pairs_refused",
+   "stall_seconds", "state_transfer_seconds", "uploads", "waiting_seconds"});
+
+/// Skips recent duplicates, which other nodes and replays would cause.
+void tell_data_owner(const std::string& line) {
+  constexpr size_t remembered_max = 1000;
+  static std::mutex mutex;
+  static std::set<std::string> told;
+  std::lock_guard lock{mutex};
+  if (told.size() == remembered_max)
+    told.clear();
+  if (told.insert(line).second)
+    std::fputs((line + '\n').c_str(), stderr);
+}
+
+} // namespace
+
+release_policy::release_policy(privacy_mode mode, bool is_simulated)
+  : mode_(mode), is_simulated_(is_simulated) {}
+
+release_policy release_policy::on_guarded_host() const {
+  auto result = *this;
+  result.is_guarded_ = true;
+  return result;
+}
+
+release_policy release_policy::of_node(bool has_data) const {
+  auto result = *this;
+  result.has_data_ = has_data;
+  return result;
+}
+
+bool release_policy::allows(disclosure what) const noexcept {
+  if (is_guarded_
+      && (what == disclosure::text || what == disclosure::preprocessing))
+    return false;
+  if (!mode_)
+    return true;
+  // Under DP-SGD, a node's whole state follows from noised gradients.
+  auto has_noised_state = mode_ == privacy_mode::gradients;
+  auto sees_raw_values = has_data_ || mode_ == privacy_mode::server;
+  switch (what) {
+    case disclosure::preprocessing: // see `check_fitted_preprocessing`
+      return true;
+    case disclosure::diagnostics:
+    case disclosure::text:
+      return !sees_raw_values;
+    case disclosure::model:
+      return has_noised_state || !has_data_;
+    case disclosure::trace: // the seed of a simulation reveals as much
+      return has_noised_state || is_simulated_;
+    case disclosure::participation: // amplification needs a secret sample
+      return mode_ != privacy_mode::server || is_simulated_;
+    default:
+      return false;
+  }
+}
+
+gradient_summary release_policy::release(gradient_summary batch,
+                                         int64_t batch_size) const {
+  if (allows(disclosure::batch_statistics))
+    return batch;
+  return {.samples = batch_size};
+}
+
+message_stamp release_policy::release(message_stamp stamp) const {
+  if (allows(disclosure::participation))
+    return stamp;
+  return {.source = stamp.source, .step = has_data_ ? 0 : stamp.step};
+}
+
+node_snapshot release_policy::release(node_snapshot report) const {
+  if (!mode_)
+    return report;
+  node_snapshot result;
+  result.train_loss = result.train_accuracy = result.learning_rate
+    = std::numeric_limits<double>::quiet_NaN();
+  auto keep = [&](auto... fields) {
+    ((result.*fields = std::move(report.*fields)), ...);
+  };
+  using all = node_snapshot;
+  result.stamp = release(report.stamp);
+  keep(&all::final, &all::crashed, &all::time, &all::privacy_events,
+       &all::is_budget_spent);
+  if (allows(disclosure::participation) || !has_data_)
+    keep(&all::position, &all::learning_rate);
+  if (allows(disclosure::participation))
+    keep(&all::bytes_sent, &all::messages_sent, &all::edges,
+         &all::train_samples, &all::batches, &all::compute_time);
+  if (allows(disclosure::model))
+    keep(&all::weights, &all::buffers);
+  return result;
+}
+
+std::vector<metric_value>
+release_policy::release(std::vector<metric_value> metrics) const {
+  if (allows(disclosure::diagnostics))
+    return metrics;
+  std::erase_if(metrics, [this](const metric_value& metric) {
+    if (!has_data_ && std::ranges::count(noised_metrics, metric.name) > 0)
+      return false;
+    if (std::ranges::count(participation_metrics, metric.name) > 0)
+      return !allows(disclosure::participation);
+    tell_data_owner(fmt::format(
+      "note: [privacy] withholds the protocol metric '{}'", metric.name));
+    return true;
+  });
+  return metrics;
+}
+
+std::optional<std::string>
+release_policy::release(node_id node, event_severity severity,
+                        const std::string& text) const {
+  if (allows(disclosure::text))
+    return text;
+  auto result = withhold(
+    node, severity == event_severity::info ? "note" : "warning", text);
+  // The status of a run must not be "ok" after a fault.
+  if (allows(disclosure::diagnostics) || severity == event_severity::degraded)
+    return result;
+  return std::nullopt;
+}
+
+std::string release_policy::release(node_id node, error_code failure,
+                                    const std::string& text) const {
+  return allows(disclosure::text) ? text
+                                  : withhold(node, to_string(failure), text);
+}
+
+std::string release_policy::withhold(node_id node, const std::string& kind,
+                                     const std::string& text) const {
+  tell_data_owner(fmt::format("{}: {}", kind, text));
+  return fmt::format("node {}: {}; {}", node, kind,
+                     is_guarded_ ? withheld_text
+                                 : "under [privacy], the details are only in "
+                                   "the standard error of its process");
+}
+
+} // namespace caps
