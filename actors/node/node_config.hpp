@@ -75,7 +75,8 @@ struct training_config {
   /// Null if the samples of absent nodes are not redistributed.
   std::shared_ptr<const resharding_data> shared;
   /// Steps per epoch, set by the largest shard so that all nodes make the same
-  /// number. Smaller shards wrap around. 1 in a run that counts rounds.
+  /// number. Smaller shards wrap around. 1 in a run that counts rounds. If the
+  /// length of an epoch is unknown, it is so large that no epoch ends.
   int64_t steps_per_epoch = 0;
   progress_unit unit = progress_unit::epoch;
   /// Nodes report to the evaluator at the multiples of these positions.

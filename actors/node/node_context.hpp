@@ -82,6 +82,7 @@ public:
     training_.recover(step, weights);
   }
   int64_t round() const noexcept { return training_.round(); }
+  bool has_data() const noexcept { return training_.has_data(); }
   int64_t steps_per_pass() const { return training_.steps_per_pass(); }
   void begin_round(int64_t round) { training_.begin_round(round); }
   void end_round() { training_.end_round(); }

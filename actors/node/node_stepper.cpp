@@ -49,6 +49,14 @@ std::unique_ptr<optimizer> node_stepper::make_task_outer_optimizer() {
     [this, period, offset] { return (step() + offset) / period; });
 }
 
+int64_t node_stepper::steps_per_pass() const {
+  if (parts_.environment->train->loading().has_unknown_sizes())
+    throw input_error("the protocol asks for a pass over a node's samples, but "
+                      "Task.train is a stream without __len__; add __len__, or "
+                      "give the protocol a number of batches");
+  return gradients_.steps_per_pass();
+}
+
 // -- computations -------------------------------------------------------------
 
 void node_stepper::compute() {

@@ -103,9 +103,10 @@ public:
   void skip_to(int64_t step) override { parts_.training.set_step(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
   int64_t round() const noexcept override { return parts_.training.round(); }
-  int64_t steps_per_pass() const override {
-    return gradients_.steps_per_pass();
+  bool has_data() const noexcept override {
+    return parts_.config.duties.has_data;
   }
+  int64_t steps_per_pass() const override;
   void begin_round(int64_t round) override {
     parts_.training.begin_round(round);
   }

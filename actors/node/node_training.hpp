@@ -108,7 +108,11 @@ public:
   /// that this client began.
   virtual int64_t round() const noexcept = 0;
 
+  /// Whether this node has training samples. Servers and sites have none.
+  virtual bool has_data() const noexcept = 0;
+
   /// Optimizer steps in one pass over this node's own samples.
+  /// @throws input_error if they are a stream without a length
   virtual int64_t steps_per_pass() const = 0;
 
   /// Starts a client's work in a round, with a new optimizer at that round's

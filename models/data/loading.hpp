@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <span>
@@ -32,6 +33,13 @@ struct loading_options {
   std::vector<int64_t> stream_sizes{};
   /// Number of batches to announce in advance, so that they can be prefetched.
   int64_t lookahead = 0;
+  /// Whether the nodes take the samples of one stream in turn. Their parts are
+  /// then equal, even if its length is unknown.
+  bool shares_stream = false;
+
+  bool has_unknown_sizes() const {
+    return std::ranges::count(stream_sizes, 0) > 0;
+  }
 };
 
 } // namespace caps

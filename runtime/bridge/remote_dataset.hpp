@@ -37,7 +37,8 @@ public:
     description.fields.at("perplexity").get_to(shape_.has_perplexity);
     if (auto x = own.find("loading"); x != own.end())
       loading({x->at("has_sampler"), x->at("has_batch_sampler"),
-               x->at("stream_sizes"), x->at("lookahead")});
+               x->at("stream_sizes"), x->at("lookahead"),
+               x->at("shares_stream")});
     if (auto x = description.tensor(split_ + ".labels"); x.defined())
       labels_.assign(x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel());
   }

@@ -61,8 +61,7 @@ void offer_queries(method_call& call, role& owner) {
 void offer_computations(method_call& call, role& owner) {
   using request = const operation_request&;
   auto require_data = [&owner] {
-    if (owner.node().role() == node_role::parameter_server
-        || owner.node().steps_per_pass() == 0)
+    if (!owner.node().has_data())
       throw error(fmt::format("node {} has no data, so it cannot compute",
                               owner.node().id()));
   };
@@ -77,7 +76,9 @@ void offer_computations(method_call& call, role& owner) {
   });
   define_operation(call, "evaluate", [&, require_data](request r) {
     require_data();
-    owner.evaluate(r.get_or("batches", owner.node().steps_per_pass()), r.then);
+    owner.evaluate(r.has("batches") ? r.get<int64_t>("batches")
+                                    : owner.node().steps_per_pass(),
+                   r.then);
   });
   define_operation(call, "interrupt",
                    [&](request r) { owner.interrupt(r.then); });

@@ -18,10 +18,13 @@ public:
     return fields_.at(name).get<T>();
   }
 
+  /// Whether an argument is not None.
+  bool has(const char* name) const { return !fields_.at(name).is_null(); }
+
   /// Returns `otherwise` for an argument that is None.
   template <class T>
   T get_or(const char* name, T otherwise) const {
-    return fields_.at(name).is_null() ? otherwise : get<T>(name);
+    return has(name) ? get<T>(name) : otherwise;
   }
 
   /// Returns `defaults` with the options that Python has given.

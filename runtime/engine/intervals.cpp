@@ -1,5 +1,6 @@
 #include "runtime/engine/intervals.hpp"
 
+#include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/plan.hpp"
 
 #include <algorithm>
@@ -13,6 +14,8 @@ int64_t in_run_units(const run_plan& plan, int64_t epochs, int64_t steps) {
   if (steps > 0)
     return steps;
   const auto& e = plan.training;
+  if (e.unit == progress_unit::step && !has_known_epochs(*plan.data.train))
+    return epochs > 0 ? default_interval_steps : 0;
   auto units_per_epoch = e.steps_per_epoch / e.steps_per_unit();
   return std::min(epochs, count_max / units_per_epoch) * units_per_epoch;
 }

@@ -1,5 +1,6 @@
 #include "runtime/engine/key_checks.hpp"
 
+#include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/intervals.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/metric_probe.hpp"
@@ -147,9 +148,14 @@ void throw_duplicate_entry(std::string_view table,
                 place(second), table, table, description, place(first)));
 }
 
+std::string protocol_choice(const scenario& scenario, std::string_view key) {
+  return parse_toml(to_toml(scenario), "scenario")["protocol"][key].value_or(
+    std::string{});
+}
+
 std::string compressor_name(const scenario& scenario) {
-  return parse_toml(to_toml(scenario), "scenario")["protocol"]["compressor"]
-    .value_or(std::string{"none"});
+  auto name = protocol_choice(scenario, "compressor");
+  return name.empty() ? "none" : name;
 }
 
 int64_t schedule_units(const run_plan& plan, schedule_unit unit) {
@@ -269,8 +275,7 @@ ineffective_network_keys(const run_plan& plan) {
 }
 
 /// Warns of values that the run limits or rounds.
-void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
-                       source_map& locations) {
+void find_clamped_keys(const run_plan& plan, source_map& locations) {
   const auto& x = plan.scenario;
   auto warn
     = [&](const std::string& key, bool clamped, const std::string& text) {
@@ -278,13 +283,16 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
             && (locations.changes(key) || set_on_command_line(locations, key)))
           locations.warn(key, text);
       };
-  auto samples = x.samples_per_node > 0
-                   ? std::min(x.samples_per_node, largest_shard)
-                   : largest_shard;
-  const auto& loading = plan.data.train->loading();
-  auto batches_shards = !loading.has_sampler && loading.stream_sizes.empty();
-  warn("training.batch_size", batches_shards && x.batch_size > samples,
-       fmt::format("is reduced: no node has more than {} samples", samples));
+  if (auto pass = longest_pass(plan)) {
+    warn("training.batch_size",
+         !plan.data.train->loading().has_batch_sampler
+           && x.batch_size > pass->samples,
+         fmt::format("is reduced: no node has more than {} samples",
+                     pass->samples));
+    warn("training.accumulation_steps", x.accumulation_steps > pass->batches,
+         fmt::format("is reduced to the mini-batches per epoch ({})",
+                     pass->batches));
+  }
   const auto& e = plan.training;
   auto never_reached
     = e.unit == progress_unit::round
@@ -315,10 +323,6 @@ void find_clamped_keys(const run_plan& plan, int64_t largest_shard,
        within_round);
   warn("checkpoint.every_steps", x.checkpoint_every_steps % round != 0,
        within_round);
-  auto batches = x.batch_size > 0 ? (samples - 1) / x.batch_size + 1 : 1;
-  warn("training.accumulation_steps",
-       batches_shards && x.accumulation_steps > batches,
-       fmt::format("is reduced to the mini-batches per epoch ({})", batches));
   warn("checkpoint.every",
        e.unit == progress_unit::epoch
          && x.checkpoint_every % x.evaluation_every != 0,
@@ -414,6 +418,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   warn_ineffective("protocol.weighting",
                    !peers && !plan.training.shared
+                     && !plan.data.train->loading().has_unknown_sizes()
+                     && protocol_choice(x, "weighting") != "count"
                      && x.privacy.level != "client"
                      && std::ranges::min(weights) == std::ranges::max(weights),
                    "all shards already have the same weight");
@@ -495,7 +501,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
       && plan.training.communication.schedule->round() > steps)
     locations.warn("communication.steps",
                    fmt::format("a round exceeds the run's {} steps", steps));
-  find_clamped_keys(plan, largest, locations);
+  find_clamped_keys(plan, locations);
   find_unused_defaults(plan, locations);
   find_task_conflicts(plan, locations);
   return locations.warnings();

@@ -28,6 +28,10 @@ void reset_unused_keys(scenario& scenario, const used_settings& used,
                                         size_t first, size_t second,
                                         const source_map& locations);
 
+/// Returns the value of a string key of [protocol]; empty if the protocol has
+/// no such key.
+std::string protocol_choice(const scenario& scenario, std::string_view key);
+
 /// Returns `protocol.compressor`; "none" if the protocol has no such key.
 std::string compressor_name(const scenario& scenario);
 

@@ -383,13 +383,15 @@ training_config plan_training(const run_plan& plan,
   for (const auto& shard : plan.node_shards)
     result.shard_sizes.push_back(
       sampler{shard, result.sampling, random_stream{0}}.samples_per_epoch());
-  // Streams have equal weights unless all their sizes are known.
-  if (const auto& sizes = result.train->loading().stream_sizes;
-      !sizes.empty() && std::ranges::min(sizes) > 0)
-    result.shard_sizes = sizes;
+  // Unknown sizes stay equal; `check_data_loading` refuses to weight by them.
+  if (const auto& loading = result.train->loading();
+      !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
+    result.shard_sizes = loading.stream_sizes;
   result.unit = x.unit();
   if (auto rounds = x.protocol.factory()->servers().rounds)
     count_rounds(x, *rounds, result);
+  else if (!has_known_epochs(*result.train))
+    result.steps_per_epoch = count_max;
   result.report_every = x.rounds_every;
   result.network = plan_network(x.network, result.nodes, locations);
   if (x.network.connections > 1 && x.clock == "real"
@@ -493,7 +495,7 @@ void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
     plan.warnings.push_back(x);
   warn_of_unassigned_classes(plan, samples);
   warn_of_large_targets(plan);
-  warn_of_varying_epochs(plan);
+  warn_of_inexact_epochs(plan);
   // Not an error: fine-tuning on other classes or features is legitimate.
   if (const auto& file = plan.scenario.init_from; !file.empty())
     if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
@@ -634,7 +636,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto requested_dtype = x.dtype;
   if (needs_float64)
     x.dtype = "float64";
-  check_data_loading(x, *result.data.train, locations);
+  check_data_loading(result, locations);
   check_node_count(result, locations);
   check_sample_count(result, locations);
   allow_payloads_of(result.model->layout());

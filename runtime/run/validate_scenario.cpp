@@ -5,6 +5,7 @@
 #include "models/tensor/memory.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/loaded_task.hpp"
 #include "runtime/engine/metric_probe.hpp"
@@ -167,9 +168,12 @@ void print_steps(const run_plan& plan) {
                   ? fmt::format("{:.4g}", static_cast<double>(x.steps)
                                             / static_cast<double>(per_epoch))
                   : std::to_string(x.epochs);
-  print("# steps: {} per {}{} ({} epochs of {}), {}\n", steps_per_node(plan),
+  print("# steps: {} per {}{}{}, {}\n", steps_per_node(plan),
         plan.training.servers.empty() ? "node" : "worker",
-        shared ? " on average, more on faster workers" : "", epochs, per_epoch,
+        shared ? " on average, more on faster workers" : "",
+        has_known_epochs(*plan.data.train)
+          ? fmt::format(" ({} epochs of {})", epochs, per_epoch)
+          : "",
         batch_text(x));
   auto sent = charged_traffic(plan);
   print("# traffic: {} messages and {} per round of {} step{}, {} in total{}\n",
@@ -250,8 +254,9 @@ void print_shards(const run_plan& plan, const class_counts& classes) {
   auto samples = samples_of(plan);
   const auto& streams = plan.data.train->loading().stream_sizes;
   print("# samples: {} training, {} validation, {} test\n",
-        std::ranges::count(streams, 0) > 0 ? "streamed"
-                                           : std::to_string(samples.train),
+        plan.data.train->loading().has_unknown_sizes()
+          ? "streamed"
+          : std::to_string(samples.train),
         samples.validation, samples.test);
   for (size_t i = 0; i < plan.node_shards.size(); ++i) {
     if (i == shards_shown_max) {
@@ -384,6 +389,9 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
       {{"samples",
         streams.empty() ? std::ssize(plan.node_shards[i]) : streams[i]},
        {"by_class", classes[i]}});
+  for (size_t i = 0; i < streams.size(); ++i)
+    if (streams[i] == 0)
+      shards[i]["samples"] = nullptr;
   auto roles = json_object::array();
   for (const auto& x : layout.unsharded().entries())
     roles.push_back({{"name", x.name}, {"role", to_text(x.role)}});
@@ -427,6 +435,10 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     result["task_optimizer"] = inner->name;
   if (const auto& outer = plan.optimizers.outer)
     result["task_outer_optimizer"] = outer->name;
+  if (plan.data.train->loading().has_unknown_sizes())
+    result["train_samples"] = nullptr;
+  if (!has_known_epochs(*plan.data.train))
+    result["steps_per_epoch"] = nullptr;
   if (plan.training.unit == progress_unit::round) {
     result["rounds"] = plan.training.length();
     result["steps"]

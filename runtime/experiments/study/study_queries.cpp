@@ -1,6 +1,7 @@
 #include "runtime/experiments/study/study_queries.hpp"
 
 #include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/plan.hpp"
@@ -47,7 +48,9 @@ auto plan_with_native_kernels(loaded_scenario loaded) {
 json_object describe_length(loaded_scenario loaded) {
   auto plan = plan_with_native_kernels(std::move(loaded));
   return {{"length", plan.training.length()},
-          {"steps_per_epoch", plan.training.steps_per_epoch}};
+          {"steps_per_epoch", has_known_epochs(*plan.data.train)
+                                ? json_object(plan.training.steps_per_epoch)
+                                : json_object(nullptr)}};
 }
 
 json_object describe_objective(loaded_scenario loaded,

@@ -18,7 +18,8 @@ struct study_query_options : common_options {
 /// `scenario` file and its `settings` (key=value).
 /// - "scenario": `toml` as a run would save it, the progress `unit`, and the
 ///   keys `epochs`, `steps`, `rounds` and `evaluation_every_steps`.
-/// - "length": `length` in that unit and `steps_per_epoch`. Loads the data.
+/// - "length": `length` in that unit and `steps_per_epoch`, which is null if it
+///   is unknown. Loads the data.
 /// - "objective": `name`, `minimize`, `scale` and `digits` of the query's
 ///   `metric`, or of the primary metric if that is null. Loads the data and the
 ///   model only if the scenario names no metric either.

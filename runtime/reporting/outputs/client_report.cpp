@@ -119,9 +119,11 @@ std::string client_report::csv() const {
   const auto& sizes = config_.shard_sizes;
   for (size_t i = 0; i < results_.size(); ++i) {
     auto trains = i < sizes.size();
+    auto is_unknown = trains && sizes[i] == 0; // a stream without a length
     result += fmt::format(
       "\n{},{},{},{}", ids.empty() ? std::to_string(i) : csv_text(ids[i]),
-      trains ? std::to_string(i) : "", trains ? sizes[i] : 0,
+      trains ? std::to_string(i) : "",
+      is_unknown ? "" : std::to_string(trains ? sizes[i] : 0),
       config_.test_samples[i].size());
     for (const auto& name : metrics)
       result += "," + csv_field(results_[i].get(name));

@@ -91,6 +91,7 @@ public:
 
   int64_t round() const noexcept override { return 0; }
 
+  bool has_data() const noexcept override { return true; }
   int64_t steps_per_pass() const override { return 1; }
 
   void begin_round(int64_t) override {}

@@ -17,7 +17,7 @@ enum class tier : uint8_t {
 inline tier tier_of(const node_context& node) {
   if (node.role() == node_role::parameter_server)
     return tier::server;
-  return node.steps_per_pass() > 0 ? tier::client : tier::site;
+  return node.has_data() ? tier::client : tier::site;
 }
 
 /// The tree of a federated run. Its ids are the clients, then the server, and

@@ -42,6 +42,7 @@ class Loader:
             "has_batch_sampler": self._task.batch_sampler is not None,
             "stream_sizes": getattr(self._split, "stream_sizes", []),
             "lookahead": self._lookahead,
+            "shares_stream": isinstance(self._split, StreamSplit) and len(self._split.parts) == 1,
         }
 
     def trial_samples(self, index: int) -> list[int] | None:

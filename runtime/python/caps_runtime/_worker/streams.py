@@ -22,8 +22,8 @@ from .generators import Generators
 from .loading import Settings
 from .reproducibility import content_size, copy_samples, digest
 
-#: The steps that count as an epoch of a stream without a length.
-_NOMINAL_EPOCH_STEPS = 1000
+#: Without a length, a node gets positions in blocks of this many steps. No result depends on it.
+_BLOCK_STEPS = 1000
 #: A length beyond this many batches stands for an endless stream.
 _MAX_EPOCH_BATCHES = 1 << 24
 #: The digest covers this many samples of this many streams.
@@ -135,7 +135,7 @@ class StreamReader:
                 f"training.batch_size: 0 means all samples, but Task.{stream.name} is a stream "
                 "without __len__"
             )
-        if self.size > _MAX_EPOCH_BATCHES * self._batch_size:
+        if not size and self.size > _MAX_EPOCH_BATCHES * self._batch_size:
             self.size = 0
         self._settings = settings
         self._open = functools.partial(
@@ -145,12 +145,12 @@ class StreamReader:
         self._position = 0
 
     def positions(self, epoch: int) -> range:
-        """Returns the positions of the batches in an epoch."""
+        """Returns the positions of the batches in an epoch, or without a size, in a block."""
         if self.size:
             full, rest = divmod(self.size, self._batch_size)
             count = max(1, full + (rest > 0 and not self._settings.drop_last))
         else:
-            count = _NOMINAL_EPOCH_STEPS * self._settings.accumulation_steps
+            count = _BLOCK_STEPS * self._settings.accumulation_steps
         return range(epoch * count, (epoch + 1) * count)
 
     def read(self, position: int) -> list:

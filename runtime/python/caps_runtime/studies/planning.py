@@ -132,8 +132,10 @@ def _set_compared_range(
         trial.first_compared = rule.min_epochs
     else:
         trial.length = scenario["steps"] or scenario["epochs"] * planned()["steps_per_epoch"]
-        trial.first_compared = (
-            rule.min_steps
-            or (scenario["evaluation_every_steps"] if rule.min_epochs == 1 else 0)
-            or rule.min_epochs * planned()["steps_per_epoch"]
+        trial.first_compared = rule.min_steps or (
+            scenario["evaluation_every_steps"] if rule.min_epochs == 1 else 0
         )
+        if rule.min_epochs and not trial.first_compared:
+            if planned()["steps_per_epoch"] is None:
+                raise InputError("min_epochs: the length of an epoch is unknown; set min_steps")
+            trial.first_compared = rule.min_epochs * planned()["steps_per_epoch"]
