@@ -331,6 +331,9 @@ loaded_task start_python_task(const scenario& scenario) {
   config.settings["node_sizes"] = scenario.node_sizes;
   config.settings["drop_last"] = scenario.drop_last;
   config.settings["accumulation_steps"] = scenario.accumulation_steps;
+  config.settings["splits_optimizer"]
+    = scenario.protocol.factory()->servers().servers > 1
+      || scenario.tensors != "{}";
   config.settings["privacy_level"] = scenario.privacy.level;
   auto first = start_python_worker(config);
   auto description = first->description();

@@ -165,8 +165,14 @@ loaded_task load_task(const scenario& scenario, const source_map& locations) {
   auto policies = locations.locate("model.tensors", [&] {
     return resolve_tensor_policies(result.model->layout(), scenario.tensors);
   });
-  if (result.model->describe().has_custom_step
-      && std::ranges::count(policies.parameters, tensor_policy::frozen) > 0)
+  auto freezes
+    = std::ranges::count(policies.parameters, tensor_policy::frozen) > 0;
+  if (freezes && result.model->describe().clips_per_sample)
+    throw input_error(locations.location("model.tensors")
+                      + ": model.tensors: DP-SGD would include the gradients "
+                        "of the frozen parameters in the norm that it clips; "
+                        "use requires_grad_(False) in the task");
+  if (freezes && result.model->describe().has_custom_step)
     throw input_error(
       locations.location("model.tensors")
       + ": model.tensors: cannot freeze parameters that Task.step updates "

@@ -1,6 +1,8 @@
 #include "runtime/engine/optimizer_plan.hpp"
 
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -58,7 +60,8 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
   if (inner.couples_tensors && plan.model->describe().personal)
     throw input_error(fmt::format(
       "{}: the task's {} computes statistics over all tensors, but personal "
-      "parameters have an optimizer of their own; use another optimizer",
+      "parameters have an optimizer of their own; use another optimizer, or "
+      "clip with training.max_grad_norm",
       locations.location("model.tensors"), inner.name));
   replace_table(plan, "optimizer", x.optimizer, "optimizer", locations);
   x.optimizer_groups = "[]";
@@ -118,6 +121,18 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
     adopt_inner(plan, *inner, locations);
   if (const auto& outer = plan.optimizers.outer)
     adopt_outer(plan, *outer, locations);
+}
+
+void check_clipping(const run_plan& plan, const source_map& locations) {
+  if (!plan.model->describe().personal)
+    return;
+  auto tables = parse_toml(to_toml(plan.scenario), "scenario");
+  if (tables["protocol"]["max_grad_norm"].value_or(0.0) > 0)
+    throw input_error(fmt::format(
+      "{}: protocol.max_grad_norm: clips the averaged gradient, which omits "
+      "the personal tensors; use training.max_grad_norm, which clips each "
+      "node's whole gradient",
+      locations.location("protocol.max_grad_norm")));
 }
 
 } // namespace caps

@@ -11,4 +11,8 @@ namespace caps {
 ///   with the task's own training step
 void adopt_task_optimizers(run_plan& plan, const source_map& locations);
 
+/// @throws input_error if the protocol would clip the gradient without its
+///   personal tensors
+void check_clipping(const run_plan& plan, const source_map& locations);
+
 } // namespace caps

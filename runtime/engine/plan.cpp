@@ -680,6 +680,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.training.has_idle_nodes = std::ranges::any_of(
     result.nodes, [](const node_config& own) { return own.duties.idles; });
   adopt_task_optimizers(result, locations);
+  check_clipping(result, locations);
   assign_devices(result, locations);
   plan_membership(result, locations);
   result.training.communication.loses_messages = loses_messages(result);

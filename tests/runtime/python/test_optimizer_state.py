@@ -51,7 +51,14 @@ class Node:
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(worker, "load_task", load_task)
             result.load(
-                {}, seed=1, nodes=1, batch_size=4, dtype="float32", autocast="none", init_from=""
+                {},
+                seed=1,
+                nodes=1,
+                batch_size=4,
+                dtype="float32",
+                autocast="none",
+                init_from="",
+                splits_optimizer=True,
             )
         self.description = result.describe({})[0]
         return result
@@ -244,6 +251,36 @@ class Normalized(optim.SGD):
     def step(self):
         nn.utils.clip_grad_norm_(self.param_groups[0]["params"], 0.1)
         super().step()
+
+
+@pytest.mark.parametrize("by_hook", [False, True])
+@pytest.mark.parametrize(
+    ("clip", "couples"),
+    [
+        (lambda model: nn.utils.clip_grad_norm_(model.parameters(), 1e4), True),
+        (lambda model: nn.utils.clip_grad_norm_(list(model.parameters())[-2:], 1), True),
+        (lambda model: nn.utils.clip_grad_value_(model.parameters(), 1), False),
+    ],
+    ids=["high threshold", "two tensors", "by value"],
+)
+def test_clipping_that_is_added_to_a_stock_optimizer(clip, couples, by_hook):
+    if by_hook and not hasattr(optim.SGD, "register_step_pre_hook"):
+        pytest.skip("needs PyTorch 2")
+
+    def make(model):
+        def hook(*_):
+            clip(model)
+
+        optimizer = optim.SGD(model.parameters(), 0.1)
+        step = optimizer.step
+        if by_hook:
+            optimizer.register_step_pre_hook(hook)
+        else:
+            optimizer.step = lambda: hook() or step()
+        return optimizer
+
+    description = node(make).description["optimizers"]["optimizer"]
+    assert (description["couples_tensors"], description["is_plain"]) == (couples, False)
 
 
 def test_the_description():

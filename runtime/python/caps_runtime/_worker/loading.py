@@ -40,6 +40,8 @@ class Settings:
     drop_last: bool = False
     accumulation_steps: int = 1
     privacy_level: str = "none"
+    #: Whether an optimizer may get only some tensors: a server's shard, or the personal ones.
+    splits_optimizer: bool = False
     #: Whether checkpoints include the frozen tensors.
     saves_frozen: bool = True
     #: Arguments of `ScriptObjective`, if there is no entry point.

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 import torch
@@ -13,6 +14,8 @@ from .errors import TaskError
 from .optimizers import OptimizerSet, TaskOptimizer
 
 _STEPS = 3
+#: Scales gradients beyond any threshold for clipping, and reverses normalized updates.
+_LARGE_FACTOR = -1e8
 
 
 class OptimizerTrial:
@@ -30,29 +33,32 @@ class OptimizerTrial:
         self._custom_step = custom_step
         self._trainable = optimizer.trainable
 
-    def run(self) -> dict[str, Any]:
-        """Returns the size of the state in parameter vectors, and whether tensors are coupled."""
-        with _in_float32([] if self._optimizer.has_custom_step else self._trainable):
-            return self._run()
+    def run(self, is_split: bool) -> dict[str, Any]:
+        """Returns the size of the state in parameter vectors, and whether tensors are coupled.
 
-    def _run(self) -> dict[str, Any]:
-        optimizers = self._train(1, self._trainable)
+        Coupling is measured only if the optimizer `is_split`, since that takes many steps.
+        """
+        with _in_float32([] if self._optimizer.has_custom_step else self._trainable):
+            return self._run(is_split and not self._optimizer.has_custom_step)
+
+    def _run(self, is_split: bool) -> dict[str, Any]:
+        optimizers = self._train(1)
         _, tensor_lists = optimizers.state.save(self._optimizer.parameters)
         size = sum(_master_bytes(x) for tensors in tensor_lists.values() for x in tensors)
         vector = sum(map(_master_bytes, self._trainable))
         # The test suite covers PyTorch's own, and further steps would delay each worker's start.
-        is_known = all(type(x).__module__.startswith("torch.optim") for x in optimizers.nested)
-        couples_tensors = not is_known and self._compare()
+        if not optimizers.is_stock():
+            self._refuse_hidden_state()
+        couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
         self._reset()
         return {"state_vectors": size / vector, "couples_tensors": couples_tensors}
 
-    def _compare(self) -> bool:
-        """Refuses hidden state. Returns whether one tensor's update depends on the others."""
-        self._train(_STEPS, self._trainable)
+    def _refuse_hidden_state(self) -> None:
+        self._train(_STEPS)
         expected = [x.detach().clone() for x in self._trainable]
         self._reset()
         travelled = _distance(self._trainable, expected)
-        self._train(_STEPS, self._trainable, moves_state=True)
+        self._train(_STEPS, moves_state=True)
         # Rounding may depend on the alignment of the state in memory.
         if _distance(self._trainable, expected) > 1e-3 * travelled:
             raise TaskError(
@@ -60,16 +66,40 @@ class OptimizerTrial:
                 "its state, parameter groups and attributes continued differently; keep the state "
                 "in tensors and numbers in self.state, and use the global random generators"
             )
-        if self._optimizer.has_custom_step:
-            return False
-        # These come first, so that they get the same random numbers.
-        part = self._trainable[: (len(self._trainable) + 1) // 2]
-        self._train(_STEPS, part)
-        return _distance(part, expected) > 0
+
+    def _couples_tensors(self) -> bool:
+        """Whether one tensor's update depends on the gradient of another."""
+        self._train(_STEPS)
+        expected = {x: x.detach().clone() for x in self._trainable}
+
+        def affects_others(tensors: list[torch.Tensor], factor: float | None) -> bool:
+            factors = dict.fromkeys(tensors, factor)
+            self._train(_STEPS, factors)
+            return not all(
+                x in factors or torch.allclose(x, value, rtol=0, atol=0, equal_nan=True)
+                for x, value in expected.items()
+            )
+
+        # The indices of any two tensors differ in some bit.
+        count = len(self._trainable)
+        for bit, value in itertools.product(range((count - 1).bit_length()), (0, 1)):
+            tensors = [x for i, x in enumerate(self._trainable) if (i >> bit) & 1 == value]
+            try:
+                is_coupled = affects_others(tensors, _LARGE_FACTOR)
+            except RuntimeError:  # a matrix decomposition may fail at that scale
+                is_coupled = affects_others(tensors, -2)
+            if is_coupled:
+                return True
+        # The last tensors lose their gradients, so that the others get the same random numbers.
+        return affects_others(self._trainable[(count + 1) // 2 :], None)
 
     def _train(
-        self, steps: int, parameters: list[torch.Tensor], moves_state: bool = False
+        self,
+        steps: int,
+        factors: Mapping[torch.Tensor, float | None] = {},
+        moves_state: bool = False,
     ) -> OptimizerSet:
+        """`factors` scale the gradients of some tensors; None removes one."""
         self._reset()
         self._seed(0)
         optimizers = self._optimizer.create()
@@ -80,8 +110,10 @@ class OptimizerTrial:
             if self._optimizer.has_custom_step:
                 self._custom_step(optimizers.value)
                 continue
-            for x in parameters:
-                x.grad = torch.randn_like(x) + 1  # a trend, so that adaptive rates grow
+            for x in self._trainable:
+                gradient = torch.randn_like(x) + 1  # a trend, so that adaptive rates grow
+                factor = factors.get(x, 1)
+                x.grad = None if factor is None else gradient.mul_(factor)
             self._seed(_STEPS + step)
             optimizers.step()
         return optimizers

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -59,6 +60,18 @@ class OptimizerSet:
 
     def parameters(self) -> list[torch.Tensor]:
         return [x for group in self.groups for x in group["params"]]
+
+    def is_stock(self) -> bool:
+        """Whether a step runs only PyTorch's own code, without hooks or replaced methods."""
+        module = sys.modules[torch.optim.Optimizer.__module__]
+        hooks = [getattr(module, f"_global_optimizer_{x}_hooks", ()) for x in ("pre", "post")]
+        return not any(hooks) and all(
+            type(x).__module__.startswith("torch.optim")
+            and "step" not in vars(x)
+            and not getattr(x, "_optimizer_step_pre_hooks", ())
+            and not getattr(x, "_optimizer_step_post_hooks", ())
+            for x in self.nested
+        )
 
     def step(self) -> None:
         """Applies all optimizers to the dense gradients in ``grad``."""
@@ -234,6 +247,7 @@ class TaskOptimizer:
         group, *others = optimizers.groups
         return (
             type(optimizers.members[0]) is torch.optim.SGD
+            and optimizers.is_stock()
             and not (others or self.has_custom_step or self.warnings())
             and not any(group.get(x) for x in ("momentum", "weight_decay", "maximize"))
         )

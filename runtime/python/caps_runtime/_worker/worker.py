@@ -342,7 +342,9 @@ class Worker(RequestHandler):
 
         self._warnings += optimizer.warnings()
         try:
-            trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step).run()
+            trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step).run(
+                self._settings.splits_optimizer
+            )
         except TaskError:
             raise
         except Exception as error:
