@@ -54,6 +54,9 @@ worker_message training_request(const gradient_request& request,
                     [&] { return request.gather(options.device(at::kCPU)); });
   if (request.node >= 0)
     result.fields["node"] = request.node;
+  // Each worker builds a private dataset itself, and must get the same one.
+  if (request.node >= 0 && request.data.is_private())
+    result.fields["data_digest"] = request.data.load_node(request.node).digest;
   if (request.clip_norm > 0)
     result.fields["clip_norm"] = request.clip_norm;
   for (const auto& x : request.upcoming)

@@ -6,6 +6,7 @@ import bisect
 import contextlib
 import copy
 import dataclasses
+import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, MutableMapping, Sequence
 from typing import Any
@@ -18,40 +19,59 @@ from ..task import Task
 from .errors import TaskError
 from .generators import Generators
 from .loading import Settings
-from .reproducibility import content_size, copy_samples, digest, is_number_list
-from .streams import StreamReader, StreamSplit, is_stream, node_stream, read_all, stream_digest
+from .reproducibility import (
+    MAX_READ_BYTES,
+    MAX_READ_SAMPLES,
+    content_size,
+    copy_samples,
+    digest,
+    is_number_list,
+)
+from .shard_checks import NodeDataset, overlap_warnings
+from .streams import StreamReader, StreamSplit, is_stream, node_stream, read_all, streams_digest
 from .tensors import is_storable
 
-#: Every worker hashes the data when it starts, so only a small dataset is read in full.
-_MAX_READ_SAMPLES = 2048
-_MAX_READ_BYTES = 32 << 20
 _MAX_ARRAY_BYTES = 256 << 20
 _PROBE_SAMPLES = 32
 
 UNINDEXED_STREAM = "Task.train is a stream, whose samples cannot be evaluated; use the test set"
 
 
-def open_splits(task: Task, settings: Settings, device: torch.device) -> dict[str, Any]:
-    """Returns "train", and "test" if the task has it. A test stream is read into memory."""
+def open_splits(
+    task: Task, settings: Settings, device: torch.device
+) -> tuple[dict[str, Any], list[str]]:
+    """Returns "train", and "test" if the task has it, and warnings about per-node datasets.
+
+    A test stream is read into memory.
+    """
+    splits, warnings = {}, []
     if settings.node_sizes:
-        splits = {"train": PrivateSplit(task, settings, device)}
+        splits["train"] = PrivateSplit(task, settings, device)
     else:
-        parts, per_node = _parts("train", task.train, settings.nodes)
-        streams = [is_stream(x) for x in parts]
-        if all(streams):
-            splits = {"train": StreamSplit(parts, per_node, settings)}
-        elif any(streams):
-            raise TaskError(
-                f"Task.train({streams.index(True)}) is a stream, but "
-                f"Task.train({streams.index(False)}) is not; use one kind of dataset for all nodes"
-            )
-        else:
-            splits = {"train": Split("train", parts, per_node, settings.nodes)}
+        splits["train"], warnings = _open_train(task, settings)
     if task.test is not None:
-        parts, per_node = _parts("test", task.test, settings.nodes)
-        parts = [read_all("test", x) if is_stream(x) else x for x in parts]
-        splits["test"] = Split("test", parts, per_node, settings.nodes)
-    return splits
+        parts, first = _parts("test", task.test, settings.nodes)
+        splits["test"] = Split("test", parts, first is not None, settings.nodes)
+        warnings += first.warnings() if first else []
+    return splits, warnings
+
+
+def _open_train(task: Task, settings: Settings) -> tuple[Split | StreamSplit, list[str]]:
+    parts, first = _parts("train", task.train, settings.nodes)
+    streams = [is_stream(x) for x in parts]
+    if all(streams):
+        split = StreamSplit(parts, first is not None, settings)
+        parts, stream = split.streams, split.streams[0]
+    elif any(streams):
+        raise TaskError(
+            f"Task.train({streams.index(True)}) is a stream, but "
+            f"Task.train({streams.index(False)}) is not; use one kind of dataset for all nodes"
+        )
+    else:
+        split, stream = Split("train", parts, first is not None, settings.nodes), None
+    if len(parts) == 1:
+        return split, []
+    return split, overlap_warnings(parts) or first.warnings(stream)
 
 
 class Split:
@@ -128,7 +148,7 @@ class Split:
                 "on the number of workers; clone a stored sample before modifying it, and use "
                 "the global generators of torch, NumPy or random"
             ]
-        if self.size <= _MAX_READ_SAMPLES and total_bytes <= _MAX_READ_BYTES:
+        if self.size <= MAX_READ_SAMPLES and total_bytes <= MAX_READ_BYTES:
             return digest_of(range(self.size), 0), []
         stored = [_stored_values(x) for x in {id(x): x for x in _sources(self._dataset)}.values()]
         warning = (
@@ -166,12 +186,14 @@ class PrivateSplit:
         self._starts = [0, *itertools.accumulate(self.node_sizes)]
         self.size = self._starts[-1]
         self._loaded: dict[int, tuple[Split, Generators]] = {}
-        self._streams: dict[int, tuple[StreamReader, int]] = {}
+        self._streams: dict[int, StreamReader] = {}
+        self._digests: dict[int, tuple[int, list[str]]] = {}
+        self._warnings: dict[int, list[str]] = {}
 
     def reader(self, node: int) -> StreamReader | None:
         """Returns None unless the node's dataset is a stream."""
         self._build(node)
-        return self._streams[node][0] if node in self._streams else None
+        return self._streams.get(node)
 
     def dataset_of(self, indices: np.ndarray) -> tuple[Any, int]:
         """Like `Split.dataset_of`, for the samples of one node."""
@@ -196,8 +218,13 @@ class PrivateSplit:
 
     def node_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
         """Like `Split.digest`, for one node."""
-        if self.reader(node):
-            return self._streams[node][1], []
+        self._build(node)
+        if node not in self._digests:
+            self._digests[node] = self._indexed_digest(node, seed)
+        content, warnings = self._digests[node]
+        return content, warnings + self._warnings[node]
+
+    def _indexed_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
         split, generators = self._load(node)
 
         def seed_all(value: int) -> None:
@@ -221,24 +248,32 @@ class PrivateSplit:
         # The dataset must not depend on what this worker has computed so far.
         Generators([self._source], self._device).seed(digest(self._settings.seed, node))
         name, size = f"train({node})", self.node_sizes[node]
-        dataset = _checked(name, self._source(node))
+        own = NodeDataset("train", functools.partial(self._source, node))
+        dataset = _checked(name, own.value)
         stream = node_stream(dataset, node, self._settings) if is_stream(dataset) else None
         found = len(dataset) if stream is None else stream.size
-        if found is not None and found != size:
+        if found != size:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
+        self._warnings[node] = own.warnings(stream) if len(self.node_sizes) > 1 else []
         if stream is None:
             split = Split(name, [dataset], per_node=False, nodes=1)
             self._loaded[node] = split, Generators(split.parts, self._device)
         else:
-            reader = StreamReader(stream, self._settings, size=size)
-            self._streams[node] = reader, stream_digest(stream)
+            self._digests[node] = streams_digest(name, [stream])
+            self._streams[node] = StreamReader(stream, self._settings, size=size)
 
 
-def _parts(name: str, source: Any, nodes: int) -> tuple[list[Any], bool]:
-    """Returns the datasets of a split, and whether there is one for each node."""
-    if _is_per_node(source):
-        return [_checked(name, source(i)) for i in range(nodes)], True
-    return [_checked(name, source)], False
+def _parts(name: str, source: Any, nodes: int) -> tuple[list[Any], NodeDataset | None]:
+    """Returns the datasets of a split, and that of node 0 if there is one for each node."""
+
+    def prepared(dataset: Any) -> Any:
+        dataset = _checked(name, dataset)
+        return read_all(name, dataset) if name == "test" and is_stream(dataset) else dataset
+
+    if not _is_per_node(source):
+        return [prepared(source)], None
+    first = NodeDataset(name, lambda: prepared(source(0)))
+    return [first.value, *(prepared(source(i)) for i in range(1, nodes))], first
 
 
 def _checked(name: str, dataset: Any) -> Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import functools
 import gc
 import itertools
@@ -53,6 +54,15 @@ class Generators:
         np.random.set_state(state[1])
         torch.set_rng_state(torch.from_numpy(state[2]))
         self.restore_own(state[3])
+
+    @contextlib.contextmanager
+    def preserved(self) -> Iterator[None]:
+        """Restores the `state` on exit."""
+        state = self.state()
+        try:
+            yield
+        finally:
+            self.restore(state)
 
     def own_state(self) -> list[Any]:
         """Like `state`, without the global generators."""

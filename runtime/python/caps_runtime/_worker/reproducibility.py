@@ -18,6 +18,10 @@ import torch
 
 from .tensors import is_storable, raw_bytes
 
+#: Every worker checks the data when it starts, so only a small dataset is read in full.
+MAX_READ_SAMPLES = 2048
+MAX_READ_BYTES = 32 << 20
+
 
 def seed_generators(seed: int, device: torch.device | None = None) -> None:
     """Seeds the global generators of Python, NumPy and torch (for all devices by default)."""

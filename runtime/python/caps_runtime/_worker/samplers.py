@@ -11,7 +11,7 @@ from typing import Any
 
 import numpy as np
 import torch
-from torch.utils.data import Subset
+from torch.utils.data import DistributedSampler, Subset
 
 from ..task import Task
 from .errors import TaskError
@@ -85,6 +85,11 @@ class Samplers:
                 sampler = self._factory(subset)
             # BatchSampler does not forward set_epoch.
             owner = sampler if hasattr(sampler, "set_epoch") else getattr(sampler, "sampler", None)
+            if isinstance(owner, DistributedSampler) and owner.num_replicas > 1:
+                raise TaskError(
+                    f"{self._name} has a DistributedSampler with {owner.num_replicas} replicas, "
+                    "which would divide a node's shard again and skip the rest; remove it"
+                )
             if hasattr(owner, "set_epoch"):
                 owner.set_epoch(number)
             result = self._collect(sampler, len(subset), node)

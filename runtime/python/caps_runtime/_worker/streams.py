@@ -10,6 +10,7 @@ import copy
 import functools
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from types import ModuleType
 from typing import Any
 
@@ -20,13 +21,13 @@ from torch.utils.data import IterableDataset
 from .errors import TaskError
 from .generators import Generators
 from .loading import Settings
-from .reproducibility import content_size, copy_samples, digest
+from .reproducibility import MAX_READ_BYTES, MAX_READ_SAMPLES, content_size, copy_samples, digest
 
 #: Without a length, a node gets positions in blocks of this many steps. No result depends on it.
 _BLOCK_STEPS = 1000
 #: A length beyond this many batches stands for an endless stream.
 _MAX_EPOCH_BATCHES = 1 << 24
-#: The digest covers this many samples of this many streams.
+#: The digest covers this many streams, and at least this many samples of each.
 _PROBES = 32
 #: Limits of a stream that is read into memory.
 _MAX_STORED_SAMPLES = 1_000_000
@@ -55,14 +56,26 @@ def read_all(name: str, stream: Iterable[Any]) -> list[Any]:
     return samples
 
 
+@dataclass
+class Prefix:
+    """The first samples of a stream."""
+
+    digests: list[int]
+    #: Whether they are a whole pass.
+    is_complete: bool
+    #: Whether the stream drew random numbers before its first sample, and after it.
+    draws_at_start: bool
+    draws_later: bool
+
+
 class Stream:
     """An iterable dataset that any number of readers iterate independently.
 
     Attributes:
-        size: Its length, or None.
+        size: Its length, or else the one that the scenario declares, or None.
     """
 
-    def __init__(self, name: str, dataset: Any, seed: int) -> None:
+    def __init__(self, name: str, dataset: Any, seed: int, size: int | None = None) -> None:
         self.name, self._dataset, self._seed = name, dataset, seed
         if isinstance(dataset, Iterator) and not isinstance(dataset, IterableDataset):
             raise TaskError(
@@ -74,7 +87,8 @@ class Stream:
         try:
             self.size: int | None = len(dataset)
         except (TypeError, NotImplementedError, OverflowError):
-            self.size = None
+            self.size = size
+        self._size_origin = "data.node_sizes" if size else "__len__"
 
     def batches(self, size: int, drop_last: bool, part: int = 0, parts: int = 1) -> Iterator[list]:
         """Yields lists of every `parts`-th sample, pass after pass, as a DataLoader loop does.
@@ -84,10 +98,10 @@ class Stream:
         dataset = self._copy(self._pristine)
         for epoch in itertools.count():
             self._generators.seed(digest(self._seed, epoch))
-            if hasattr(dataset, "set_epoch"):
-                dataset.set_epoch(epoch)
             # A stream may yield the same buffer again.
-            samples = map(copy_samples, itertools.islice(dataset, part, None, parts))
+            samples = map(
+                copy_samples, itertools.islice(self._pass(dataset, epoch), part, None, parts)
+            )
             batch = list(itertools.islice(samples, size))
             if not batch:
                 raise TaskError(self._no_samples(epoch, part, parts))
@@ -98,6 +112,39 @@ class Stream:
                 batch = list(itertools.islice(samples, size))
                 if len(batch) < (size if drop_last else 1):
                     break
+
+    def prefix(self, parts: int = 1) -> Prefix:
+        """Reads the first pass, up to one of `parts` shares of the limits for startup."""
+        digests, size, is_complete = [], 0, True
+        with self._generators.preserved():
+            self._generators.seed(digest(self._seed, 0))
+            seeded = started = digest(self._generators.state())
+            for sample in self._pass(self._copy(self._pristine), 0):
+                if not digests:
+                    started = digest(self._generators.state())
+                is_large = size * parts > MAX_READ_BYTES and len(digests) >= _PROBES
+                if is_large or len(digests) * parts >= MAX_READ_SAMPLES:
+                    is_complete = False
+                    break
+                digests.append(digest(sample))
+                size += content_size(sample)
+            ended = digest(self._generators.state())
+        return Prefix(digests, is_complete, seeded != started, started != ended)
+
+    def _pass(self, dataset: Any, epoch: int) -> Iterator[Any]:
+        """Yields the samples of one pass, and checks their number if it ends."""
+        if hasattr(dataset, "set_epoch"):
+            dataset.set_epoch(epoch)
+        count = 0
+        for sample in dataset:
+            count += 1
+            yield sample
+        if count and self.size and count != self.size:
+            raise TaskError(
+                f"Task.{self.name} has {count} samples in pass {epoch + 1}, but "
+                f"{self._size_origin} gives {self.size}, so epochs and node weights would be "
+                f"wrong; correct {self._size_origin}"
+            )
 
     @functools.cached_property
     def _generators(self) -> Generators:
@@ -176,16 +223,16 @@ class StreamSplit:
         nodes = settings.nodes
         self.parts, self.size, self.node_sizes = parts, nodes, [1] * nodes
         if is_per_node:
-            self._streams = [node_stream(x, i, settings) for i, x in enumerate(parts)]
-            self._readers = [StreamReader(x, settings) for x in self._streams]
+            self.streams = [node_stream(x, i, settings) for i, x in enumerate(parts)]
+            self._readers = [StreamReader(x, settings) for x in self.streams]
         else:
-            self._streams = [Stream("train", parts[0], settings.seed)]
-            if 0 < (size := self._streams[0].size or 0) < nodes:
+            self.streams = [Stream("train", parts[0], settings.seed)]
+            if 0 < (size := self.streams[0].size or 0) < nodes:
                 raise TaskError(
                     f"nodes.count: Task.train has only {size} samples for {nodes} nodes"
                 )
             self._readers = [
-                StreamReader(self._streams[0], settings, i, nodes) for i in range(nodes)
+                StreamReader(self.streams[0], settings, i, nodes) for i in range(nodes)
             ]
         self.stream_sizes = [x.size for x in self._readers]
 
@@ -203,8 +250,8 @@ class StreamSplit:
         return self._trial_batches[min(indices[0], 1)]
 
     def digest(self, _: Any) -> tuple[int, list[str]]:
-        step = -(-len(self._streams) // _PROBES)
-        return digest([stream_digest(x) for x in self._streams[::step]]), []
+        content, warnings = streams_digest("train", self.streams)
+        return digest(content, self.stream_sizes), warnings
 
     @functools.cached_property
     def _trial_batches(self) -> list[list]:
@@ -213,11 +260,26 @@ class StreamSplit:
 
 
 def node_stream(dataset: Any, node: int, settings: Settings) -> Stream:
-    return Stream(f"train({node})", dataset, digest(settings.seed, node))
+    size = settings.node_sizes[node] if settings.node_sizes else None
+    return Stream(f"train({node})", dataset, digest(settings.seed, node), size)
 
 
-def stream_digest(stream: Stream) -> int:
-    """Hashes the first samples, and checks that they are reproducible."""
+def streams_digest(name: str, streams: Sequence[Stream]) -> tuple[int, list[str]]:
+    """Hashes the first samples of some of the streams; returns the hash and warnings."""
+    probed = streams[:: -(-len(streams) // _PROBES)]
+    for stream in probed:
+        _check_reproducible(stream)
+    prefixes = [x.prefix(len(probed)) for x in probed]
+    digests = [x.digests for x in prefixes]
+    if len(probed) == len(streams) and all(x.is_complete for x in prefixes):
+        return digest(digests), []
+    return digest(digests), [
+        f"Task.{name} is too large to read at startup, so resume and hosts detect changes in "
+        f"only {sum(map(len, digests))} of its samples"
+    ]
+
+
+def _check_reproducible(stream: Stream) -> None:
     first, second = (digest(next(stream.batches(_PROBES, drop_last=False))) for _ in range(2))
     if first != second:
         raise TaskError(
@@ -225,7 +287,6 @@ def stream_digest(stream: Stream) -> int:
             "so nodes and resumed runs would repeat and skip samples; seed its random generators "
             "(the global ones are already seeded), and keep its position in __iter__"
         )
-    return first
 
 
 def _read_only_arrays(value: Any, seen: set[int]) -> Iterator[np.ndarray]:

@@ -77,7 +77,8 @@ class Worker(RequestHandler):
         else:
             task = self._load_task()
             self._objective = Objective(task, settings.autocast)
-            self._splits = open_splits(task, settings, self._objective.device)
+            self._splits, warnings = open_splits(task, settings, self._objective.device)
+            self._warnings += warnings
             self._loader = Loader(task, self._splits["train"], settings)
         self._warnings += self._objective.warnings()
         self._task, self._model = self._objective.task, self._objective.model
@@ -361,12 +362,21 @@ class Worker(RequestHandler):
         samples: Sequence[int],
         node: int | None = None,
         upcoming: Sequence[Any] = (),
+        data_digest: int | None = None,
     ) -> tuple[Any, float]:
-        """Like `_batch`, for a batch that `node` has drawn, or else for a trial step."""
+        """Like `_batch`, for a batch that `node` has drawn, or else for a trial step.
+
+        `data_digest` is another worker's reply to `load_node`.
+        """
         if split != "train":
             return self._batch(tensors, seed, split, samples)
         if node is None:
             return self._batch(tensors, seed, split, self._loader.trial_samples(0) or samples)
+        if data_digest is not None and data_digest != self.load_node({}, node)[0]["digest"]:
+            raise TaskError(
+                f"Task.train({node}) gives other samples in each worker process; seed its random "
+                "generators (the global ones are already seeded), and do not modify its data"
+            )
         request = Request(node, tuple(samples), seed)
         batch, size = self._loader.read(request, upcoming, self._generators)
         batch = self._on_device(batch)
