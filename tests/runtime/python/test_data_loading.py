@@ -168,12 +168,54 @@ def test_keys_that_need_a_length_or_indices_are_refused(sandbox, settings, messa
     assert message in sandbox.train("ring", task("endless"), *settings, code=2)
 
 
+STEPS = "training.steps=2"
+BY_EPOCH = "lr_schedule={kind='exponential', unit='epoch'}"
+PER_NODE = task("endless", per_node=True)
+PRIVATE_SAMPLER = [task("make_task", kind="weighted"), f"data.node_sizes={[loaders.SIZE] * 3}"]
+
+
+@pytest.mark.parametrize(
+    ("settings", "advice"),
+    [
+        ([PER_NODE, FEDAVG, "training.rounds=1"], 'protocol.weighting = "uniform"'),
+        ([PER_NODE, "protocol.name=diloco", "protocol.servers=1", STEPS], "protocol.weighting"),
+        ([task("endless"), STEPS, BY_EPOCH], "lr_schedule.unit"),
+        ([task("scheduled_by_epoch"), STEPS], "Task.scheduler_interval"),
+        ([*PRIVATE_SAMPLER, STEPS, BY_EPOCH], "lr_schedule.unit"),
+        ([task("endless"), STEPS, "checkpoint.every=1"], "checkpoint.every_steps"),
+        ([task("endless"), STEPS, "stopping.patience=1"], "evaluation.every_steps"),
+        ([*PRIVATE_SAMPLER, STEPS, "evaluation.every=2"], "evaluation.every_steps"),
+        ([task("endless"), STEPS, "recording.snapshots_per_epoch=2"], "recording.snapshot_every_"),
+    ],
+)
+@pytest.mark.matrix(3)
+def test_no_result_depends_on_an_unknown_length(sandbox, settings, advice):
+    assert f"set {advice}" in sandbox.train("ring", *settings, code=2)
+
+
+@pytest.mark.long
+def test_streams_without_a_length_can_be_weighted_equally(sandbox):
+    settings = PER_NODE, FEDAVG, "training.rounds=1", "protocol.weighting=uniform"
+    assert "has no effect" not in sandbox.train("ring", *settings)
+
+
+@pytest.mark.parametrize(("kind", "samples"), [("weighted", 26), ("stream", loaders.SIZE)])
+@pytest.mark.long
+def test_batches_beyond_a_pass_get_a_warning(sandbox, kind, samples):
+    settings = "training={batch_size=30, accumulation_steps=2}"
+    output = sandbox.train("ring", *recipe(kind, 1), settings)
+    assert f"no node has more than {samples} samples" in output
+    assert "mini-batches per epoch (1)" in output
+
+
 @pytest.mark.long
 def test_check_describes_streams(sandbox):
     settings = task("endless"), "training.steps=2", "partition.kind=dirichlet"
     output = sandbox.command("check", "ring.toml", "--trust", *(f"--set={x}" for x in settings))
     assert "node 2: a stream of an unknown number of samples" in output
     assert "has no effect: Task.train is a stream" in output
+    assert "evaluations are 1000 steps apart" in output
+    assert "epochs of" not in output
 
 
 @pytest.mark.long

@@ -194,6 +194,92 @@ def test_the_digest_covers_a_stream():
     assert digests[0] == digests[1] != digests[2]
 
 
+def test_the_digest_covers_a_short_stream_in_full():
+    first, second = (Client(Generated([*range(99), x].copy)).description for x in (0, 1))
+    assert first["train"]["digest"] != second["train"]["digest"]
+    assert not first["warnings"]
+    assert "only 2048 of its" in Client(Generated(itertools.count)).description["warnings"][0]
+
+
+def shuffled_part(size, node, generator):
+    return torch.randperm(size, generator=generator)[node::4]
+
+
+#: Ways to give a node its quarter of a dataset. `g()` returns a generator, or None.
+DIVISIONS = {
+    "subset": lambda i, g: data.Subset(range(400), shuffled_part(400, i, g()).tolist()),
+    "large subset": lambda i, g: data.Subset(range(10**5), shuffled_part(10**5, i, g()).tolist()),
+    "rows": lambda i, g: data.TensorDataset(shuffled_part(10**5, i, g()).double()),
+    "list": lambda i, g: shuffled_part(400, i, g()).tolist(),
+    "stream": lambda i, g: Generated(lambda: shuffled_part(400, i, g()).tolist()),
+    "shuffled once": lambda i, g: Generated(shuffled_part(400, i, g()).tolist),
+    "files": lambda i, g: Generated(
+        lambda: (3000 * x + j for x in shuffled_part(40, i, g()).tolist() for j in range(3000))
+    ),
+}
+
+
+def warns_of_overlap(train, is_private=False, test=(0,)):
+    sizes = [sum(1 for _ in train(0))] * 4 if is_private else []
+    client = Client(train, 4, {"node_sizes": sizes}, test=test)
+    reply = client.worker.load_node({}, 2)[0] if is_private else client.description
+    return any("overlap" in x for x in reply["warnings"])
+
+
+@pytest.mark.parametrize("is_private", [False, True])
+@pytest.mark.parametrize("kind", DIVISIONS)
+def test_parts_of_different_shuffles_get_a_warning(kind, is_private):
+    divide = DIVISIONS[kind]
+    assert warns_of_overlap(lambda i: divide(i, lambda: None), is_private)
+    assert not warns_of_overlap(lambda i: divide(i, seeded), is_private)
+
+
+def test_other_overlaps_get_a_warning():
+    shared = seeded()
+    assert warns_of_overlap(lambda i: shuffled_part(400, i, shared).tolist(), is_private=True)
+    assert warns_of_overlap(lambda i: random.Random(i).sample(range(400), 100))
+    assert warns_of_overlap(lambda _: Generated(itertools.count))
+    assert warns_of_overlap(range(8), test=lambda i: data.random_split(range(40), [10] * 4)[i])
+
+
+@pytest.mark.parametrize(
+    "train",
+    [
+        lambda _: data.TensorDataset(torch.randn(50, 2)),
+        lambda _: torch.randint(20, [50]).tolist(),
+        lambda i: (torch.randperm(50) + 50 * i).tolist(),
+        lambda i: (torch.randperm(5000) + 5000 * i).tolist(),
+        lambda i: Generated(lambda: (torch.randperm(50) + 50 * i).tolist()),
+        lambda i: Generated(lambda: (random.random() + i for _ in itertools.count())),
+    ],
+)
+def test_random_data_of_each_node_gets_no_warning(train):
+    assert not warns_of_overlap(train)
+
+
+def test_workers_must_build_the_same_private_dataset():
+    first, second = (Client(unseeded, 1, {"node_sizes": [20]}, test=[0]).worker for _ in range(2))
+    origin = {"node": 0, "data_digest": first.load_node({}, 0)[0]["digest"]}
+    first.gradient({}, 0, "train", [0], **origin)
+    with pytest.raises(TaskError, match="other samples in each worker"):
+        second.gradient({}, 0, "train", [0], **origin)
+
+
+@pytest.mark.parametrize("declared", [50, 200])
+def test_the_declared_length_of_a_stream_is_checked(declared):
+    class Miscounted(Numbers):
+        def __len__(self):
+            return declared
+
+    with pytest.raises(TaskError, match=f"100 samples in pass 1, but __len__ gives {declared}"):
+        Client(Miscounted(100))
+    with pytest.raises(TaskError, match="5000 samples in pass 1"):
+        Client(Miscounted(5000)).read([1250])
+    client = Client(lambda _: Numbers(100), 1, {"node_sizes": [declared]}, test=[0])
+    with pytest.raises(TaskError, match=f"node_sizes gives {declared}"):
+        client.worker.load_node({}, 0)
+
+
 def test_copies_of_a_stream_share_its_memory_map(tmp_path):
     stream = Numbers()
     stream.files = [np.memmap(tmp_path / "tokens", mode="w+", shape=8)]
@@ -293,6 +379,7 @@ def unseeded(_=None):
         ({"batch_sampler": lambda _: [1]}, "non-empty lists"),
         ({"sampler": itertools.cycle}, "does not end"),
         ({"sampler": unseeded}, "another order each time"),
+        ({"sampler": lambda x: data.DistributedSampler(x, 2, 0)}, "shard again"),
         ({"prefetch": True}, "number of processes"),
     ],
 )

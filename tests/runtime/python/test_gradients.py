@@ -20,6 +20,7 @@ GROUPS = [
     "lr_schedule={kind='exponential', gamma=0.9}",
 ]
 WEIGHTED = [*GROUPS, "protocol.weighting=count"]
+PERSONAL = "model.tensors={'*bias'='personal'}"
 CLIPPED = [*WEIGHTED, f"protocol.max_grad_norm={experts.MAX_NORM}"]
 SETTINGS = {"plain": [], "weighted": WEIGHTED, "clipped": CLIPPED}
 ACCUMULATION = ["training={batch_size=2, accumulation_steps=2}", "task.options.batches_per_step=2"]
@@ -174,6 +175,8 @@ def test_groups_of_a_built_in_model(sandbox, optimizer):
         (["optimizer.groups=[{parameters=['*'], lr=-1}]"], "groups[0].lr: -1 (integer) is out"),
         (["optimizer.groups={lr=1}"], "expected an array of tables"),
         ([SERVER, "protocol.servers=2", "protocol.max_grad_norm=1"], "sees only its shard"),
+        ([SERVER, PERSONAL, "protocol.max_grad_norm=1"], "omits the personal tensors"),
+        ([RING, PERSONAL, "protocol.max_grad_norm=1"], "omits the personal tensors"),
         ([RING, "protocol.weighting=count", "protocol.aggregation=median"], "its own weight"),
         ([SERVER, "protocol.weighting=count", *CENTERED], "its own weight"),
         (["protocol.name=async_sgd", "protocol.weighting=count"], "unknown value 'count'"),

@@ -91,7 +91,14 @@ def _are_selections(first: Any, second: Any) -> bool:
         if not np.array_equal(*indices):
             return True
     probes = _probe(first), _probe(second)
-    return set(probes[0]) != set(probes[1]) and _share_samples(probes)
+    own, other = map(set, probes)
+    if len(probes[1]) < len(second) and isinstance(_canonical_order(second), range):
+        # The probes of two permutations have this many samples in common. Those of two parts of
+        # a larger source have at most half as many.
+        permuted = len(own) * len(probes[1]) / len(second)
+        if len(own & other) > 0.75 * permuted:
+            return False
+    return own != other and _share_samples(probes)
 
 
 def _share_samples(probes: Sequence[list[int]]) -> bool:

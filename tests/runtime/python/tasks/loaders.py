@@ -128,6 +128,14 @@ def endless(prefetch=0, per_node=False):
     return caps.Task(make_model(), stream, sequences(0)[::3], logging_loss, prefetch=prefetch)
 
 
+def scheduled_by_epoch():
+    task = endless()
+    task.optimizer = lambda model: torch.optim.SGD(model.parameters(), LR)
+    task.scheduler = lambda optimizer, _: torch.optim.lr_scheduler.ExponentialLR(optimizer, 0.5)
+    task.scheduler_interval = "epoch"
+    return task
+
+
 class Noisy(data.Dataset):
     """Creates a file for each process that reads it."""
 
