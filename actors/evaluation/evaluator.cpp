@@ -142,6 +142,12 @@ void evaluator_state::take(node_snapshot snapshot) {
     handle_centralized_snapshot(std::move(snapshot));
   else if (!stopped_at)
     handle_peer_snapshot(snapshot);
+  auto has_arrived = [&](const auto& worker) {
+    return worker.second >= server_model.position;
+  };
+  if (awaits_workers() && std::ssize(reported) == *config.result.server
+      && std::ranges::all_of(reported, has_arrived))
+    close_evaluation(std::exchange(server_model, {}));
 }
 
 metrics_row evaluator_state::measured(const node_snapshot& snapshot) {
@@ -151,8 +157,9 @@ metrics_row evaluator_state::measured(const node_snapshot& snapshot) {
   auto weights = to_tensor(snapshot.weights).to(config.options.device());
   auto buffers = to_tensor(snapshot.buffers).to(config.options.device());
   try {
-    row.validation = measure(config.validation, weights, buffers);
-    row.test = measure(config.test, weights, buffers);
+    row.validation
+      = measure(config.result.validation.of(row.node), weights, buffers);
+    row.test = measure(config.result.test.of(row.node), weights, buffers);
   } catch (const std::exception& e) {
     fail(fmt::format("node {} after step {}", snapshot.stamp.source,
                      snapshot.stamp.step),
@@ -163,7 +170,7 @@ metrics_row evaluator_state::measured(const node_snapshot& snapshot) {
 
 void evaluator_state::fail(const std::string& subject,
                            const std::exception& cause) {
-  config.validation = config.test = {};
+  config.result.validation = config.result.test = {};
   caf::anon_send(
     caf::actor_cast<caf::actor>(config.coordinator.get()),
     node_failed{{no_node, 0, 0, 0},
@@ -232,6 +239,16 @@ void evaluator_state::handle_centralized_snapshot(node_snapshot snapshot) {
   auto first = config.servers.front().server;
   auto is_server = snapshot.stamp.source >= first
                    && snapshot.stamp.source <= config.servers.back().server;
+  if (awaits_workers() && snapshot.position > server_model.position)
+    close_evaluation(std::exchange(server_model, {}));
+  if (config.result.are_personal
+      && config.result.includes(snapshot.stamp.source)) {
+    if (stopped_at && config.stopping.options.is_enabled())
+      return; // `personal_models` were the final ones
+    reported[snapshot.stamp.source] = snapshot.position;
+    if (snapshot.weights.empty() && snapshot.buffers.empty())
+      personal_models.erase(snapshot.stamp.source);
+  }
   if (stopped_at && snapshot.position > *stopped_at) {
     // Personal models may arrive only when their clients stop.
     if (is_server || !snapshot.final
@@ -259,16 +276,20 @@ void evaluator_state::handle_centralized_snapshot(node_snapshot snapshot) {
     report_centralized(snapshot, row_of(snapshot));
 }
 
-void evaluator_state::report_personal_model(const node_snapshot& snapshot) {
+void evaluator_state::report_personal_model(node_snapshot snapshot) {
   auto row = measured(snapshot);
   config.observer->notify(snapshot);
-  if (snapshot.train_samples > 0) // checkpoints hold the round's clients
-    config.observer->notify(snapshot_evaluated{snapshot, row});
   report_centralized(snapshot, row);
+  if (config.stopping.options.is_enabled())
+    personal_models[row.node] = {snapshot, row};
+  // An idle client's model may be its best, but is in no round's checkpoint.
+  if (config.has_idle_nodes && snapshot.final && snapshot.train_samples == 0)
+    snapshot.position = 0;
+  config.observer->notify(snapshot_evaluated{snapshot, row});
 }
 
 void evaluator_state::complete_personal_models() {
-  if (server_model.weights.empty())
+  if (!server_model.final)
     return;
   auto averaged = config.model->layout().averaged_numel();
   auto common = to_tensor(server_model.buffers).cpu().slice(0, 0, averaged);
@@ -294,20 +315,72 @@ void evaluator_state::handle_server_shard(const node_snapshot& snapshot) {
     whole.weights = to_payload(at::cat(pieces));
   }
   parts.erase(position);
+  if (awaits_workers())
+    close_evaluation(std::exchange(server_model, {}));
+  if (stopped_at)
+    return;
   config.observer->notify(whole);
-  auto row = config.has_private_tensors && whole.stamp.step > 0
-               ? row_of(whole)
-               : measured(whole);
-  config.observer->notify(snapshot_evaluated{whole, row});
-  if (config.mean_model)
+  if (!config.result.are_personal || whole.position == 0
+      || (budget_spent_at && !whole.final))
+    return close_evaluation(std::move(whole));
+  server_model = std::move(whole);
+  complete_personal_models();
+}
+
+bool evaluator_state::awaits_workers() const {
+  return !server_model.weights.empty() && !server_model.final;
+}
+
+metrics_row
+evaluator_state::measured_beside_result(const node_snapshot& whole) {
+  const auto& result = config.result;
+  auto row = row_of(whole);
+  if (!result.is_server_partial)
+    row.mean_model = measured(whole).test;
+  if (whole.position > 0)
+    return row;
+  // Before training, the server's model stands for all personal ones.
+  auto has_own_samples
+    = !result.test.own.empty() || !result.validation.own.empty();
+  metric_aggregate scores;
+  auto initial = whole;
+  for (node_id id = 0; id < (has_own_samples ? *result.server : 1); ++id) {
+    initial.stamp.source = id;
+    scores.add(measured(initial));
+  }
+  row.validation = scores.validation.mean();
+  row.test = scores.test.mean();
+  return row;
+}
+
+void evaluator_state::close_evaluation(node_snapshot whole) {
+  auto is_result = !config.result.are_personal;
+  auto row = is_result ? measured(whole) : measured_beside_result(whole);
+  config.observer->notify(
+    snapshot_evaluated{whole, is_result ? row : row_of(whole)});
+  if (is_result && config.mean_model)
     row.mean_model = row.test;
   report_centralized(whole, row);
-  if (stops_after({row}, whole.final)) {
-    parts.clear();
-    whole.final = true;
-    config.observer->notify(whole);
+  std::vector<metrics_row> rows;
+  for (const auto& [id, model] : personal_models)
+    if (!offline.contains(id)) {
+      auto& scores = rows.emplace_back();
+      scores.validation = model.row.validation;
+      scores.test = model.row.test;
+    }
+  rows.push_back(row);
+  if (!stops_after(rows, whole.final || flushed))
+    return;
+  parts.clear();
+  whole.final = true;
+  config.observer->notify(whole);
+  for (auto& [id, model] : personal_models) {
+    model.snapshot.final = true;
+    if (!offline.contains(id))
+      config.observer->notify(model.snapshot);
   }
-  if (config.has_private_tensors && whole.final) {
+  // After another kind of stop, the workers' final reports have their models.
+  if (!is_result && !config.stopping.options.is_enabled()) {
     server_model = std::move(whole);
     complete_personal_models();
   }
@@ -431,16 +504,17 @@ metric_set
 evaluator_state::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                      const position_record& record,
                                      const at::Tensor& weights) {
-  if (config.test.indices.empty())
+  if (config.result.test.common.indices.empty())
     return {};
   auto only = record.rows.find(nodes.begin()->first);
-  if (nodes.size() == 1 && only != record.rows.end())
+  if (nodes.size() == 1 && only != record.rows.end()
+      && config.result.test.own.empty())
     return only->second.test;
   auto all = tensors(nodes, &vectors::buffers, config.options.device());
   auto buffers
     = keep_counters(config.model->layout(), mean_of(all), all.front());
   try {
-    return measure(config.test, weights, buffers);
+    return measure(config.result.test.common, weights, buffers);
   } catch (const std::exception& e) {
     fail("the mean model", e);
     return {};
@@ -548,9 +622,9 @@ void evaluator_state::add_earlier_traffic(node_snapshot& snapshot) {
 void evaluator_state::take(const node_offline& message) {
   if (message.counters_reset)
     sent_before_reset[message.stamp.source] = last_sent[message.stamp.source];
-  auto last = reported[message.stamp.source];
-  if (!config.servers.empty() || !offline.insert(message.stamp.source).second)
+  if (!offline.insert(message.stamp.source).second || !config.servers.empty())
     return;
+  auto last = reported[message.stamp.source];
   if (--live_count_by_position[last] == 0)
     live_count_by_position.erase(last);
   close_complete_positions();
@@ -558,7 +632,7 @@ void evaluator_state::take(const node_offline& message) {
 }
 
 void evaluator_state::take(const node_online& x) {
-  if (!config.servers.empty() || offline.erase(x.stamp.source) == 0)
+  if (offline.erase(x.stamp.source) == 0 || !config.servers.empty())
     return;
   reported[x.stamp.source] = x.position;
   ++live_count_by_position[x.position];
@@ -593,6 +667,11 @@ void evaluator_state::visit_state(state_visitor& visitor,
   sent("server_model", server_model);
   visit_map(visitor, "awaiting_server", awaiting_server,
             [&](node_snapshot& x) { sent("report", x); });
+  visit_map(visitor, "personal_models", personal_models,
+            [&](snapshot_evaluated& x) {
+              sent("report", x.snapshot);
+              visit_value(visitor, "row", x.row);
+            });
   visit_map(visitor, "ended", ended, [&](ended_node& x) {
     visit_value(visitor, "epoch", x.position);
     auto has_model = x.last.has_value();
@@ -632,6 +711,8 @@ void evaluator_state::flush() {
   for (auto& [position, record] : open)
     close(position, record);
   open.clear();
+  if (!server_model.weights.empty())
+    close_evaluation(std::exchange(server_model, {}));
   // An incomplete set of shards cannot be evaluated, but still yields a row.
   for (auto& [position, known] : parts) {
     const auto& x = known.begin()->second;

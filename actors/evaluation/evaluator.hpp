@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/compute/compute_pool.hpp"
+#include "actors/evaluation/result_models.hpp"
 #include "actors/evaluation/stopping_rule.hpp"
 #include "actors/node/node_context.hpp"
 #include "actors/observation/barrier_aligner.hpp"
@@ -27,13 +28,6 @@
 
 namespace caps {
 
-/// The subset of a dataset to evaluate on.
-struct sample_set {
-  /// Null when there are none.
-  std::shared_ptr<const dataset> data;
-  std::vector<int64_t> indices;
-};
-
 /// Returns all results of an evaluation by name.
 metric_set to_metric_set(const evaluation& x);
 
@@ -42,8 +36,7 @@ struct evaluator_state;
 struct evaluator_config {
   std::shared_ptr<const task> model;
   at::TensorOptions options;
-  sample_set validation;
-  sample_set test;
+  result_models result;
   /// Samples per job of the pool.
   int64_t chunk = evaluation_batch_size;
   /// The k of top-k accuracy.
@@ -62,9 +55,6 @@ struct evaluator_config {
   /// Whether the workers idle between requests. Only workers and edges with
   /// activity then get rows.
   bool has_idle_nodes = false;
-  /// Whether the model has private tensors. The servers' model then lacks what
-  /// the workers have trained, and only the workers' models are evaluated.
-  bool has_private_tensors = false;
   /// Whether nodes may restart with their traffic counters reset.
   bool tracks_counter_resets = false;
   /// Outlive the evaluator.
@@ -124,21 +114,25 @@ struct evaluator_state {
   /// Positions that some parameter servers have not reached yet.
   std::map<int64_t, std::map<node_id, node_snapshot>> parts;
 
-  /// With private tensors under servers: the final model of the servers, and
-  /// the final reports of the workers that wait for it.
+  /// If the workers hold the result: the servers' latest model while its row
+  /// waits for theirs, and the final reports of workers that wait for that
+  /// model.
   node_snapshot server_model;
   std::map<node_id, node_snapshot> awaiting_server;
+
+  /// With [stopping]: each worker's latest personal model, and its scores.
+  std::map<node_id, snapshot_evaluated> personal_models;
 
   /// Finished nodes (decentralized runs only).
   std::map<node_id, ended_node> ended;
 
-  /// Decentralized runs: the last position reported by each node, and the
-  /// number of live nodes at each such position.
+  /// The last position reported by each peer or holder of a personal model,
+  /// and the number of live peers at each such position.
   std::map<int64_t, int64_t> reported;
   std::map<int64_t, int64_t> live_count_by_position;
 
-  /// Decentralized runs: the offline nodes, and the last position and round
-  /// that were closed. Further reports up to these are late.
+  /// The offline nodes, and the last position and round of peers that were
+  /// closed. Further reports up to these are late.
   std::set<node_id> offline;
   int64_t closed_position = 0;
   int64_t closed_round = -1;
@@ -168,11 +162,6 @@ struct evaluator_state {
   /// stores the totals.
   void add_earlier_traffic(node_snapshot& snapshot);
   void handle_peer_snapshot(const node_snapshot& snapshot);
-  void handle_centralized_snapshot(node_snapshot snapshot);
-  void report_personal_model(const node_snapshot& snapshot);
-  /// Combines the workers' local tensors with the servers' final model.
-  void complete_personal_models();
-  void handle_server_shard(const node_snapshot& snapshot);
   metrics_row measured(const node_snapshot& snapshot);
   /// Fails the run and disables evaluation. Reporting continues, so that the
   /// final weights are saved.
@@ -211,6 +200,18 @@ struct evaluator_state {
 
   // -- with parameter servers -------------------------------------------------
 
+  void handle_centralized_snapshot(node_snapshot snapshot);
+  void report_personal_model(node_snapshot snapshot);
+  /// Combines the workers' local tensors with the servers' final model.
+  void complete_personal_models();
+  void handle_server_shard(const node_snapshot& snapshot);
+  /// Returns the row of the servers' model if that is not the result.
+  metrics_row measured_beside_result(const node_snapshot& whole);
+  /// Reports the servers' row, which ends an evaluation, and may stop the run.
+  void close_evaluation(node_snapshot whole);
+  /// Whether `server_model` is that of an unreported evaluation before the
+  /// last.
+  bool awaits_workers() const;
   void report_centralized(const node_snapshot& snapshot, metrics_row row);
 };
 
@@ -222,7 +223,9 @@ struct evaluator_state {
 ///
 /// With parameter servers, the shards are concatenated and evaluated as the
 /// first server's model. Workers and other servers get their rows immediately,
-/// without evaluation results.
+/// without evaluation results. If the workers hold the result, their rows have
+/// those results. The server's row then follows theirs: it waits until all have
+/// reached its position, or any node has passed it.
 ///
 /// Nodes do not wait for evaluations. When one stops the run early, its models
 /// are reported as the final ones and later progress is discarded, so the

@@ -232,6 +232,13 @@ void node::handle(const start_training& signal) {
       parts_.reporter.skip_completed_positions();
     }
     if (parts_.config.absent) {
+      // Only the nodes of a federated run hand over their whole model.
+      parts_.training.set_reset(!has_inherited_
+                                || !parts_.environment->has_idle_nodes);
+      // Its weights are version 0, so that any worker's copy replaces them.
+      if (parts_.config.role == node_role::parameter_server
+          && parts_.training.is_reset())
+        parts_.training.set_step(0);
       if (parts_.config.duties.has_data && !has_inherited_
           && parts_.environment->model->layout().private_numel() > 0)
         parts_.reporter.log(

@@ -150,13 +150,18 @@ struct node_duties {
   bool has_data = true;
   /// Whether it applies the scenario's optimizer.
   bool applies_optimizer = true;
-  /// Whether its parameters are a result of the run. A worker holds only a
-  /// stale copy of those of the servers.
+  /// Whether it reports its parameters. A worker holds only a stale copy of
+  /// those of the servers.
   bool reports_model = true;
+  /// Whether a worker or client holds one of the `result_models`.
+  bool reports_own_model = false;
+  /// Whether a client also reports it between evaluations, because the run may
+  /// stop early before the client is sampled again.
+  bool reports_every_round = false;
   /// Whether it works only in the rounds it is asked to, and holds no model in
   /// between.
   bool idles = false;
-  /// Whether an idling node keeps its buffers and reports a model of its own.
+  /// Whether an idling node keeps its buffers, for its `reported_weights`.
   bool has_personal_model = false;
   /// Number of nodes that share its step budget, itself included.
   int64_t budget_workers = 1;

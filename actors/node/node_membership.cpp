@@ -243,13 +243,19 @@ void node_membership::join(const std::string& origin,
   parts_.status.enter(node_status::phase::training);
   auto retained = save_retained_state();
   // Other roles are sent their state; a server resets and then requests it.
-  if (std::exchange(lost_state_, false)
-      && parts_.config.role == node_role::parameter_server)
-    parts_.training = training_state{parts_.environment, parts_.config};
+  if (std::exchange(lost_state_, false)) {
+    auto is_server = parts_.config.role == node_role::parameter_server;
+    if (is_server)
+      parts_.training = training_state{parts_.environment, parts_.config};
+    if (is_server || parts_.config.duties.has_personal_model)
+      parts_.training.set_reset(true);
+  }
   parts_.protocol.make(parts_.environment->protocol, context_);
   load_retained_state(retained);
   if (take && !take(view))
     return;
+  if (take && parts_.environment->model->layout().private_numel() == 0)
+    parts_.training.set_reset(false);
   parts_.stalls.joined(messenger.now());
   parts_.reporter.log(event_severity::info,
                       fmt::format("node {} begins in view {} at step {}{}{}",

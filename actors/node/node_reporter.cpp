@@ -55,16 +55,43 @@ bool node_reporter::is_byzantine() const {
   return config_.attack_at(messenger_.now()).has_value();
 }
 
-/// The model of a Byzantine peer is not a result of the run.
+/// The model of a Byzantine or reset node is not a result of the run.
 bool node_reporter::reports_model() const {
-  return config_.duties.reports_model && !is_byzantine();
+  return config_.duties.reports_model && !is_byzantine()
+         && !training_.is_reset();
 }
 
-/// Whether this is a worker or client that has trained tensors of its own.
-bool node_reporter::has_private_tensors() const {
-  return config_.role == node_role::worker && config_.duties.has_data
-         && training_.vectors().layout().private_numel() > 0
-         && training_.step() > 0 && !is_byzantine();
+/// Whether this is a worker or client whose trained model is a result.
+bool node_reporter::reports_own_model() const {
+  auto has_trained = training_.step() > 0 || training_.units_begun() > 0;
+  return config_.duties.reports_own_model && has_trained && !is_byzantine()
+         && !training_.is_reset();
+}
+
+void node_reporter::add_model(trigger when, node_snapshot& snapshot) {
+  const auto& vectors = training_.vectors();
+  if (reports_model()) {
+    // Before it starts, a protocol has no weights of its own to report.
+    snapshot.weights = when == trigger::start
+                         ? to_payload(vectors.weights().read())
+                         : weights_payload();
+    snapshot.buffers = to_payload(vectors.all_buffers());
+    return;
+  }
+  auto is_due = snapshot.final || config_.duties.reports_every_round
+                || training_.is_evaluation_due();
+  if (!reports_own_model() || !is_due)
+    return;
+  if (config_.duties.has_personal_model)
+    snapshot.weights = weights_payload();
+  if (snapshot.weights.empty()) {
+    if (vectors.layout().private_numel() == 0 || training_.step() == 0)
+      return;
+    // In the end, the evaluator adds the servers' parameters instead.
+    if (!snapshot.final)
+      snapshot.weights = to_payload(vectors.weights().read());
+  }
+  snapshot.buffers = to_payload(vectors.all_buffers());
 }
 
 tensor_payload node_reporter::weights_payload() {
@@ -107,6 +134,13 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   snapshot.position = reported_;
   snapshot.final = when == trigger::end_of_training || when == trigger::crash;
   snapshot.crashed = when == trigger::crash;
+  if (when == trigger::end_of_training && training_.is_reset()
+      && config_.duties.reports_model) {
+    snapshot.crashed = true;
+    degrade(fmt::format("node {} has no final model: it was reset, and has "
+                        "neither trained nor recovered its state since",
+                        config_.id));
+  }
   snapshot.time = messenger_.now().count();
   batches.move_to(snapshot, environment_.train->shape());
   if (privacy != nullptr && privacy->config().adds_noise(config_.id))
@@ -122,24 +156,12 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   snapshot.learning_rate = config_.duties.applies_optimizer
                              ? training_.last_rate()
                              : std::numeric_limits<double>::quiet_NaN();
-  auto is_personal = config_.duties.has_personal_model && !is_byzantine()
-                     && (snapshot.final || training_.is_evaluation_due());
-  if ((reports_model() || is_personal) && !snapshot.crashed)
-    // Before it starts, a protocol has no weights of its own to report.
-    snapshot.weights = when == trigger::start
-                         ? to_payload(training_.vectors().weights().read())
-                         : weights_payload();
-  // In the end, the evaluator adds the servers' parameters to a worker's own.
-  auto has_own_layers = has_private_tensors() && !snapshot.crashed
-                        && (snapshot.final || training_.is_evaluation_due());
-  if (has_own_layers && !snapshot.final && snapshot.weights.empty())
-    snapshot.weights = to_payload(training_.vectors().weights().read());
-  if (!snapshot.weights.empty() || has_own_layers) {
-    snapshot.buffers = to_payload(training_.vectors().all_buffers());
-    // The final model of an idle client is a result of the whole run.
-    if ((is_personal || (has_own_layers && training_.idles())) && was_idle)
-      snapshot.position = environment_.length();
-  }
+  if (!snapshot.crashed)
+    add_model(when, snapshot);
+  // The final model of an idle client is a result of the whole run.
+  if (training_.idles() && was_idle
+      && !(snapshot.weights.empty() && snapshot.buffers.empty()))
+    snapshot.position = environment_.length();
   caf::anon_send(evaluator_, disclosures_.release(std::move(snapshot)));
 }
 

@@ -107,12 +107,14 @@ public:
 private:
   message_stamp next_stamp();
   bool reports_model() const;
-  bool has_private_tensors() const;
+  bool reports_own_model() const;
   bool is_byzantine() const;
   /// Returns the weights to evaluate and save: the protocol's
   /// `reported_weights`, or else the parameters, unless the node is a client.
   tensor_payload weights_payload();
   void add_privacy_steps(node_snapshot& snapshot, privacy_budget& privacy);
+  /// Sets the weights and buffers of a report, if the node has any to report.
+  void add_model(trigger when, node_snapshot& snapshot);
 
   const node_environment& environment_;
   const node_config& config_;

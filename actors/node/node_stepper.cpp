@@ -175,6 +175,8 @@ void node_stepper::count_gradient(double loss, int64_t correct,
 
 void node_stepper::recover(int64_t step, const at::Tensor& weights) {
   parts_.training.resume_from(step, weights, parameters().buffers().read());
+  if (parameters().layout().averaged_numel() == 0) // these are not recovered
+    parts_.training.set_reset(false);
 }
 
 bool node_stepper::finish_step() {

@@ -147,6 +147,7 @@ void training_state::count_step() {
     custom->require_applied();
   ++step_;
   ++global_step_;
+  is_reset_ = false;
   set_learning_rate();
 }
 
@@ -255,6 +256,8 @@ void training_state::visit_local_state(state_visitor& visitor) {
 
 void training_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "step", step_);
+  if (environment_->is_elastic)
+    visit_value(visitor, "is_reset", is_reset_);
   if (budget_workers_ > 1)
     visit_value(visitor, "run step", global_step_);
   if (idles_) {

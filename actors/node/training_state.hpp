@@ -57,6 +57,11 @@ public:
                   : (step_ + steps_per_unit_ - 1) / steps_per_unit_;
   }
 
+  /// Whether the node lacks the run's training in some part of its model,
+  /// because it has restarted or joined. The next update clears this.
+  bool is_reset() const noexcept { return is_reset_; }
+  void set_reset(bool value) noexcept { is_reset_ = value; }
+
   /// See `node_duties::idles`.
   bool idles() const noexcept { return idles_; }
 
@@ -159,6 +164,7 @@ private:
   /// A client's last round, counted from 1, and whether it is still training.
   int64_t rounds_begun_ = 0;
   bool is_in_round_ = false;
+  bool is_reset_ = false;
 };
 
 } // namespace caps

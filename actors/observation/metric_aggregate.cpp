@@ -85,7 +85,7 @@ metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
                                  std::span<const node_id> excluded,
                                  int64_t training_nodes) {
   metric_aggregate result;
-  // With personal tensors, only the workers' models are evaluated.
+  // A Flower app logs its own scores, and may do so on both sides.
   auto has_server = std::ranges::any_of(last, [&](const auto& x) {
     const auto& [node, row] = x;
     return node >= training_nodes
@@ -96,7 +96,7 @@ metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
     return x.first < training_nodes && !x.second.train.empty();
   });
   for (auto [node, row] : last) {
-    if (has_server && node < training_nodes) // leave out personal models
+    if (has_server && node < training_nodes)
       row.validation = row.test = {};
     if (std::ranges::binary_search(excluded, node))
       add_names_of(row, result.names);

@@ -38,7 +38,7 @@ private:
 
 /// Aggregates one row per node. All outputs use it, so that they agree.
 struct metric_aggregate {
-  /// Weighted by samples. The other splits are the same for all nodes.
+  /// Weighted by samples. In the other splits, all nodes count equally.
   metric_statistics train;
   metric_statistics validation;
   metric_statistics test;

@@ -25,6 +25,7 @@ caps_sources(engine GROUP engine
   real_compute.cpp
   real_process.cpp
   real_run.cpp
+  result_plan.cpp
   resumed_run.cpp
   run_archive.cpp
   scenario_change.cpp

@@ -19,24 +19,6 @@
 
 namespace caps {
 
-sample_set test_samples(const run_plan& plan) {
-  sample_set result{plan.data.test, {}};
-  if (plan.data.test == nullptr)
-    return result;
-  auto& indices = result.indices;
-  indices.resize(static_cast<size_t>(plan.data.test->size()));
-  std::iota(indices.begin(), indices.end(), int64_t{0});
-  auto requested = static_cast<size_t>(plan.scenario.test_samples);
-  if (requested > 0 && requested < indices.size()) {
-    random_stream stream{static_cast<uint64_t>(plan.scenario.seed), no_node,
-                         "test samples"};
-    stream.shuffle(std::span{indices});
-    indices.resize(requested);
-    std::ranges::sort(indices);
-  }
-  return result;
-}
-
 stopping_config stopping_of(const run_plan& plan) {
   return {plan.scenario.stopping, plan.metrics,
           !plan.validation_samples.empty()};
@@ -90,8 +72,7 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   evaluator_config result;
   result.model = plan.model;
   result.options = plan.training.options;
-  result.validation = {plan.data.train, plan.validation_samples};
-  result.test = test_samples(plan);
+  result.result = plan.result;
   result.chunk = plan.scenario.evaluation_batch_size;
   result.top = plan.scenario.evaluation_top_k;
   result.mean_model = plan.scenario.evaluation_mean_model;
@@ -100,7 +81,6 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.nodes = plan.training.nodes;
   result.servers = plan.training.servers;
   result.has_idle_nodes = plan.training.has_idle_nodes;
-  result.has_private_tensors = plan.model->layout().private_numel() > 0;
   result.tracks_counter_resets = plan.membership != nullptr;
   result.pool = &compute.pool();
   result.observer = &observer;

@@ -137,7 +137,4 @@ private:
   std::vector<caf::actor> owned_;
 };
 
-/// Returns the test samples used for evaluation, in ascending order.
-sample_set test_samples(const run_plan& plan);
-
 } // namespace caps

@@ -27,7 +27,7 @@ metric_names declared_metrics(const run_plan& plan) {
 
 metric_names probe_metrics(const run_plan& plan) {
   auto samples = plan.validation_samples.empty()
-                   ? test_samples(plan)
+                   ? plan.result.test.common
                    : sample_set{plan.data.train, plan.validation_samples};
   if (samples.indices.empty() || samples.data->shape().classes > 0)
     return declared_metrics(plan);
@@ -79,13 +79,13 @@ void check_stopping_metric(const run_plan& plan) {
     throw input_error(fmt::format("stopping.metric: cannot monitor '{}': {}",
                                   config.options.metric, reason));
   };
-  if (split != "train_" && !plan.training.servers.empty()
-      && plan.model->layout().private_numel() > 0)
+  if (split == "mean_model_test_" && plan.result.is_server_partial)
     refuse("the server's model is not evaluated, because it lacks the personal "
-           "and local tensors of model.tensors; monitor train_loss");
+           "and local tensors of model.tensors; monitor a test metric");
   if (split == "val_" && !config.has_validation)
     refuse("there is no validation set; set data.validation");
-  if (split.ends_with("test_") && plan.data.test == nullptr)
+  auto has_own_tests = split == "test_" && !plan.result.test.own.empty();
+  if (split.ends_with("test_") && plan.data.test == nullptr && !has_own_tests)
     refuse("there is no test set; set data.validation, or monitor train_loss");
   if (split == "mean_model_test_" && !plan.scenario.evaluation_mean_model)
     refuse("evaluation.mean_model is false");

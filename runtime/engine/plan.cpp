@@ -23,6 +23,7 @@
 #include "runtime/engine/parameter_shards.hpp"
 #include "runtime/engine/privacy_plan.hpp"
 #include "runtime/engine/program_plan.hpp"
+#include "runtime/engine/result_plan.hpp"
 #include "runtime/engine/target_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -230,14 +231,20 @@ void stagger_link_traces(const link_model& common,
 }
 
 /// Returns the duties of a node that is not a server, in a run with servers.
-node_duties worker_duties(const server_requirements& needs, int64_t workers,
-                          node_id id) {
+node_duties worker_duties(const run_plan& plan,
+                          const server_requirements& needs, node_id id) {
+  auto workers = plan.scenario.nodes;
   auto idles = needs.rounds.has_value();
+  auto is_result = plan.result.includes(id);
   return {.has_data = id < workers, // the others aggregate a site
           .applies_optimizer = needs.workers_update,
           .reports_model = false,
+          .reports_own_model = is_result,
+          .reports_every_round
+          = is_result && idles && plan.scenario.stopping.is_enabled(),
           .idles = idles,
-          .has_personal_model = idles && needs.rounds->personal_models,
+          .has_personal_model
+          = is_result && idles && needs.rounds->personal_models,
           .budget_workers = needs.shared_steps && !idles ? workers : 1};
 }
 
@@ -249,7 +256,7 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
   auto needs = plan.scenario.protocol.factory()->servers();
   for (auto& node : nodes) {
     node.role = node_role::worker;
-    node.duties = worker_duties(needs, workers, node.id);
+    node.duties = worker_duties(plan, needs, node.id);
   }
   for (const auto& server : e.servers) {
     auto& node = nodes[static_cast<size_t>(server.server)];
@@ -675,6 +682,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     = used.buffers && result.model->layout().averaged_numel() > 0;
   result.training.rates = locations.locate(
     "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
+  plan_result(result);
   begin("configuring the nodes");
   result.nodes = make_nodes(result, locations);
   result.training.has_idle_nodes = std::ranges::any_of(

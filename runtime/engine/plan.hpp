@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/evaluation/result_models.hpp"
 #include "actors/membership/membership.hpp"
 #include "actors/node/node.hpp"
 #include "actors/observation/metric_set.hpp"
@@ -60,6 +61,7 @@ struct run_plan {
   std::vector<std::string> warnings{};
   /// Empty without `evaluation.per_client`.
   client_test_sets client_tests{};
+  result_models result{};
   /// The optimizers that the task brings; `training` has them ready to use.
   task_optimizers optimizers{};
   /// The primary metric and that of [stopping] always have a direction.

@@ -85,7 +85,8 @@ run_description describe_run(const run_plan& plan,
           .steps_total = runs_program ? 0 : counted * training.steps_total(),
           .selection = plan.metrics,
           .declared = declared_metrics(plan),
-          .target = describe_target(plan)};
+          .target = describe_target(plan),
+          .result = plan.result};
 }
 
 throughput::config describe_throughput(const run_plan& plan) {
@@ -98,7 +99,6 @@ throughput::config describe_throughput(const run_plan& plan) {
 }
 
 client_report_config describe_clients(const run_plan& plan) {
-  const auto& servers = plan.training.servers;
   const auto& streams = plan.data.train->loading().stream_sizes;
   return {.model = plan.model,
           .device = plan.training.options.device(),
@@ -106,8 +106,8 @@ client_report_config describe_clients(const run_plan& plan) {
           .test_samples = plan.client_tests.samples,
           .shard_sizes = streams.empty() ? plan.training.shard_sizes : streams,
           .client_ids = plan.data.clients.ids,
-          .server = servers.empty() ? std::nullopt
-                                    : std::optional{servers.front().server},
+          .server
+          = plan.result.are_personal ? std::nullopt : plan.result.server,
           .batch_size = plan.scenario.evaluation_batch_size,
           .top_k = plan.scenario.evaluation_top_k,
           .selection = plan.metrics};

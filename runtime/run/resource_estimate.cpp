@@ -543,9 +543,7 @@ double weights_bytes(const run_plan& plan) {
     auto uploads = static_cast<double>(rounds->uploads_of(clients))
                    * static_cast<double>(plan.training.length());
     auto sampled = std::min(static_cast<double>(clients), uploads);
-    auto are_personal
-      = rounds->personal_models || plan.model->layout().private_numel() > 0;
-    models = 1 + (are_personal ? static_cast<int64_t>(sampled) : 0);
+    models = 1 + (plan.result.are_personal ? static_cast<int64_t>(sampled) : 0);
   }
   return static_cast<double>(models) * vector_bytes(plan);
 }

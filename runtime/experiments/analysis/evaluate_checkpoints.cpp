@@ -4,6 +4,7 @@
 #include "models/training/evaluation.hpp"
 #include "models/training/finite.hpp"
 #include "models/training/task_evaluation.hpp"
+#include "runtime/engine/client_data.hpp"
 #include "runtime/engine/cluster.hpp"
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
@@ -21,6 +22,7 @@
 #include <ATen/ops/zeros.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <map>
 #include <numeric>
@@ -38,7 +40,7 @@ namespace fs = std::filesystem;
 /// Model and samples used to evaluate the checkpoints of one scenario.
 struct checkpoint_eval_context {
   run_plan plan;
-  sample_set samples;
+  scoring_samples samples;
 };
 
 struct evaluated_checkpoint {
@@ -131,22 +133,24 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
       !mismatch.empty())
     throw data_error(mismatch);
   if (options.split == "test") {
-    result.samples = test_samples(plan);
+    result.samples = plan.result.test;
+    if (!result.samples.own.empty())
+      load_client_test_sets(plan);
+  } else if (options.split == "validation") {
+    result.samples = plan.result.validation;
   } else {
-    result.samples.data = plan.data.train;
-    if (options.split == "validation") {
-      result.samples.indices = plan.validation_samples;
-    } else {
-      result.samples.indices.resize(
-        static_cast<size_t>(plan.data.train->size()));
-      std::iota(result.samples.indices.begin(), result.samples.indices.end(),
-                0);
-      std::erase_if(result.samples.indices, [&](int64_t i) {
-        return std::ranges::binary_search(plan.validation_samples, i);
-      });
-    }
+    auto& [data, indices] = result.samples.common;
+    data = plan.data.train;
+    indices.resize(static_cast<size_t>(data->size()));
+    std::iota(indices.begin(), indices.end(), 0);
+    std::erase_if(indices, [&](int64_t i) {
+      return std::ranges::binary_search(plan.validation_samples, i);
+    });
+    if (plan.result.are_personal)
+      for (const auto& shard : plan.node_shards)
+        result.samples.own.push_back({data, shard});
   }
-  if (result.samples.data == nullptr || result.samples.indices.empty())
+  if (result.samples.common.indices.empty() && result.samples.own.empty())
     throw input_error(
       fmt::format("{}: the split selected by --split {} is empty",
                   scenario.string(), options.split));
@@ -162,10 +166,29 @@ void print_data_warnings(const run_plan& plan,
     print_diagnostic("warning: {}\n", x);
 }
 
-evaluated_checkpoint measure(const fs::path& file,
-                             const checkpoint_eval_context& context,
+/// Returns the samples on which the run scores a file's model. If there are
+/// none, it prints why and returns null.
+/// @param owner the file's node; empty if it names none
+const sample_set* samples_for(const fs::path& file, const std::string& owner,
+                              const checkpoint_eval_context& context) {
+  auto node = no_node;
+  std::from_chars(owner.data(), owner.data() + owner.size(), node);
+  const auto& result = context.plan.result;
+  if (result.are_on_workers() && node == result.server)
+    print_diagnostic("warning: {}: the server's model is not a result of this "
+                     "run, whose models are personal\n",
+                     file.string());
+  if (const auto& samples = context.samples.of(node); !samples.indices.empty())
+    return &samples;
+  print_diagnostic(
+    "warning: {}: skipped, because its node has no samples in this split\n",
+    file.string());
+  return nullptr;
+}
+
+evaluated_checkpoint measure(const fs::path& file, const run_plan& plan,
+                             const sample_set& samples,
                              const evaluate_options& options) {
-  const auto& plan = context.plan;
   const auto& model = *plan.model;
   auto like = plan.training.options.device(at::kCPU);
   auto weights = at::zeros({model.layout().numel()}, like);
@@ -176,13 +199,8 @@ evaluated_checkpoint measure(const fs::path& file,
                       ? options.batch_size
                       : plan.scenario.evaluation_batch_size;
   auto evaluate_top = [&](int64_t top) {
-    task_evaluation work{model,
-                         weights,
-                         buffers,
-                         *context.samples.data,
-                         context.samples.indices,
-                         batch_size,
-                         top};
+    task_evaluation work{model,           weights,    buffers, *samples.data,
+                         samples.indices, batch_size, top};
     run_jobs(work.jobs(), options.thread_count(), &watch_interrupts(),
              [&](size_t i) { work.run(i); });
     throw_if_interrupted(&watch_interrupts());
@@ -197,7 +215,7 @@ evaluated_checkpoint measure(const fs::path& file,
   result.node = metadata_value("node");
   result.epoch = metadata_value("epoch");
   result.step = metadata_value("step");
-  result.samples = std::ssize(context.samples.indices);
+  result.samples = std::ssize(samples.indices);
   result.found = evaluate_top(1);
   // Infinite initial values are legitimate, unless they came from this file.
   auto has_finite_buffers = plan.scenario.init_from == file.string()
@@ -304,7 +322,10 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
                                              ? metadata[data_digest_key]
                                              : "");
     }
-    auto found = measure(file, by->second, options);
+    const auto* samples = samples_for(file, metadata["node"], by->second);
+    if (samples == nullptr)
+      continue;
+    auto found = measure(file, by->second.plan, *samples, options);
     found.scenario = scenario;
     if (!found.divergence.empty()) {
       code = exit_code::diverged;

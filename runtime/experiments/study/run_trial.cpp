@@ -56,9 +56,8 @@ std::unique_ptr<external_observer> report_to_study(json_channel& study,
         canceled = study.receive() != "true";
       };
   result->make_observer = [metric, on_value](const run_plan& plan) {
-    auto measured = plan.training.servers.empty() ? plan.scenario.nodes : 1;
     return std::make_shared<trial_metric_observer>(
-      metric, static_cast<size_t>(measured), on_value, plan.metrics);
+      metric, static_cast<size_t>(plan.scenario.nodes), on_value, plan.metrics);
   };
   return result;
 }

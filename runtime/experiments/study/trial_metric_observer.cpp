@@ -4,10 +4,10 @@
 
 namespace caps {
 
-trial_metric_observer::trial_metric_observer(std::string key, size_t measured,
+trial_metric_observer::trial_metric_observer(std::string key, size_t nodes,
                                              listener on_value,
                                              metric_selection selection)
-  : key_(std::move(key)), selection_(std::move(selection)), expected_(measured),
+  : key_(std::move(key)), selection_(std::move(selection)), nodes_(nodes),
     on_value_(std::move(on_value)) {}
 
 void trial_metric_observer::notify(const run_event& event) {
@@ -18,14 +18,15 @@ void trial_metric_observer::add_row(const metrics_row& row) {
   auto is_evaluated = !row.test.empty() || !row.validation.empty();
   auto is_over
     = row.position < position_ || (row.position == position_ && measured_ == 0);
-  if (!is_evaluated || is_over)
+  auto is_server = std::cmp_equal(row.node, nodes_);
+  if (!(is_evaluated || is_server) || is_over)
     return;
   if (row.position > position_) {
     close(); // the previous position is incomplete if nodes were lost
     position_ = row.position;
   }
   metrics_.add(row);
-  if (++measured_ == expected_)
+  if (++measured_ == nodes_ || is_server)
     close();
 }
 

@@ -17,9 +17,10 @@ public:
   using listener = std::function<void(int64_t position, double value)>;
 
   /// @param key a field that every evaluation measures, such as "mean_val_acc"
-  /// @param measured number of nodes per evaluation if none is lost
+  /// @param nodes number of training nodes. An evaluation is complete with
+  ///   their rows, or with that of the first server.
   /// @param selection determines which node is the worst
-  trial_metric_observer(std::string key, size_t measured, listener on_value,
+  trial_metric_observer(std::string key, size_t nodes, listener on_value,
                         metric_selection selection = {});
 
   void notify(const run_event& event) override;
@@ -30,7 +31,7 @@ private:
 
   std::string key_;
   metric_selection selection_;
-  size_t expected_;
+  size_t nodes_;
   listener on_value_;
   /// The current or most recently evaluated position.
   int64_t position_ = 0;

@@ -39,8 +39,7 @@ void resimulation::run_until(stop_condition is_done) {
   is_done_ = std::move(is_done);
   // Evaluation does not affect the events, so skip it.
   auto plan = plan_;
-  plan.data.test = nullptr;
-  plan.validation_samples.clear();
+  plan.result.validation = plan.result.test = {};
   null_observer no_outputs;
   execute(plan, {no_outputs});
   throw_if_interrupted(settings_.interrupted);

@@ -2,7 +2,6 @@
 
 #include "messages/base/errors.hpp"
 #include "models/rules/distance.hpp"
-#include "runtime/engine/cluster.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
@@ -112,7 +111,7 @@ private:
     result_.model = plan.model;
     result_.batch_size = plan.scenario.evaluation_batch_size;
     if (how_.samples == landscape_samples::test) {
-      auto test = test_samples(plan);
+      auto test = plan.result.test.common;
       result_.data = test.data;
       result_.indices = std::move(test.indices);
     } else {

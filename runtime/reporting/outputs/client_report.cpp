@@ -79,12 +79,9 @@ void client_report::notify(const run_event& event) {
 }
 
 const node_snapshot* client_report::model_of(size_t client) const {
-  // With a server, a client has a model of its own only if it is personal.
-  auto i = client < config_.shard_sizes.size()
-             ? models_.find(static_cast<node_id>(client))
-             : models_.end();
-  if (i == models_.end() && config_.server)
-    i = models_.find(*config_.server);
+  if (!config_.server && client >= config_.shard_sizes.size())
+    return nullptr;
+  auto i = models_.find(config_.server.value_or(static_cast<node_id>(client)));
   return i != models_.end() ? &i->second : nullptr;
 }
 

@@ -27,7 +27,7 @@ struct client_report_config {
   std::vector<int64_t> shard_sizes;
   /// The clients' ids in the dataset; empty if it has none.
   std::vector<std::string> client_ids;
-  /// The node whose model all clients use; unset for each peer's own.
+  /// The node whose model all clients use; unset for each node's own.
   std::optional<node_id> server;
   int64_t batch_size = 0;
   int64_t top_k = 0;

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <utility>
 
 #include <unistd.h>
 
@@ -25,6 +26,10 @@ constexpr int bar_width = 30;
 constexpr size_t table_rows_max = 32;
 
 constexpr size_t printed_warnings_max = 10;
+
+bool is_scored(const metrics_row& row) {
+  return !row.validation.empty() || !row.test.empty();
+}
 
 std::string train_loss_text(const metric_set& train) {
   return metric_format{loss_metric}.text(train.get(loss_metric));
@@ -144,8 +149,19 @@ void console::add_row(const metrics_row& row) {
     last = row;
   if (run_.servers == 0)
     collect(row);
-  else if (row.node == run_.nodes && !row.crashed)
-    print_evaluation({row});
+  else
+    collect_with_servers(row);
+}
+
+void console::collect_with_servers(const metrics_row& row) {
+  if (row.node == run_.nodes && !row.crashed) {
+    pending_rows_.insert(pending_rows_.begin(), row);
+    print_evaluation(std::exchange(pending_rows_, {}));
+  } else if (run_.result.are_personal && is_scored(row)) {
+    std::erase_if(pending_rows_,
+                  [&](const metrics_row& x) { return x.node == row.node; });
+    pending_rows_.emplace_back(row).train = {}; // the server repeats them
+  }
 }
 
 void console::collect(const metrics_row& row) {
@@ -158,6 +174,8 @@ void console::collect(const metrics_row& row) {
 }
 
 void console::flush_rows() {
+  if (run_.servers > 0)
+    return;
   // Nodes that crashed since the last line have no metrics to average.
   crashed_ += std::erase_if(pending_rows_,
                             [](const metrics_row& x) { return x.crashed; });
@@ -245,17 +263,17 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
     metrics.add(row);
   const auto& first = rows.front();
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
-  auto has_metrics = [](const metrics_row& x) {
-    return !x.train.empty() || !x.validation.empty() || !x.test.empty();
-  };
+  auto has_metrics
+    = [](const metrics_row& x) { return !x.train.empty() || is_scored(x); };
   if (run_.runs_program && std::ranges::none_of(rows, has_metrics))
     return;
   auto length = run_.runs_program ? "" : fmt::format("/{}", run_.length);
   auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, length,
                           stopwatch_.seconds(), clock, first.time);
-  if (run_.servers == 0 && rows.size() < static_cast<size_t>(run_.nodes))
-    text += fmt::format("  {} of {} nodes", rows.size(), run_.nodes);
+  if (auto nodes = std::ssize(rows) - (run_.servers > 0 ? 1 : 0);
+      nodes > 0 && nodes < run_.nodes)
+    text += fmt::format("  {} of {} nodes", nodes, run_.nodes);
   text += progress_metrics(metrics);
   std::optional<double> epsilon;
   for (const auto& row : rows)
@@ -279,7 +297,7 @@ void console::print_table(const std::vector<node_id>& excluded) {
                     "train loss", test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
-    // The first server has the test metrics.
+    // The first server may have the test metrics.
     if (shown >= table_rows_max && node != run_.nodes)
       continue;
     ++shown;
@@ -294,8 +312,20 @@ void console::print_table(const std::vector<node_id>& excluded) {
   if (shown < last_.size())
     print(fmt::format("... and {} more nodes: see metrics.csv\n",
                       last_.size() - shown));
+  auto scored = std::ranges::count_if(last_, [&](const auto& x) {
+    return run_.result.includes(x.first) && is_scored(x.second)
+           && !std::ranges::binary_search(excluded, x.first);
+  });
+  if (run_.result.are_personal && scored > 0)
+    print(fmt::format(
+      "\nmean of the personal models of {} of {} nodes, on {} data:{}\n",
+      scored, run_.nodes,
+      (names.empty() ? run_.result.validation : run_.result.test).own.empty()
+        ? "common"
+        : "their own",
+      progress_metrics(final_aggregate(last_, excluded, run_.nodes))));
   // The last evaluation may have included nodes that the final metrics do not.
-  if (!excluded.empty())
+  else if (!excluded.empty())
     print(fmt::format(
       "\nfinal mean without {} lost or departed node{}:{}\n", excluded.size(),
       excluded.size() > 1 ? "s" : "",

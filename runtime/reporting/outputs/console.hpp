@@ -61,6 +61,8 @@ private:
   void print_status(const run_end& end);
   void print_stopping(const stopping_report& report);
   void collect(const metrics_row& row);
+  /// Adds a row to an evaluation that the first server's row completes.
+  void collect_with_servers(const metrics_row& row);
 
   std::FILE* out_;
   const availability* availability_ = nullptr;

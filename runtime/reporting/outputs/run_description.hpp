@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/evaluation/result_models.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "actors/observation/progress_unit.hpp"
 #include "actors/observation/run_observer.hpp"
@@ -44,8 +45,7 @@ struct run_description {
   int64_t parameters = 0;
   /// Number of training nodes; parameter servers have higher ids.
   int64_t nodes = 0;
-  /// Number of parameter servers. If there are any, their rows provide the
-  /// evaluation results.
+  /// Number of parameter servers.
   int64_t servers = 0;
   bool is_elastic = false;
   progress_unit unit = progress_unit::epoch;
@@ -57,6 +57,7 @@ struct run_description {
   /// Metrics that are listed even if the run ends before measuring them.
   metric_names declared;
   std::optional<target_description> target{};
+  result_models result{};
 };
 
 } // namespace caps

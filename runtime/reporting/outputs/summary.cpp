@@ -150,6 +150,10 @@ void summary::notify(const run_event& event) {
     [&](const run_resumed&) { steps_before_ = steps(); },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
+    [&](const node_snapshot& x) {
+      if (x.final && run_.result.includes(x.stamp.source))
+        result_nodes_.insert(x.stamp.source);
+    },
     [&](const node_loss& x) { lost_.push_back(x.report); },
     [&](const node_metrics& x) { metrics_[x.stamp.source] = x; },
     [&](const view_row& x) { views_.push_back(x); },
@@ -187,7 +191,9 @@ void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
   auto metrics = final_aggregate(last_, end.excluded_nodes, run_.nodes);
   metrics.names.insert(run_.declared.begin(), run_.declared.end());
-  metrics.mean_model = mean_model_;
+  if (run_.servers
+      == 0) // else the server's last row has it, unless it was lost
+    metrics.mean_model = mean_model_;
   double virtual_seconds = 0;
   uint64_t bytes = 0, messages = 0;
   auto nodes = json_object::array();
@@ -238,6 +244,13 @@ void summary::finish(const run_end& end) {
   if (throughput_ != nullptr)
     add_throughput(out, throughput_->conclude());
   out["consensus_distance"] = to_json(consensus_distance_);
+  for (auto node : end.excluded_nodes)
+    result_nodes_.erase(node);
+  if (!run_.runs_program)
+    out["result"]
+      = {{"models", run_.result.name()},
+         {"nodes", result_nodes_},
+         {"test_data", run_.result.test.own.empty() ? "common" : "own"}};
   out["primary_metric"] = to_json(run_.selection.primary(metrics.names));
   if (!run_.selection.directions.empty())
     out[metric_directions_key] = run_.selection.directions;

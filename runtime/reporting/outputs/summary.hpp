@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,8 @@ private:
   std::map<node_id, metrics_row> last_;
   std::map<node_id, int64_t> steps_;
   std::map<node_id, node_metrics> metrics_;
+  /// The nodes that have reported a final result model.
+  std::set<node_id> result_nodes_;
   /// Latest available values.
   std::optional<double> consensus_distance_;
   metric_set mean_model_;

@@ -2,7 +2,6 @@
 
 #include "models/data/preprocessing.hpp"
 #include "models/training/classification.hpp"
-#include "runtime/engine/cluster.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 
@@ -11,41 +10,64 @@
 
 namespace caps {
 
+namespace {
+
+/// Returns the confusion matrix of each model on its test samples.
+std::vector<confusion_matrix>
+count_predictions(const run_plan& plan, const std::vector<final_model>& models,
+                  const confusion_matrix& none, size_t threads) {
+  const auto& test = plan.result.test;
+  std::vector<std::pair<size_t, std::span<const int64_t>>> jobs;
+  for (size_t i = 0; i < models.size(); ++i)
+    for (auto chunk : evaluation_chunks(test.of(models[i].node).indices,
+                                        plan.scenario.evaluation_batch_size))
+      jobs.emplace_back(i, chunk);
+  std::vector<confusion_matrix> parts(jobs.size(), none);
+  run_jobs(jobs.size(), threads, nullptr, [&](size_t i) {
+    const auto& model = models[jobs[i].first];
+    auto chunk = test.of(model.node)
+                   .data->gather(jobs[i].second, model.weights.scalar_type());
+    parts[i]
+      = confusion_of(plan.model->predict(model.weights, model.buffers, chunk));
+  });
+  std::vector<confusion_matrix> result(models.size(), none);
+  for (size_t i = 0; i < jobs.size(); ++i)
+    result[jobs[i].first] += parts[i];
+  return result;
+}
+
+} // namespace
+
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
                                        const classification_settings& options) {
-  auto samples = test_samples(plan);
-  if (samples.data == nullptr || samples.indices.empty()
-      || samples.data->shape().classes == 0)
+  const auto& samples = plan.result.test.common;
+  if (samples.indices.empty() || samples.data->shape().classes == 0)
     return {};
-  std::vector<final_model> all;
   std::vector<classified_model> result;
   confusion_matrix none{samples.data->shape().classes};
-  if (auto mean = mean_model(plan, run, models)) {
-    all.push_back(std::move(*mean));
-    result.push_back({std::nullopt, "mean of all parameters", none});
-  }
-  if (options.nodes || all.empty())
-    for (const auto& model : models) {
-      all.push_back(model);
-      result.push_back({model.node, name_of(run, model.node), none});
+  auto are_personal = plan.result.are_personal;
+  if (are_personal)
+    result.push_back({std::nullopt, "all personal models", none});
+  else if (auto mean = mean_model(plan, run, models))
+    result.push_back(
+      {std::nullopt, "mean of all parameters",
+       count_predictions(plan, {*mean}, none, options.threads).front()});
+  auto lists_nodes = options.nodes || result.empty();
+  if (lists_nodes || are_personal) {
+    auto counts = count_predictions(plan, models, none, options.threads);
+    for (size_t i = 0; i < models.size(); ++i) {
+      auto node = models[i].node;
+      if (are_personal && !std::ranges::binary_search(run.excluded_nodes, node))
+        result.front().counts += counts[i];
+      if (lists_nodes && !plan.result.test.of(node).indices.empty())
+        result.push_back({node, name_of(run, node), counts[i]});
     }
+  }
   if (plan.data.transform != nullptr)
     for (auto& x : result)
       x.class_names = plan.data.transform->class_names;
-  auto chunks
-    = evaluation_chunks(samples.indices, plan.scenario.evaluation_batch_size);
-  std::vector<confusion_matrix> parts(all.size() * chunks.size(), none);
-  run_jobs(parts.size(), options.threads, nullptr, [&](size_t i) {
-    const auto& model = all[i / chunks.size()];
-    auto chunk = samples.data->gather(chunks[i % chunks.size()],
-                                      model.weights.scalar_type());
-    parts[i]
-      = confusion_of(plan.model->predict(model.weights, model.buffers, chunk));
-  });
-  for (size_t i = 0; i < parts.size(); ++i)
-    result[i / chunks.size()].counts += parts[i];
   return result;
 }
 

@@ -14,7 +14,7 @@ namespace caps {
 
 /// The confusion matrix of one model on a run's test set.
 struct classified_model {
-  /// `nullopt` for the model averaged over all nodes.
+  /// `nullopt` for the averaged model, or for all personal models together.
   std::optional<node_id> node;
   /// "mean of all parameters", "node 3".
   std::string name;
@@ -32,8 +32,8 @@ struct classification_settings {
 
 /// Computes confusion matrices on the run's test samples. Uses the run's
 /// evaluation batches, so that the same kernels reproduce its accuracy. With
-/// several models, the averaged model comes first. Empty for regression or
-/// without test samples.
+/// several models, the averaged model comes first, or the sum of the counts if
+/// they are personal. Empty for regression or without test samples.
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,

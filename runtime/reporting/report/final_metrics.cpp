@@ -20,7 +20,7 @@ final_metrics final_metrics_of(const finished_run& run) {
   for (const auto& x : run.rows) {
     if (x.consensus_distance)
       result.consensus_distance = x.consensus_distance;
-    if (!x.mean_model.empty())
+    if (!served && !x.mean_model.empty())
       result.metrics.mean_model = x.mean_model;
     // Fast workers may get ahead of the run.
     if (!served || run.is_server(x.node))

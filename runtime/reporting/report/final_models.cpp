@@ -52,11 +52,12 @@ void put(const recording_file& file, const at::Tensor& from, node_id node,
 
 std::vector<final_model>
 models_from_checkpoints(const run_plan& plan,
-                        const std::filesystem::path& folder) {
+                        const std::filesystem::path& folder, bool of_workers) {
   std::vector<final_model> result;
   for (const auto& node : plan.nodes) {
     auto file = folder / fmt::format("{}.safetensors", node.id);
-    if (node.role == node_role::worker || !std::filesystem::exists(file))
+    if ((node.role == node_role::worker) != of_workers
+        || !std::filesystem::exists(file))
       continue; // also a server other than the first, or a crashed node
     auto model = empty_model(plan, node.id);
     auto contents = read_safetensors(file);
@@ -103,14 +104,24 @@ std::vector<final_model> models_from_snapshots(const run_plan& plan,
 
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader) {
-  if (!plan.training.servers.empty()
-      && plan.model->layout().private_numel() > 0)
+  if (plan.result.is_server_partial)
     throw input_error("the server's model lacks the personal and local tensors "
                       "of model.tensors; evaluate the workers' files instead");
   const auto& run = reader.run();
   return run.source == run.recording
            ? models_from_snapshots(plan, *reader.recording())
-           : models_from_checkpoints(plan, run.source);
+           : models_from_checkpoints(plan, run.source, false);
+}
+
+std::vector<final_model> read_result_models(const run_plan& plan,
+                                            const run_reader& reader) {
+  if (!plan.result.are_on_workers())
+    return read_final_models(plan, reader);
+  const auto& run = reader.run();
+  if (run.source == run.recording)
+    throw input_error(
+      "a recording has no personal models; pass the run directory");
+  return models_from_checkpoints(plan, run.source, true);
 }
 
 std::optional<final_model> mean_model(const run_plan& plan,

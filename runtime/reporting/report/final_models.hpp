@@ -19,14 +19,18 @@ struct final_model {
   at::Tensor buffers;
 };
 
-/// Loads a run's final models by ascending node ID, from the checkpoints in its
-/// directory or the last snapshots in its recording. Skips nodes that have
-/// none.
+/// Loads the final models of a run's peers or servers by ascending node ID,
+/// from the checkpoints in its directory or the last snapshots in its
+/// recording. Skips nodes that have none.
 /// @throws data_error if a file is corrupt or a snapshot belongs to another
 /// model
 /// @throws input_error if a checkpoint belongs to another model
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader);
+
+/// Like `read_final_models`, but loads those of `plan.result`.
+std::vector<final_model> read_result_models(const run_plan& plan,
+                                            const run_reader& reader);
 
 /// Averages the models of the nodes that were live at the end; `nullopt` if
 /// there are fewer than two.

@@ -92,19 +92,15 @@ json_object rows_json(const finished_run& run) {
 
 /// Returns the means over nodes and the total traffic at each position.
 json_object means_json(const finished_run& run) {
-  std::map<int64_t, metric_aggregate> aggregates;
-  auto is_served = has_servers(run);
-  for (auto row : run.rows) {
-    auto trains = !run.is_server(row.node);
-    if (is_served && trains) // leave out personal models
-      row.validation = row.test = {};
-    aggregates[row.position].add(row, trains);
-  }
+  std::map<int64_t, std::map<node_id, metrics_row>> positions;
+  for (const auto& row : run.rows)
+    positions[row.position][row.node] = row;
   std::map<int64_t, uint64_t> traffic;
   for (const auto& x : cost_rows(run))
     traffic[x.position] += x.bytes_sent;
   auto result = json_object::array();
-  for (const auto& [position, x] : aggregates) {
+  for (const auto& [position, rows] : positions) {
+    auto x = final_aggregate(rows, {}, run.nodes);
     metrics_row means;
     means.train = x.train.mean();
     means.validation = x.validation.mean();

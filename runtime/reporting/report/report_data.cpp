@@ -194,7 +194,7 @@ private:
                        : options_.classify == "all";
     try {
       progress_.begin("reading the parameters");
-      auto models = read_final_models(plan, *reader_);
+      auto models = read_result_models(plan, *reader_);
       if (models.empty())
         throw input_error("the run saved no final parameters");
       progress_.begin("classifying the test samples");

@@ -3,7 +3,6 @@
 #include "messages/base/errors.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/training/classification.hpp"
-#include "runtime/engine/cluster.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/core/grad_mode.h>
@@ -160,7 +159,7 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
   if (found != subjects_.end())
     return found->second;
   auto plan = plan_without_events_of(file, registry_);
-  auto test = test_samples(plan);
+  auto test = plan.result.test.common;
   if (test.data == nullptr || test.indices.empty())
     throw input_error("this run has no test samples");
   auto count = std::min(samples_shown, test.indices.size());

@@ -216,6 +216,7 @@ void inject_losses(const reference& x, run_plan& plan) {
   plan.data.train = std::make_shared<row_dataset>(
     at::tensor(rows).view({samples, -1}), at::tensor(targets));
   plan.data.test = nullptr;
+  plan.result.test = {};
   plan.training.train = plan.data.train;
   plan.training.steps_per_epoch = 1;
 }

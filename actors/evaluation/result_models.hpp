@@ -1,0 +1,60 @@
+#pragma once
+
+#include "messages/types.hpp"
+#include "models/data/dataset.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// The subset of a dataset to evaluate on.
+struct sample_set {
+  /// Null when there are none.
+  std::shared_ptr<const dataset> data;
+  std::vector<int64_t> indices;
+};
+
+/// The samples of one split on which the result models are scored.
+struct scoring_samples {
+  sample_set common;
+  /// By training node, if each is scored on its own samples; otherwise empty.
+  std::vector<sample_set> own{};
+
+  /// Returns the samples for the model of `node`, possibly none.
+  const sample_set& of(node_id node) const {
+    return node >= 0 && node < std::ssize(own) ? own[static_cast<size_t>(node)]
+                                               : common;
+  }
+};
+
+/// The models that are the result of a run, as decided by `plan_result`. Only
+/// their rows have validation and test metrics, so an output that averages
+/// those needs no rule of its own.
+struct result_models {
+  /// Whether each training node trains a model that is meant to differ from
+  /// the others: one with private tensors, or a protocol's personal model.
+  bool are_personal = false;
+  /// The first server, which reports the shards of all; unset among peers.
+  std::optional<node_id> server;
+  /// Whether the server lacks private tensors, and so has no model to score.
+  bool is_server_partial = false;
+  scoring_samples validation;
+  scoring_samples test;
+
+  bool includes(node_id node) const {
+    return !server || (are_personal ? node < *server : node == *server);
+  }
+
+  /// Whether the run has a server, but its workers or clients hold the result.
+  bool are_on_workers() const { return server && are_personal; }
+
+  /// The value of `result.models` in summary.json.
+  const char* name() const {
+    return are_personal ? "personal" : server ? "server" : "peers";
+  }
+};
+
+} // namespace caps
