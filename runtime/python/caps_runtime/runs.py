@@ -96,9 +96,9 @@ class Run:
     def state_dict(self, node: int | None = None) -> dict[str, Any]:
         """Return a node's final weights, on the CPU, for `Module.load_state_dict`.
 
-        The default is the server, if the protocol has one, or else the first node that has
-        weights. A federated client has weights only with personal tensors or models. A server has
-        the initial values of personal tensors, so pass a client for a trained model. With
+        The default is the first node in ``summary["result"]["nodes"]``: the server, or a peer that
+        stayed to the end. Its scores are in ``summary["nodes"]``. If the models are personal, no
+        single one is the result: pass a node, or get the first with a warning. With
         ``checkpoint.tensors = "trained"``, the frozen tensors are absent; pass ``strict=False``.
         """
         return self._read_weights(node)[1]
@@ -108,7 +108,8 @@ class Run:
     ) -> None:
         """Load a node's final weights into `model`, and call its ``save_pretrained(folder)``.
 
-        For a PEFT model, this writes the adapter, which ``PeftModel.from_pretrained`` reads.
+        For a PEFT model, this writes the adapter, which ``PeftModel.from_pretrained`` reads. It
+        includes the other tensors that training changes, such as batch statistics.
 
         Args:
             model: The task's Hugging Face model, with the frozen tensors that the run had.
@@ -120,25 +121,41 @@ class Run:
         from ._worker.checkpoint import SavedModel
         from ._worker.errors import TaskError
 
+        saved = SavedModel(*self._read_weights(node))
         try:
-            SavedModel(*self._read_weights(node)).load(model)
+            saved.load(model)
         except TaskError as error:
             raise InputError(str(error)) from None
         model.save_pretrained(os.fspath(folder))
+        for text in saved.complete_adapter(model, Path(folder)):
+            warnings.warn(text, stacklevel=2)
 
     def _read_weights(self, node: int | None) -> tuple[dict[str, str], dict[str, Any], str]:
         """Return the metadata, the state dictionary and the name of a node's weight file."""
         from safetensors import safe_open
         from safetensors.torch import load_file
 
-        saved = [int(x.stem) for x in self.folder.glob("*.safetensors") if x.stem.isdecimal()]
+        result = self.summary.get("result", {})  # a launched program has none
+        nodes, are_personal = result.get("nodes", []), result.get("models") == "personal"
         if node is None:
-            has_clients = len(saved) > 1 and "round" in self.metrics
-            node = max(saved) if has_clients else min(saved, default=0)
+            if not nodes:
+                raise FileNotFoundError(f"{self.folder}: the run has no final model")
+            node = nodes[0]
+            if are_personal and len(nodes) > 1:
+                warnings.warn(
+                    f"the run's scores are means over {len(nodes)} personal models, and this is "
+                    f"only that of node {node}; pass `node` to choose one",
+                    stacklevel=3,
+                )
         reason = f"node {node} does not exist or did not finish, or a server holds its weights"
-        if saved:
-            reason += f"; try state_dict({min(saved)})"
+        if nodes:
+            reason += f"; try state_dict({nodes[0]})"
         file = self._file(f"{node}.safetensors", reason)
+        if node not in nodes:
+            warnings.warn(
+                f"the model of node {node} is not a result of the run; see summary['result']",
+                stacklevel=3,
+            )
         with safe_open(file, "pt") as content:
             metadata = content.metadata() or {}
         extra_state = ast.literal_eval(metadata.get("extra_state", "{}"))

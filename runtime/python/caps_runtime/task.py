@@ -22,8 +22,8 @@ class Task:
         train: A map-style dataset or a list, which ``[partition]`` divides among the nodes,
             or a function from a node id to that node's dataset. The nodes take the samples of an
             ``IterableDataset`` in turn; it needs ``__len__`` or ``training.steps``.
-        test: Like ``train``. Every node is evaluated on the concatenation of per-node sets,
-            and with ``evaluation.per_client`` also on its own. A stream is read into memory.
+        test: Like ``train``. A personal model is evaluated on its node's set, and any other on
+            the concatenation of all. A stream is read into memory.
         loss: ``loss(model, batch)`` returns the mean loss as a scalar tensor, or a pair of it
             and a dictionary of metrics. By default, a batch is ``(input, target)``, the loss
             is the cross entropy of ``model(input)``, and accuracy is reported.

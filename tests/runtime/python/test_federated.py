@@ -500,9 +500,12 @@ def test_roles_select_clients_and_report_personal_models(sandbox):
         assert float(rows[client, number]["test_loss"]) == pytest.approx(loss(own, SHARDS[0]))
     client, own = history[3]
     torch.testing.assert_close(flat(sandbox.weights("out/checkpoints/round-000004", client)), own)
-    assert summary(sandbox)["mean_test_loss"] == pytest.approx(loss(weights, SHARDS[0]))
+    mean = sum(loss(own, SHARDS[0]) for own in personal.values()) / len(personal)
+    assert summary(sandbox)["mean_test_loss"] == pytest.approx(mean)
+    assert summary(sandbox)["mean_model_test_loss"] == pytest.approx(loss(weights, SHARDS[0]))
     run = caps.load(sandbox.path / "out")
-    torch.testing.assert_close(flat(run.state_dict()), weights)
+    with pytest.warns(UserWarning, match="personal models"):
+        torch.testing.assert_close(flat(run.state_dict()), personal[min(personal)])
     torch.testing.assert_close(flat(run.state_dict(client)), personal[client])
 
 

@@ -1,4 +1,4 @@
-"""Loads the ``adapter_model.safetensors`` that PEFT saves, with PEFT's own functions."""
+"""Loads and completes the ``adapter_model.safetensors`` that PEFT saves."""
 
 from __future__ import annotations
 
@@ -60,6 +60,22 @@ class Adapter:
         if problems:
             raise TaskError(f"{path} does not match the model's adapter: {'; '.join(problems)}")
         return self._compare_config(Path(path).with_name("adapter_config.json"))
+
+    def complete(self, folder: Path, names: list[str]) -> list[str]:
+        """Adds tensors of the base model to the adapter saved in `folder`. Returns warnings."""
+        import peft
+        from safetensors.torch import load, save_file
+
+        file = folder / ("" if self.name == "default" else self.name) / "adapter_model.safetensors"
+        if not (isinstance(self.model, peft.PeftModel) and file.is_file()):
+            return [
+                f"{folder} may lack {list_names(names)}, which training changes outside the "
+                "adapter; use Run.state_dict to reproduce the run's scores"
+            ]
+        own = self.model.state_dict()
+        added = {name: own[name].cpu().contiguous().clone() for name in names}
+        save_file(added | load(file.read_bytes()), file, {"format": "pt"})
+        return []
 
     def _compare_config(self, file: Path) -> list[str]:
         try:

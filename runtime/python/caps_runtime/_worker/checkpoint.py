@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import json
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
@@ -22,6 +23,8 @@ _FROZEN_TENSORS = "frozen_tensors"
 _FROZEN_PARAMETERS = "frozen_parameters"
 #: Metadata that makes policy_task.cpp keep all parameters, which form an adapter.
 _PEFT_TYPE = "peft_type"
+#: Metadata of a model with an adapter: the other tensors that training changes, as a JSON list.
+_OUTSIDE_ADAPTER = "trained_outside_adapter"
 
 
 def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
@@ -75,6 +78,13 @@ class FrozenTensors:
         self.names = {name for name, x in own.items() if is_storable(x) and _identity(x) in shared}
         self._digest = ""
 
+    def describe(self, tensors: Tensors) -> dict[str, str]:
+        """Returns the metadata that `SavedModel.complete_adapter` needs."""
+        if not self._adapter:
+            return {}
+        names = [x for x in tensors if x not in self.names and not self._adapter.owns(x)]
+        return {_OUTSIDE_ADAPTER: json.dumps(names)}
+
     def omit(self, metadata: dict[str, str], tensors: Tensors) -> tuple[dict[str, str], Tensors]:
         """Replaces them by their digest. A PEFT adapter stays whole."""
         adapter = self._adapter
@@ -120,6 +130,12 @@ class SavedModel:
             return adapter.load(self._given, self._origin)
         self.load(model)
         return []
+
+    def complete_adapter(self, model: torch.nn.Module, folder: Path) -> list[str]:
+        """Adds what PEFT left out when it saved the loaded `model`. Returns warnings."""
+        names = json.loads(self._metadata.get(_OUTSIDE_ADAPTER, "[]"))
+        adapter = find_adapter(model)
+        return adapter.complete(folder, names) if adapter and names else []
 
     def check_omitted(self, frozen: Collection[str]) -> None:
         """Call after loading. A file from elsewhere must have all `frozen` tensors or none."""

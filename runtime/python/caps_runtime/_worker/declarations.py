@@ -139,6 +139,11 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         x["name"] == reported and not x["per_neighbor"] for x in _state("state", values["state"])
     ):
         raise TaskError(f"'reported_weights' must name a per-node entry of 'state': {reported!r}")
+    if reported != "" and values["group"] == "servers":
+        raise TaskError(
+            "'reported_weights' has no effect in the group \"servers\", whose result is the "
+            'servers\' parameters; remove it, or use the group "clients"'
+        )
     messages = _messages(values.pop("messages"))
     compressed = values.pop("compressed_messages")
     kinds = [*messages, *(x["name"] for x in handlers_of(cls) if x["is_remote"])]

@@ -240,7 +240,8 @@ class Worker(RequestHandler):
     def state_dict(self, _: Tensors) -> Reply:
         """Returns the metadata and tensors of a checkpoint."""
         self._vectors.load()
-        content = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
+        metadata, tensors = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
+        content = metadata | self._frozen.describe(tensors), tensors
         return content if self._settings.saves_frozen else self._frozen.omit(*content)
 
     def load_state_dict(self, tensors: Tensors, origin: str, metadata: dict[str, str]) -> Reply:

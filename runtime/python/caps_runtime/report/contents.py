@@ -131,7 +131,7 @@ class RunReport:
         for name, field, metric in [
             (f"mean test {primary.label}", "mean_test", primary),
             ("worst node", "worst_test", primary),
-            ("averaged model", "mean_model_test", primary),
+            (run.mean_model_name, "mean_model_test", primary),
             *(
                 (f"test {x.label}", "mean_test", x)
                 for x in tables.tested_metrics([run])

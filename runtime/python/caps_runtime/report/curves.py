@@ -140,7 +140,7 @@ def node_chart(run: RunData, quantity: Quantity, x: str) -> LineChart:
     averaged = _mean_line(run, f"mean_model_{quantity.column}", x)
     if len(averaged.x) and len(chart.lines) > 1:
         color = 1 if len(run.last_rows) > _NAMED_NODES_MAX else len(PALETTE) - 1
-        chart.lines.append(Line("averaged model", averaged.x, averaged.y, color=color))
+        chart.lines.append(Line(run.mean_model_name, averaged.x, averaged.y, color=color))
     return chart
 
 

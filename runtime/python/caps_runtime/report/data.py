@@ -131,6 +131,11 @@ class RunData:
         return dict(sorted({row["node"]: row for row in self.rows}.items()))
 
     @cached_property
+    def mean_model_name(self) -> str:
+        """The model that the mean_model_test columns describe."""
+        return "server's model" if self.has_servers else "averaged model"
+
+    @property
     def has_servers(self) -> bool:
         return any(node >= self.nodes for node in self.last_rows)
 
