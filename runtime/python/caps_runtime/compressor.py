@@ -19,16 +19,18 @@ class Compressor:
     that compressed parameters need. Declare further keys of ``[protocol]`` with `option`; they are
     set before ``__init__``. One instance serves all nodes, so it must not change after that.
     The attributes below may be options or properties.
+
+    Attributes:
+        unbiased: Whether values are scaled up to be right on average, so that the error may exceed
+            the input. Error feedback would then diverge, and is refused.
+        retained_fraction: For a sparsifier, the fraction of the elements that it keeps, in (0, 1].
+            It determines the default ``protocol.consensus_step_size`` of compressed gossip.
     """
 
     _kind = "compressor"
     protocol_version: ClassVar[int] = _Protocol.protocol_version
 
-    #: Whether values are scaled up to be right on average, so that the error may exceed the input.
-    #: Error feedback would then diverge, and is refused.
     unbiased: bool = False
-    #: For a sparsifier, the fraction of the elements that it keeps, in (0, 1]. It determines the
-    #: default ``protocol.consensus_step_size`` of compressed gossip.
     retained_fraction: float = 1.0
 
     def compress(self, value: torch.Tensor) -> Mapping[str, Value]:

@@ -81,15 +81,18 @@ class Ring(_Collective):
 
 
 class Shard(NamedTuple):
-    """What a worker knows about one server's part of the parameters."""
+    """What a worker knows about one server's part of the parameters.
 
-    #: Selects it from a vector of shape [P].
+    Attributes:
+        part: Selects it from a vector of shape [P].
+        version: The server's step in its last reply.
+        is_pending: Whether a push awaits its reply.
+        is_finished: Whether the server has finished, and takes no more pushes.
+    """
+
     part: slice
-    #: The server's step in its last reply.
     version: int
-    #: Whether a push awaits its reply.
     is_pending: bool
-    #: Whether the server has finished, and takes no more pushes.
     is_finished: bool
 
 
@@ -156,14 +159,18 @@ class Servers(_Group):
 
 
 class Worker(NamedTuple):
-    """What a server knows about a worker."""
+    """What a server knows about a worker.
+
+    Attributes:
+        id: Its node id.
+        steps: Its steps, including those of its last push.
+        is_active: False if it is lost or will push no more.
+        is_waiting: Whether it awaits `Workers.reply`.
+    """
 
     id: int
-    #: Its steps, including those of its last push.
     steps: int
-    #: False if it is lost or will push no more.
     is_active: bool
-    #: Whether it awaits `Workers.reply`.
     is_waiting: bool
 
 

@@ -159,41 +159,54 @@ class Protocol(_Protocol):
     after the last step. Declare the keys of ``[protocol]`` with `option`; they are set before
     ``__init__``. Everything that changes during a run must be declared as state. Except for
     `group`, the attributes below may be options or properties.
+
+    A step is counted when the next computation starts, or by ``node.finish_step``, so an evaluation
+    sees the model after the exchange. An operation passes its argument ``kept`` on to the next
+    handler, as ``event.kept``.
+
+    Attributes:
+        group: The nodes and their edges: peers in ``[topology]``, peers in a ring, workers with
+            sharded parameter servers, or clients with a federated server.
+        state: The state of a peer, worker or client, by name. It gets its initial values before the
+            node's first handler; for a client, these are the parameters of its first round.
+        server_state: The same for a server.
+        site_state: The same for a site aggregator.
+        reported_weights: Names an entry of `state`, [P], that is evaluated and saved in place of
+            the parameters.
+        messages: The fields by kind of message, or None for any fields. A kind is the name of an
+            `on_message` handler, or the argument ``kind`` of ``reply``, ``post`` and ``exchange``.
+        compressible: Offers ``protocol.compressor`` for the operations of the group.
+        compressed_messages: Also applies it to these kinds of messages: to their fields of shape
+            [P], as to gradients.
+        aggregates: Offers peers ``protocol.aggregation``. Synchronous servers always have it.
+        steps_per_round: The local steps between two operations of the group; clients have
+            ``node.local_steps``.
+        message_vectors: The size of the group's messages in multiples of the parameters, for cost
+            estimates.
+        uses_mixing: "neighbors": whether the mixing weights have an effect.
+        asynchronous: "servers": whether each push is an update. "clients": see
+            `FederatedProtocol.asynchronous`.
+        workers_update: "servers": whether the workers apply ``[optimizer]``, rather than the
+            servers.
+        hierarchical: "clients": whether site aggregators stand between the clients and the server.
     """
 
     _kind = "protocol"
 
-    #: The nodes and their edges: peers in ``[topology]``, peers in a ring, workers with sharded
-    #: parameter servers, or clients with a federated server.
     group: Literal["neighbors", "ring", "servers", "clients"] = "neighbors"
-    #: The state of a peer, worker or client, by name. It gets its initial values before the node's
-    #: first handler; for a client, these are the parameters of its first round.
     state: Mapping[str, State | Optimizer] = MappingProxyType({})
-    #: The same for a server and for a site aggregator.
     server_state: Mapping[str, State | Optimizer] = MappingProxyType({})
     site_state: Mapping[str, State | Optimizer] = MappingProxyType({})
-    #: Names an entry of `state`, [P], that is evaluated and saved in place of the parameters.
     reported_weights: str = ""
-    #: The fields by kind of message, or None for any fields. A kind is the name of an `on_message`
-    #: handler, or the argument ``kind`` of ``reply``, ``post`` and ``exchange``.
     messages: Mapping[str, Mapping[str, Field] | None] = MappingProxyType({})
-    #: Offers ``protocol.compressor`` for the operations of the group.
     compressible: bool = False
-    #: Also applies it to these kinds of messages: to their fields of shape [P], as to gradients.
     compressed_messages: Sequence[str] = ()
-    #: Offers peers ``protocol.aggregation``. Synchronous servers always have it.
     aggregates: bool = False
-    #: The local steps between two operations of the group; clients have ``node.local_steps``.
     steps_per_round: int = 1
-    #: The size of the group's messages in multiples of the parameters, for cost estimates.
     message_vectors: float = 1.0
-    #: "neighbors": whether the mixing weights have an effect.
     uses_mixing: bool = True
-    #: "servers": whether each push is an update. "clients": see `FederatedProtocol.asynchronous`.
     asynchronous: bool = False
-    #: "servers": whether the workers apply ``[optimizer]``, rather than the servers.
     workers_update: bool = False
-    #: "clients": whether site aggregators stand between the clients and the server.
     hierarchical: bool = False
 
     def start(self, node: RoleNode) -> None:
@@ -246,48 +259,54 @@ class PeerProtocol(_Protocol):
 
     The attributes below are the algorithm's traits. Override them with class attributes, or with
     properties if they depend on options. A scenario that conflicts with them is refused.
+
+    Attributes:
+        state: The state by name, available in ``node.state`` or ``neighbor.state``.
+        order: With "update_then_exchange", messages are sent after `update` and used one step
+            later, which overlaps communication with the next gradient.
+        modes: The communication modes in which the algorithm is correct, its default first.
+        message_vectors: The size of a message in multiples of the parameters, for cost estimates.
+        same_message_to_all: Whether all neighbors get the same message, so that it is compressed
+            once.
+        compressible: Whether ``protocol.compressor`` may compress the fields of shape [P].
+        only_averages: Whether neighbors' values enter only through `PeerNode.average` and its
+            variants. Model buffers are then averaged in the same way, and ``protocol.aggregation``
+            is offered.
+        fresh_messages_only: Whether a neighbor is among `PeerNode.neighbors` only in the update
+            that follows its message. Otherwise its latest message is used again.
+        tolerates_drops: Whether the algorithm stays correct if a message is lost. If not, edges
+            that lost messages are reset in the next view.
+        needs_undirected_graph: Whether every edge must have its reverse.
+        needs_tree: Whether the graph must be undirected and without cycles.
+        needs_every_step: Whether every edge must exchange in every step.
+        uses_mixing: Whether the mixing weights have an effect. Compressed messages are then
+            corrected so that mixing preserves the mean.
+        uses_optimizer: Whether ``[optimizer]`` and ``[lr_schedule]`` have an effect.
+        uses_duals: Whether ``communication.dual_relaxation`` has an effect.
+        zero_sum: Names a per-node state that accumulates differences to the neighbors, if these
+            must sum to zero over all nodes. The runtime then keeps that sum; see
+            `PeerNode.record_flow`.
+        zero_sum_sign: -1 if that state holds the negative of the accumulated differences.
     """
 
     _kind = "peer"
 
-    #: The state by name, available in ``node.state`` or ``neighbor.state``.
     state: Mapping[str, State] = MappingProxyType({})
-    #: With "update_then_exchange", messages are sent after `update` and used one step later,
-    #: which overlaps communication with the next gradient.
     order: Literal["exchange_within_update", "update_then_exchange"] = "exchange_within_update"
-    #: The communication modes in which the algorithm is correct, its default first.
     modes: Sequence[Literal["sync", "async", "overlap"]] = ("sync", "overlap")
-    #: The size of a message in multiples of the parameters, for cost estimates.
     message_vectors: float = 1.0
-    #: Whether all neighbors get the same message, so that it is compressed once.
     same_message_to_all: bool = False
-    #: Whether ``protocol.compressor`` may compress the fields of shape [P].
     compressible: bool = True
-    #: Whether neighbors' values enter only through `PeerNode.average` and its variants. Model
-    #: buffers are then averaged in the same way.
     only_averages: bool = False
-    #: Whether a neighbor is among `PeerNode.neighbors` only in the update that follows its
-    #: message. Otherwise its latest message is used again.
     fresh_messages_only: bool = False
-    #: Whether the algorithm stays correct if a message is lost. If not, edges that lost messages
-    #: are reset in the next view.
     tolerates_drops: bool = True
     needs_undirected_graph: bool = False
-    #: Whether the graph must be undirected and without cycles.
     needs_tree: bool = False
-    #: Whether every edge must exchange in every step.
     needs_every_step: bool = False
-    #: Whether the mixing weights have an effect. Compressed messages are then corrected so that
-    #: mixing preserves the mean.
     uses_mixing: bool = True
-    #: Whether ``[optimizer]`` and ``[lr_schedule]`` have an effect.
     uses_optimizer: bool = True
-    #: Whether ``communication.dual_relaxation`` has an effect.
     uses_duals: bool = False
-    #: Names a per-node state that accumulates differences to the neighbors, if these must sum to
-    #: zero over all nodes. The runtime then keeps that sum; see `PeerNode.record_flow`.
     zero_sum: str = ""
-    #: -1 if that state holds the negative of the accumulated differences.
     zero_sum_sign: float = 1.0
 
     def local_step(self, node: PeerNode) -> None:
@@ -322,23 +341,28 @@ class FederatedProtocol(_Protocol):
     ``[protocol]`` has the keys of ``fedavg``. The runtime does the sampling, waiting, deadlines,
     duplicates, compression, buffer averaging, snapshots and membership changes. Options and traits
     are declared as in `PeerProtocol`.
+
+    Attributes:
+        server_state: The server's state by name, available in ``server.state``.
+        client_state: What each client keeps between its rounds, initialized when it is first
+            sampled.
+        asynchronous: Without rounds in lock step: a client that has uploaded is replaced at once,
+            and the server aggregates every ``protocol.buffer_size`` uploads.
+        broadcast_vectors: The size of a broadcast in multiples of the parameters, for cost
+            estimates.
+        upload_vectors: The same for an upload.
+        compressible: Whether ``protocol.compressor`` may compress an upload's fields of shape [P].
+        uses_server_optimizer: Whether the server optimizer, ``protocol.outer``, has an effect.
     """
 
     _kind = "federated"
 
-    #: The server's state by name, available in ``server.state``.
     server_state: Mapping[str, State] = MappingProxyType({})
-    #: What each client keeps between its rounds, initialized when it is first sampled.
     client_state: Mapping[str, State] = MappingProxyType({})
-    #: Without rounds in lock step: a client that has uploaded is replaced at once, and the server
-    #: aggregates every ``protocol.buffer_size`` uploads.
     asynchronous: bool = False
-    #: The sizes of the messages in multiples of the parameters, for cost estimates.
     broadcast_vectors: float = 1.0
     upload_vectors: float = 1.0
-    #: Whether ``protocol.compressor`` may compress an upload's fields of shape [P].
     compressible: bool = True
-    #: Whether the server optimizer, ``protocol.outer``, has an effect.
     uses_server_optimizer: bool = True
 
     def broadcast(self, server: FederatedServer) -> Mapping[str, Value]:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from numpy.testing import assert_allclose
 
+import caps_runtime as caps
 import test_example_protocols as quadratic
 from test_protocols import assert_same_weights
 
@@ -211,3 +212,11 @@ def test_an_error_names_the_protocol_and_the_handler(sandbox, statement, text):
 @pytest.mark.matrix(4)
 def test_an_invalid_class_is_refused(sandbox, name, text):
     assert text in sandbox.train("protocols", role(name), code=2)
+
+
+@pytest.mark.parametrize("name", ["Protocol", "PeerProtocol", "FederatedProtocol", "Compressor"])
+def test_help_explains_every_attribute(name):
+    base = getattr(caps, name)
+    assert {x for x in base.__annotations__ if f" {x}: " not in base.__doc__} <= {
+        "protocol_version"
+    }
