@@ -114,6 +114,15 @@ nav:
           - Plugin API: actors/protocols/plugin_api.md
           - How a task is trained: runtime/python/tasks.md
           - Features by protocol: actors/protocols/features.md
+      - Rules and limits:
+          - Results: scenarios/result_rules.md
+          - Time and traffic: scenarios/cost_rules.md
+          - Built-in protocols: actors/protocols/rules.md
+          - Your own protocol: actors/protocols/operations.md
+          - Failures: actors/membership/rules.md
+          - Training recipes: runtime/python/recipe_rules.md
+          - Launched programs: runtime/python/launch_rules.md
+          - Data: models/data_rules.md
       - Measurements:
           - Study results: scenarios/studies/README.md
           - Reproductions: scenarios/reproductions/README.md
