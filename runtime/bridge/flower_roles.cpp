@@ -119,6 +119,8 @@ public:
 
   void check_files() const override {
     auto file = std::filesystem::path{app_} / "pyproject.toml";
+    if (sources().kept().contains(file.lexically_normal().string()))
+      return;
     if (std::error_code unknown; app_.empty() || !exists(file, unknown))
       throw input_error(fmt::format("protocol.app: {} does not exist; expected "
                                     "the directory of a Flower app",

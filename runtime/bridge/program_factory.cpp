@@ -40,8 +40,8 @@ nlohmann::json program_factory::settings(node_context& node) const {
 }
 
 std::unique_ptr<worker_channel> program_factory::start_process() const {
-  return std::make_unique<worker_channel>(worker_role::program,
-                                          program_output.load(), timeout_);
+  return std::make_unique<worker_channel>(
+    worker_role::program, program_output.load(), sources_, timeout_);
 }
 
 void add_program_protocols(registry<protocol_factory>& protocols) {

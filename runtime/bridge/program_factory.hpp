@@ -33,7 +33,11 @@ public:
   /// Real time for which a process may be silent; zero for no limit.
   std::chrono::nanoseconds timeout() const noexcept { return timeout_; }
 
+protected:
+  const source_files& sources() const noexcept { return *sources_; }
+
 private:
+  std::shared_ptr<source_files> sources_ = source_files::being_parsed();
   std::string directory_;
   std::chrono::nanoseconds timeout_ = std::chrono::minutes{10};
 };

@@ -4,7 +4,6 @@
 #include "runtime/scenario/task_options.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <utility>
 
@@ -16,21 +15,25 @@ std::shared_ptr<protocol_worker>
 protocol_worker::of(const std::string& entry_point, duration timeout) {
   // Commands parse a scenario many times, and loading may take seconds.
   static std::mutex mutex;
-  static std::map<std::pair<std::string, std::string>,
+  static std::map<std::pair<std::string, source_files::contents>,
                   std::shared_ptr<protocol_worker>>
     workers;
   auto file = entry_point_file(entry_point);
-  std::error_code unknown;
-  auto is_file = std::filesystem::is_regular_file(file, unknown);
+  auto sources = source_files::being_parsed();
+  auto code = sources->kept();
+  code.emplace(file, text_of_file(file));
   std::lock_guard lock{mutex};
-  auto& result = workers[{entry_point, is_file ? text_of_file(file) : ""}];
+  auto& result = workers[{entry_point, std::move(code)}];
   if (result == nullptr)
-    result = std::make_shared<protocol_worker>(entry_point, timeout);
+    result = std::make_shared<protocol_worker>(entry_point, *sources, timeout);
+  sources->include(result->sources_);
   return result;
 }
 
-protocol_worker::protocol_worker(std::string entry_point, duration timeout)
+protocol_worker::protocol_worker(std::string entry_point,
+                                 const source_files& sources, duration timeout)
   : entry_point_(std::move(entry_point)),
+    sources_(std::make_shared<source_files>(sources.kept(), sources.run())),
     load_timeout_(timeout.count() == 0
                     ? timeout
                     : std::max<duration>(timeout, std::chrono::minutes{2})),
@@ -44,7 +47,7 @@ nlohmann::json protocol_worker::start() {
   worker_message request, reply;
   request.fields["entry_point"] = entry_point_;
   retry_on_worker_exit([&] {
-    auto started = std::make_unique<process>(load_timeout_);
+    auto started = std::make_unique<process>(sources_, load_timeout_);
     reply = started->channel.call("load", request, load_timeout_);
     process_ = std::move(started);
   });

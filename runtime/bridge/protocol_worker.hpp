@@ -17,12 +17,14 @@ class protocol_worker {
 public:
   using duration = std::chrono::nanoseconds;
 
-  /// Returns the worker of "file.py:Class" or "module:Class". The first use of
-  /// a file's content starts it. Throws like `worker_channel::call`.
+  /// Returns the worker of "file.py:Class" or "module:Class". Its files become
+  /// part of `source_files::being_parsed`. The first use of a file's content
+  /// starts it. Throws like `worker_channel::call`.
   static std::shared_ptr<protocol_worker> of(const std::string& entry_point,
                                              duration timeout);
 
-  protocol_worker(std::string entry_point, duration timeout);
+  protocol_worker(std::string entry_point, const source_files& sources,
+                  duration timeout);
   ~protocol_worker();
 
   /// The reply to "load"; see _worker/protocol_worker.py.
@@ -34,8 +36,9 @@ public:
 
 private:
   struct process {
-    explicit process(duration timeout)
-      : channel(worker_role::protocol, arena.file(), timeout) {}
+    process(std::shared_ptr<source_files> sources, duration timeout)
+      : channel(worker_role::protocol, arena.file(), std::move(sources),
+                timeout) {}
 
     shared_arena arena;
     worker_channel channel;
@@ -46,6 +49,7 @@ private:
   void abandon_if_inherited() noexcept;
 
   std::string entry_point_;
+  std::shared_ptr<source_files> sources_;
   duration load_timeout_;
   std::mutex mutex_;
   std::unique_ptr<process> process_;

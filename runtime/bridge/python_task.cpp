@@ -301,6 +301,7 @@ python_worker_config common_worker_config(const scenario& scenario) {
                        {"autocast", scenario.task.autocast},
                        {"init_from", scenario.init_from},
                        {"saves_frozen", scenario.checkpoint_tensors == "all"}},
+          .sources = scenario.sources,
           .timeout = scenario.task.timeout};
 }
 

@@ -15,7 +15,7 @@ namespace caps {
 
 python_worker::python_worker(const python_worker_config& config)
   : timeout_(config.timeout), memory_("Python task"),
-    channel_(worker_role::task, memory_.file()) {
+    channel_(worker_role::task, memory_.file(), config.sources) {
   // Loading has no time limit, because it may download models and data.
   channel_.call("load", {config.settings}, {});
   // Describing takes up to this many forward passes.

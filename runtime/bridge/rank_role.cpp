@@ -162,7 +162,7 @@ public:
   void check_files() const override {
     if (script_.empty())
       throw input_error("protocol.script: is not set; expected a Python file");
-    read_pinned_file(script_, digest_, "a Python script");
+    sources().check(script_, digest_, "a Python script");
   }
 
   nlohmann::json settings(node_context& node) const override {

@@ -5,6 +5,8 @@
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
 
+#include <ATen/ops/empty.h>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -53,8 +55,9 @@ void retry_on_worker_exit(const std::function<void()>& attempt) {
 }
 
 worker_channel::worker_channel(worker_role role, int memory,
+                               std::shared_ptr<source_files> sources,
                                std::chrono::nanoseconds timeout)
-  : role_(role), timeout_(timeout) {
+  : role_(role), sources_(std::move(sources)), timeout_(timeout) {
   auto [here, remote]
     = make_socket_pair(SOCK_STREAM, "connect to a Python worker");
   socket_ = std::move(here);
@@ -62,6 +65,7 @@ worker_channel::worker_channel(worker_role role, int memory,
     forked_worker_options{role_name(role), remote.get(), memory, timeout});
   if (process_->timed_out())
     fail_with_timeout();
+  send_kept_sources();
 }
 
 worker_channel::~worker_channel() {
@@ -85,17 +89,42 @@ void worker_channel::post(const std::string& method,
                           const worker_message& request,
                           std::chrono::nanoseconds timeout) {
   timeout_ = timeout;
-  auto body = to_safetensors(
+  send_file(
     {request.tensors, {{"method", method}, {"fields", request.fields.dump()}}});
+}
+
+/// Source files travel in both directions as byte tensors named by their paths,
+/// in messages that have the key "sources" and get no reply.
+void worker_channel::send_kept_sources() {
+  tensor_file message{{}, {{"sources", sources_->run().string()}}};
+  for (const auto& [file, content] : sources_->kept()) {
+    auto bytes = at::empty({std::ssize(content)}, at::kByte);
+    std::ranges::copy(content, static_cast<char*>(bytes.data_ptr()));
+    message.tensors.push_back({file, std::move(bytes)});
+  }
+  send_file(message);
+}
+
+void worker_channel::send_file(const tensor_file& message) {
+  auto body = to_safetensors(message);
   uint64_t size = body.size();
   send(body.insert(0, reinterpret_cast<const char*>(&size), sizeof size));
 }
 
-worker_message worker_channel::next_message() {
+tensor_file worker_channel::receive_file() {
   uint64_t size = 0;
   std::memcpy(&size, receive(sizeof size).data(), sizeof size);
-  auto reply = from_safetensors(receive(size), "the reply of a Python worker",
-                                checksums::verified_if_present);
+  return from_safetensors(receive(size), "the reply of a Python worker",
+                          checksums::verified_if_present);
+}
+
+worker_message worker_channel::next_message() {
+  auto reply = receive_file();
+  for (; reply.metadata.contains("sources"); reply = receive_file())
+    for (const auto& [file, bytes] : reply.tensors) {
+      const auto* first = static_cast<const char*>(bytes.data_ptr());
+      sources_->add(file, {first, first + bytes.nbytes()});
+    }
   if (auto i = reply.metadata.find("error"); i != reply.metadata.end())
     throw input_error(i->second);
   if (auto i = reply.metadata.find("fatal"); i != reply.metadata.end())

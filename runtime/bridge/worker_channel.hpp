@@ -4,11 +4,13 @@
 #include "models/io/safetensors.hpp"
 #include "runtime/bridge/forked_worker.hpp"
 #include "runtime/os/file_descriptors.hpp"
+#include "runtime/scenario/source_files.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,10 +56,13 @@ class worker_channel {
 public:
   /// @param memory a file that the worker gets as shared memory, or a program
   ///   as its standard output
+  /// @param sources provides the kept files, and receives those that the worker
+  ///   loads
   /// @param timeout for importing PyTorch; zero for none
   /// @throws input_error if the interpreter cannot be started
   /// @throws worker_lost_error after `timeout`
   worker_channel(worker_role role, int memory,
+                 std::shared_ptr<source_files> sources,
                  std::chrono::nanoseconds timeout = {});
 
   /// Gives the worker a moment to flush its files and exit.
@@ -86,6 +91,9 @@ public:
   [[noreturn]] void fail_with_timeout();
 
 private:
+  void send_kept_sources();
+  void send_file(const tensor_file& message);
+  tensor_file receive_file();
   void send(std::string_view bytes);
   std::string receive(size_t size);
   /// Waits until the socket is ready for the `poll` events.
@@ -93,6 +101,7 @@ private:
   [[noreturn]] void fail_with_exit_status();
 
   worker_role role_;
+  std::shared_ptr<source_files> sources_;
   std::optional<forked_worker> process_;
   unique_fd socket_;
   /// The time limit of the current call.

@@ -11,6 +11,7 @@
 #include "runtime/engine/data_metadata.hpp"
 #include "runtime/engine/node_data.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/tensor_policies.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
@@ -122,7 +123,7 @@ loaded_task load_whole_task(const scenario& scenario,
     return load_torchscript_task(scenario, locations);
   return locations.locate("task.python", [&] {
     if (auto file = entry_point_file(scenario.task.python); !file.empty())
-      read_pinned_file(file, scenario.task.digest, "a Python file");
+      scenario.sources->check(file, scenario.task.digest, "a Python file");
     return start_python_task(scenario);
   });
 }

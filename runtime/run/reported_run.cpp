@@ -1,6 +1,7 @@
 #include "runtime/run/reported_run.hpp"
 
 #include "actors/node/initial_weights.hpp"
+#include "messages/base/files.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
@@ -29,6 +30,7 @@
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/shard_merging.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -39,6 +41,7 @@
 #include "runtime/reporting/outputs/throughput.hpp"
 #include <cmath>
 #include <cstdio>
+#include <ranges>
 
 namespace caps {
 
@@ -220,6 +223,37 @@ private:
   /// Whether the nodes run, and any restored history has been reported.
   bool is_training_ = false;
   bool committed_ = false;
+};
+
+/// Keeps the Python files in the run's directory. Code may import further ones
+/// at any time.
+class source_writer final : public run_observer {
+public:
+  source_writer(output_directory& results, const source_files& sources)
+    : results_(results), sources_(sources) {
+    update();
+  }
+
+  void notify(const run_event&) override { update(); }
+
+private:
+  void update() {
+    if (auto now = sources_.revision(); std::exchange(revision_, now) == now)
+      return;
+    results_.claim({sources_folder});
+    auto folder = path_beneath(results_.path(), sources_folder);
+    ensure_directory(folder);
+    auto files = sources_.folder_contents();
+    auto names = std::views::keys(files);
+    write_results_manifest(folder, {names.begin(), names.end()});
+    for (const auto& [name, content] : files)
+      if (!exists(folder / name) || text_of_file(folder / name) != content)
+        write_file(folder / name, content);
+  }
+
+  output_directory& results_;
+  const source_files& sources_;
+  size_t revision_ = 0;
 };
 
 /// Returns the output directory of the run being resumed or forked; empty if
@@ -413,6 +447,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
             .warning()
             .empty())
     all.warn(privacy->warning());
+  all.add<source_writer>(results, *x.sources);
   watch_faults(plan, all);
   watch_stragglers(plan, all);
   auto& earlier

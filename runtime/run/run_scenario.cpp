@@ -17,6 +17,8 @@
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/json_channel.hpp"
 #include "runtime/run/reported_run.hpp"
+#include "runtime/scenario/access_policy.hpp"
+#include "runtime/scenario/source_files.hpp"
 
 #include <optional>
 #include <utility>
@@ -26,6 +28,17 @@
 namespace caps {
 
 namespace {
+
+/// A worker that the head has started itself reads the scenario in the run's
+/// directory, and loads the same code as the head. An agent receives only the
+/// scenario.
+components worker_components(components registry, const launch_spec& spec,
+                             const std::filesystem::path& scenario_file) {
+  if (spec.policy.is_enforced)
+    return with_host_policy(std::move(registry), spec);
+  registry.policy = trust_all;
+  return with_kept_sources(std::move(registry), scenario_file, false);
+}
 
 /// @param spec the launch specification from the parent; empty if the user
 ///   started this process
@@ -47,7 +60,9 @@ exit_code run_with_launch_spec(const run_options& options,
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job);
   check_pinned_files(spec.policy); // reading a scenario executes its code
-  auto loaded = load_run(options, with_host_policy(registry, spec));
+  auto loaded = load_run(
+    options,
+    joins ? worker_components(registry, spec, options.scenario) : registry);
   check_host_scenario(loaded.scenario, spec);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)

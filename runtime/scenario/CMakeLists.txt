@@ -23,6 +23,7 @@ caps_sources(scenario GROUP scenario
 caps_sources(scenario GROUP files
   availability_trace.cpp
   parameter_roles.cpp
+  source_files.cpp
   tensor_policies.cpp
   topology/edge_list.cpp)
 

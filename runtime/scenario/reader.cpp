@@ -5,6 +5,7 @@
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/plugin/loader.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -425,6 +426,8 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             components registry, source_map locations) {
   if (!registry.policy)
     registry.policy = locations.recorded() ? refuse_code : trust_all;
+  source_files::parse_scope sources{
+    registry.sources ? registry.sources : std::make_shared<source_files>()};
   auto layers = with_includes(parse_toml(text, origin), origin, locations,
                               registry.policy);
   auto file_count = layers.size();

@@ -1,6 +1,7 @@
 #include "runtime/scenario/scenario.hpp"
 
 #include "models/tensor/threads.hpp"
+#include "runtime/scenario/source_files.hpp"
 
 #include <fmt/format.h>
 
@@ -15,7 +16,8 @@ scenario::scenario(const components& registry)
     partition(registry.partitions, "iid"), model(registry.models, "lenet5"),
     optimizer(registry.optimizers, "sgd"),
     lr_schedule(registry.schedules, "constant"),
-    protocol(registry.protocols, "dsgd") {}
+    protocol(registry.protocols, "dsgd"),
+    sources(source_files::being_parsed()) {}
 
 bool scenario::is_elastic() const {
   return elastic || !availability.file.empty()

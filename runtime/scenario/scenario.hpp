@@ -194,6 +194,9 @@ struct scenario {
   bool report_html = false;
   bool report_tensorboard = false;
 
+  /// The Python files that the keys lead to; not a key, and never null.
+  std::shared_ptr<source_files> sources;
+
   /// Whether membership is elastic, either explicitly or because a fault or an
   /// availability trace requires it.
   bool is_elastic() const;

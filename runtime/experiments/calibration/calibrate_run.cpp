@@ -6,6 +6,7 @@
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -146,7 +147,7 @@ loaded_scenario scenario_to_calibrate(recording_file& file,
     throw data_error(
       fmt::format("{}: the recording contains no scenario", path));
   return parse_recorded_scenario(*text, path + " (scenario)", options.settings,
-                                 registry);
+                                 with_kept_sources(registry, path));
 }
 
 } // namespace

@@ -13,6 +13,7 @@
 #include "runtime/run/resume_run.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/access_policy.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <algorithm>
@@ -29,6 +30,7 @@ bool has_own_recording(const std::filesystem::path& folder,
                        const std::string& resolved) {
   // Resuming would first replace the recording by that of a backup directory.
   auto expected = result_file_names(0);
+  expected.emplace_back(sources_folder);
   for (const auto& entry : std::filesystem::directory_iterator{folder})
     if (entry.is_directory()
         && std::ranges::count(expected, entry.path().filename().string()) == 0)

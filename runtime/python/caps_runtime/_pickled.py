@@ -42,6 +42,8 @@ def _load():
     if sys.version_info[:2] != {version}:
         raise RuntimeError("this {what} needs Python {version[0]}.{version[1]}; set CAPS_PYTHON")
     file = Path(__file__).with_suffix(".pt")
+    if not file.exists():  # the run has been moved
+        file = Path(globals().get("__run_directory__") or file.parent, file.name)
     data = file.read_bytes()
     if hashlib.sha256(data).hexdigest() != {digest!r}:
         raise RuntimeError(f"{{file}} has changed since the run started")

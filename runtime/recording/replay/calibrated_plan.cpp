@@ -3,6 +3,7 @@
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/recording/replay/run_timings.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -100,7 +101,8 @@ run_plan make_calibrated_plan(run_plan original, recording_file& file,
   auto calibrated
     = with_traces(std::move(original.scenario), measure_run(file), times);
   auto loaded
-    = load_recorded(to_toml(calibrated), "the calibrated scenario", registry);
+    = parse_recorded_scenario(to_toml(calibrated), "the calibrated scenario",
+                              {}, with_sources_of(registry, calibrated));
   auto result = make_plan(std::move(loaded), setup);
   result.warnings = std::move(original.warnings);
   return result;

@@ -8,6 +8,7 @@
 #include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/reader.hpp"
+#include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -175,8 +176,9 @@ run_plan with_changes(run_plan plan,
                       const components& registry) {
   plan.changes.reset();
   if (!changes.empty())
-    plan.changes = std::make_shared<change_schedule>(to_toml(plan.scenario),
-                                                     changes, registry);
+    plan.changes = std::make_shared<change_schedule>(
+      to_toml(plan.scenario), changes,
+      with_sources_of(registry, plan.scenario));
   return plan;
 }
 

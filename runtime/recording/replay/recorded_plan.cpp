@@ -9,6 +9,7 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/scenario/node_count.hpp"
+#include "runtime/scenario/source_files.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -48,7 +49,8 @@ make_changes(recording_file& file, const std::vector<scenario_change>& changes,
 loaded_scenario load_recorded(const std::string& scenario,
                               const std::string& path,
                               const components& registry) {
-  return parse_recorded_scenario(scenario, path + " (scenario)", {}, registry);
+  return parse_recorded_scenario(scenario, path + " (scenario)", {},
+                                 with_kept_sources(registry, path));
 }
 
 run_plan plan_of(recording_file& file, const components& registry,
@@ -98,7 +100,8 @@ run_plan plan_without_events_of(recording_file& file,
   if (warnings.is_array()
       && std::ranges::all_of(warnings, &nlohmann::json::is_string))
     warnings.get_to(plan.warnings);
-  plan.changes = make_changes(file, changes_of(file), registry);
+  plan.changes = make_changes(file, changes_of(file),
+                              with_sources_of(registry, plan.scenario));
   if (plan.training.protocol->program() && plan.scenario.compute.measure)
     adopt_measured_times(file, plan);
   return plan;

@@ -24,7 +24,7 @@ make_changes(recording_file& file, const std::vector<scenario_change>& changes,
              const components& registry);
 
 /// Parses a scenario stored with a run, treating it as untrusted input.
-/// @param path the scenario's origin, for error messages
+/// @param path the run's directory or a file in it; see `with_kept_sources`
 /// @throws input_error if the scenario is invalid, or names code that is
 ///   neither already loaded nor allowed by `registry.policy`
 /// @throws data_error if the scenario includes other files

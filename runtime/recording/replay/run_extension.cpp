@@ -4,6 +4,7 @@
 #include "runtime/engine/key_checks.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/source_files.hpp"
 
 #include <fmt/format.h>
 
@@ -87,9 +88,9 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
       "privacy.target_epsilon; set privacy.noise_multiplier in a run that may "
       "be extended",
       unit, path));
-  auto loaded
-    = parse_recorded_scenario(file.meta("scenario").value_or(""),
-                              path + " (scenario)", settings, registry);
+  auto loaded = parse_recorded_scenario(
+    file.meta("scenario").value_or(""), path + " (scenario)", settings,
+    with_sources_of(registry, plan.scenario));
   if (loaded.scenario.*length < plan.scenario.*length)
     throw input_error(fmt::format(
       "--set training.{0}: cannot shorten {1}; use at least its {2} {0}", unit,

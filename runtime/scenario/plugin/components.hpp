@@ -16,6 +16,7 @@
 
 namespace caps {
 
+class source_files;
 struct python_protocol_source;
 
 /// A value in a scenario that refers to something on this machine.
@@ -64,6 +65,8 @@ struct components {
   /// components extended with it.
   std::function<components(components, const python_protocol_source&)>
     load_python_protocol{};
+  /// The Python files of the run that a scenario is from; null for a new one.
+  std::shared_ptr<source_files> sources{};
 };
 
 } // namespace caps

@@ -8,7 +8,9 @@ import importlib
 import operator
 import os
 import sys
+import tempfile
 import time
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -19,6 +21,7 @@ from flwr.common.constant import SUPERLINK_NODE_ID
 from flwr.proto import message_pb2, recorddict_pb2
 
 from .._worker.errors import TaskError
+from .._worker.sources import SOURCES
 from .._worker.tensors import raw_bytes
 from .settings import Settings
 
@@ -33,7 +36,7 @@ class FlowerApp:
     def __init__(self, settings: Settings) -> None:
         self._directory = os.path.abspath(settings.path)
         try:
-            app = config.get_project_config(self._directory)["tool"]["flwr"]["app"]
+            app = _read_project(self._directory)["tool"]["flwr"]["app"]
         except ValueError as error:
             raise TaskError(f"{settings.path}: {error}") from None
         self._components = app["components"]
@@ -42,7 +45,7 @@ class FlowerApp:
 
     def load(self, component: str) -> Any:
         """Imports the "serverapp" or the "clientapp"."""
-        sys.path.insert(0, self._directory)
+        SOURCES.enter(self._directory)
         module, _, attribute = self._components[component].partition(":")
         return operator.attrgetter(attribute)(importlib.import_module(module))
 
@@ -79,6 +82,16 @@ def decode_state(content: torch.Tensor) -> RecordDict:
 def _to_tensor(proto: Any) -> torch.Tensor:
     content = bytearray(proto.SerializeToString(deterministic=True))
     return torch.from_numpy(np.frombuffer(content, np.uint8))
+
+
+def _read_project(directory: str) -> dict[str, Any]:
+    file = Path(directory, "pyproject.toml")
+    content = SOURCES.load(str(file))
+    if file.is_file() and file.read_bytes() == content:
+        return config.get_project_config(directory)
+    with tempfile.TemporaryDirectory() as other:  # Flower reads only from a directory
+        Path(other, file.name).write_bytes(content)
+        return config.get_project_config(other)
 
 
 def _override(defaults: dict[str, Any], text: str) -> dict[str, Any]:

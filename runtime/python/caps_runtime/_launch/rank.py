@@ -14,7 +14,6 @@ import sys
 import threading
 from collections.abc import Iterator
 from datetime import timedelta
-from pathlib import Path
 from types import ModuleType
 from typing import Any, NoReturn
 
@@ -23,6 +22,7 @@ import torch.distributed as dist
 from torch.distributed import distributed_c10d
 
 from .._worker.errors import TaskError
+from .._worker.sources import SOURCES
 from .._worker.wire import Channel
 from .node import Node
 from .process_group import ProcessGroup
@@ -41,15 +41,12 @@ def run_rank(channel: Channel, settings: Settings) -> None:
     _refuse_other_launchers()
     settings.seed_generators()
     sys.argv = [settings.path, *settings.arguments]
-    sys.path.insert(0, os.path.dirname(settings.path))
+    SOURCES.enter(os.path.dirname(settings.path))
     # Unlike with `runpy`, the module outlives the script, as exit handlers and open files need.
     main = sys.modules["__main__"] = ModuleType("__main__")
     main.__file__ = settings.path
     try:
-        exec(
-            compile(Path(settings.path).read_bytes(), settings.path, "exec", dont_inherit=True),
-            vars(main),
-        )
+        SOURCES.execute(settings.path, main)
     except SystemExit as exit:
         if exit.code:
             raise TaskError(f"the script called sys.exit({exit.code!r})") from None

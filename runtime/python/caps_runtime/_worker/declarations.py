@@ -6,7 +6,6 @@ import dataclasses
 import difflib
 import inspect
 import math
-import os
 from collections.abc import Mapping
 from typing import Any
 
@@ -14,6 +13,7 @@ from .. import compressor, protocol
 from .errors import TaskError
 from .handlers import CALLBACKS, describe_handlers, is_name
 from .loading import check_version, import_source, source_code
+from .sources import SOURCES
 from .tensors import DTYPE_NAMES
 
 #: The program's own base classes. A protocol may derive from those of the installed package.
@@ -57,7 +57,7 @@ _CHOICES = {
 def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
     """Returns the class and the source code of its own modules."""
     source, _, name = entry_point.rpartition(":")
-    if source.endswith(".py") and not os.path.isfile(source):
+    if source.endswith(".py") and SOURCES.content(source) is None:
         raise TaskError(f"{source}: is not a regular file, expected a Python file")
     module, root = import_source(source)
     cls = getattr(module, name, None)

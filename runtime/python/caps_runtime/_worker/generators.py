@@ -15,8 +15,8 @@ from typing import Any
 import numpy as np
 import torch
 
-from .loading import is_library_file
 from .reproducibility import digest, is_number_list, seed_generators
+from .sources import is_library_file
 
 GENERATOR_TYPES = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
 #: Not searched. The order of a set may differ between workers.

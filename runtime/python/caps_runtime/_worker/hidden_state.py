@@ -15,7 +15,7 @@ import numpy as np
 import torch
 
 from .generators import GENERATOR_TYPES, global_names
-from .loading import is_library_file
+from .sources import is_library_file
 from .tensors import as_array, is_storable
 
 #: Bounds on the search, which may reach a dataset.

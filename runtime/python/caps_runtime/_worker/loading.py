@@ -8,7 +8,6 @@ import importlib.util
 import inspect
 import json
 import os
-import re
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -20,6 +19,7 @@ import torch
 
 from ..task import Task
 from .errors import TaskError
+from .sources import SOURCES, is_library_file, source_directory
 
 
 @dataclass(frozen=True)
@@ -75,8 +75,8 @@ def import_source(source: str) -> tuple[ModuleType, str]:
     provide_package()
     is_file = source.endswith(".py")
     root = os.path.dirname(source) if is_file else os.getcwd()
-    sys.path.insert(0, root)  # as with `python file.py` and `python -m module`
-    return _import_file(Path(source)) if is_file else importlib.import_module(source), root
+    SOURCES.enter(root)
+    return _import_file(source) if is_file else importlib.import_module(source), root
 
 
 def check_version(installed: int, embedded: int) -> None:
@@ -87,11 +87,6 @@ def check_version(installed: int, embedded: int) -> None:
         )
 
 
-def is_library_file(path: str) -> bool:
-    """Whether a source file is in the standard library or packages of any interpreter."""
-    return bool(re.search(r"^<frozen|/lib(64)?/python\d|/(site|dist)-packages/", path))
-
-
 def may_be_entry_point(function: Any) -> bool:
     """Keeps a scenario, which may come from another host, from calling ``os.system`` and such."""
     while isinstance(function := inspect.unwrap(function), functools.partial):
@@ -99,12 +94,13 @@ def may_be_entry_point(function: Any) -> bool:
     if not inspect.isroutine(function) and not inspect.isclass(function):
         function = type(function)
     try:
-        file = Path(inspect.getfile(function)).resolve(strict=True)
+        path = inspect.getfile(function)
+        file = Path(path).resolve(strict=not SOURCES.is_kept(path))
     except (TypeError, OSError):  # built into the interpreter
         return False
     if any((x / "_worker/loading.py").exists() for x in (file.parent, file.parent.parent)):
         return False  # this package
-    return not is_library_file(str(file)) or b"caps_runtime" in file.read_bytes()
+    return not is_library_file(str(file)) or b"caps_runtime" in (SOURCES.content(path) or b"")
 
 
 def is_package_installed() -> bool:
@@ -123,13 +119,13 @@ def provide_package() -> None:
         vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))
 
 
-def _import_file(path: Path) -> ModuleType:
-    sys.argv = [str(path)]
-    name = path.stem if path.stem not in sys.modules else "__task__"
+def _import_file(path: str) -> ModuleType:
+    sys.argv = [path]
+    name = stem if (stem := Path(path).stem) not in sys.modules else "__task__"
     spec = importlib.util.spec_from_file_location(name, path)
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
-    # Cached bytecode could differ from the source, whose digest was verified.
-    exec(compile(path.read_bytes(), str(path), "exec", dont_inherit=True), vars(module))
+    module.__run_directory__ = SOURCES.run_directory  # for the loader of a pickle
+    SOURCES.execute(path, module)
     return module
 
 
@@ -179,14 +175,13 @@ def _check_optimizer_fields(task: Task) -> None:
 
 def source_code(module: ModuleType, root: str) -> list[bytes]:
     """Reads a module and the modules that were imported from the directory `root`."""
-    # The loader of a pickle names the directory of the script that created it.
-    root = getattr(module, "__source_directory__", root)
+    root = source_directory(module, root)
     files = [getattr(module, "__file__", None) or ""]
     entries = os.listdir(root) if os.path.isdir(root) else []
-    local = {x.removesuffix(".py") for x in entries} - {"caps_runtime"}
+    local = {x.removesuffix(".py") for x in entries} - {"caps_runtime"} | SOURCES.packages
     for name, other in sorted(sys.modules.items()):
         package = name.partition(".")[0]
         file = getattr(other, "__file__", None) if package in local else None
         if file and file.startswith(os.path.join(root, package)):
             files.append(file)
-    return [Path(x).read_bytes() for x in dict.fromkeys(files) if os.path.isfile(x)]
+    return [x for x in map(SOURCES.content, dict.fromkeys(files)) if x is not None]

@@ -11,7 +11,8 @@ from collections.abc import Callable
 from typing import Any
 
 from .errors import CorruptModelError, format_error
-from .wire import Channel
+from .sources import SOURCES
+from .wire import Channel, decode_sources
 
 
 def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], Any]) -> None:
@@ -24,6 +25,9 @@ def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], 
     channel = Channel(socket.socket(fileno=socket_fd))
     worker = reply = None
     while request := channel.receive():
+        if worker is None and (kept := decode_sources(request)):
+            SOURCES.install(*kept, report=channel.queue_source)
+            continue
         try:
             worker = worker or make_worker(channel)
             reply = worker.handle(request)
