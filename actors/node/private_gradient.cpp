@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 
+#include <ATen/ops/empty.h>
 #include <ATen/ops/empty_like.h>
 
 #include <algorithm>
@@ -25,7 +26,12 @@ gradient_summary private_gradient::compute(const training_config& training,
   const auto& model = training.model->describe();
   clipped_sum sum{tensors.gradient, clip_norm_};
   // If this function throws, a snapshot must find no gradient without noise.
-  gradient_tensors raw{tensors.weights, at::empty_like(tensors.gradient),
+  // A sum stays in float64, because rounding it would let one sample move it by
+  // more than the clipping norm.
+  gradient_tensors raw{tensors.weights,
+                       model.clips_per_sample
+                         ? at::empty(tensors.gradient.sizes(), at::kDouble)
+                         : at::empty_like(tensors.gradient),
                        tensors.buffers};
   // Gradient accumulation splits the batch, to limit the memory. The margin
   // keeps most batches from needing one more pass.
@@ -58,6 +64,10 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
                                    const training_config& training,
                                    gradient_tensors& tensors) {
   auto weights = tensors.weights;
+  auto personal = tensors.buffers;
+  auto has_personal = personal.defined() && personal.numel() > 0;
+  if (has_personal) // a task updates them in place
+    tensors.buffers = personal.clone();
   training.model->gradient(tensors, {.data = *training.train,
                                      .samples = samples,
                                      .augmentation = training.augmentation,
@@ -65,7 +75,8 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
                                      .dropout_seed = random_->next(),
                                      .node = node_,
                                      .clip_norm = clip_norm_});
-  if (!tensors.weights.is_same(weights))
+  if (!tensors.weights.is_same(weights)
+      || (has_personal && !tensors.buffers.allclose(personal, 0, 0, true)))
     throw input_error("the forward pass modified the parameters (as Embedding "
                       "does with max_norm), which would reveal the batch; "
                       "change the model, or remove [privacy]");

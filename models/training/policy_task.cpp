@@ -182,7 +182,8 @@ public:
   gradient_summary gradient(gradient_tensors& tensors,
                             const gradient_request& request) const override {
     auto [weights, buffers] = assemble(tensors.weights, tensors.buffers);
-    gradient_tensors whole{weights, at::empty_like(weights), buffers};
+    gradient_tensors whole{
+      weights, at::empty(weights.sizes(), tensors.gradient.options()), buffers};
     auto result = model_->gradient(whole, request);
     placement_.shared.gather(whole.gradient, tensors.gradient);
     if (tensors.gradient.numel() > layout().numel())

@@ -120,7 +120,8 @@ public:
       result.samples = static_cast<int64_t>(std::ceil(count));
       if (count != result.weight())
         result.fractional_count = count;
-      tensors.gradient.copy_(worker.gradient());
+      auto sum = reply.tensor("clipped_sum");
+      tensors.gradient.copy_(sum.defined() ? sum : worker.gradient());
       reply.fields.at("missing").get_to(tensors.missing);
       if (layout().buffer_numel() > 0)
         tensors.buffers.copy_(worker.buffers());
@@ -300,6 +301,7 @@ python_worker_config common_worker_config(const scenario& scenario) {
                        {"dtype", scenario.dtype},
                        {"autocast", scenario.task.autocast},
                        {"init_from", scenario.init_from},
+                       {"privacy_level", scenario.privacy.level},
                        {"saves_frozen", scenario.checkpoint_tensors == "all"}},
           .sources = scenario.sources,
           .timeout = scenario.task.timeout};
@@ -338,7 +340,6 @@ loaded_task start_python_task(const scenario& scenario) {
   config.settings["splits_optimizer"]
     = scenario.protocol.factory()->servers().servers > 1
       || scenario.tensors != "{}";
-  config.settings["privacy_level"] = scenario.privacy.level;
   auto first = start_python_worker(config);
   auto description = first->description();
   auto result = adopt_worker(scenario, std::move(first), std::move(config), {});

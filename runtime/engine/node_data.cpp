@@ -6,10 +6,42 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <numeric>
 #include <utility>
 
 namespace caps {
+
+namespace {
+
+/// A node accounts only for its own steps, and test metrics have no noise. The
+/// worker of a Python task checks its datasets itself.
+void check_distinct_files(const run_plan& plan,
+                          std::span<const node_id> nodes) {
+  std::map<uint64_t, node_id> owners;
+  for (auto id : nodes) {
+    if (id >= plan.scenario.nodes)
+      continue;
+    auto [first, is_new]
+      = owners.emplace(plan.data.train->load_node(id).digest, id);
+    if (!is_new)
+      throw input_error(
+        fmt::format("data.node_path: gives the same samples to nodes {} and "
+                    "{}, so they would spend the privacy budgets of both; give "
+                    "each node its own samples",
+                    first->second, id));
+  }
+  if (plan.data.test == nullptr)
+    return;
+  if (auto owner = owners.find(plan.data.test->digest()); owner != owners.end())
+    throw input_error(
+      fmt::format("data.path: the test set is the training data of node {}, "
+                  "but [privacy] does not protect test data; use other "
+                  "samples, or replace data.path with data.schema",
+                  owner->second));
+}
+
+} // namespace
 
 bool reads_node_files(const scenario& x) {
   return x.task.python.empty() && !x.node_path.empty();
@@ -49,6 +81,8 @@ std::vector<std::string> load_node_data(const run_plan& plan,
       if (id < plan.scenario.nodes)
         for (auto& text : plan.data.train->load_node(id).warnings)
           result.push_back(std::move(text));
+  if (plan.scenario.privacy.is_enabled() && reads_node_files(plan.scenario))
+    check_distinct_files(plan, nodes);
   if (constexpr size_t listed_max = 50; result.size() > listed_max) {
     auto omitted = result.size() - listed_max;
     result.resize(listed_max);

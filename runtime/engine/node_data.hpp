@@ -24,6 +24,8 @@ void check_private_data_keys(const scenario& scenario,
 /// Loads the data of `nodes` now, so that errors surface before training, and
 /// returns its warnings. Skips parameter servers.
 /// @throws error if data is missing, corrupt or does not fit the run
+/// @throws input_error if, under [privacy], two of `nodes` or one of them and
+/// the test set have the same data
 std::vector<std::string> load_node_data(const run_plan& plan,
                                         std::span<const node_id> nodes);
 

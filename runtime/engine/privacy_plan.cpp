@@ -6,6 +6,7 @@
 #include "models/training/gaussian_mechanism.hpp"
 #include "runtime/engine/data_loading.hpp"
 #include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/node_data.hpp"
 #include "runtime/engine/privacy_ledgers.hpp"
 
 #include <fmt/format.h>
@@ -109,6 +110,9 @@ void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
         "a partition with disjoint shards");
       is_taken[static_cast<size_t>(sample)] = true;
     }
+  // Otherwise, the files are compared where they are loaded.
+  if (plan.scenario.node_sizes.empty())
+    locations.locate("data", [&] { load_all_node_data(plan); });
 }
 
 /// As in Opacus, the sampling rate is one over the steps of a pass.

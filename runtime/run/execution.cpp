@@ -88,6 +88,9 @@ execution::execution(const run_plan& plan, run_settings& settings,
   } else if (processes > 1) {
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
+    // No worker sees the data that its nodes share with those of another.
+    if (plan.training.privacy != nullptr)
+      load_all_node_data(plan);
   } else {
     for (auto& text : load_all_node_data(plan))
       warnings_.push_back(std::move(text));

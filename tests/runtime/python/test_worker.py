@@ -538,13 +538,33 @@ TABLE, RECORDS = TensorDataset(ROWS), list(range(40))
         ([Subset(TABLE, [39]), RECORDS, Subset(Subset(TABLE, [0, -1]), [1])], "nodes 0 and 2"),
         ([RECORDS, TABLE, TensorDataset(ROWS.clone())], "nodes 1 and 2"),
         ([ConcatDataset([RECORDS, Subset(RECORDS, [3])])], "more than once"),
+        ([ConcatDataset([TABLE, TensorDataset(ROWS.clone())])], "more than once"),
+        ([[*TABLE, TABLE[3]]], "more than once"),
+        ([list(TABLE)[:20], list(TABLE)[20:]], None),
+        ([list(TABLE)[:21], list(TABLE)[20:]], "nodes 0 and 1"),
+        ([Subset(TABLE, [1, 2]), Subset(TensorDataset(ROWS.clone()), [2, 3])], "nodes 0 and 1"),
+        ([Subset(TABLE, range(40))], None),
     ],
 )
 def test_private_training_needs_disjoint_samples(parts, error):
     def check(per_sample):
-        overlap.refuse_overlap(parts, per_sample, torch.manual_seed)
+        checker = overlap.OverlapCheck(per_sample, torch.manual_seed)
+        assert not checker.add(dict(enumerate(parts)))
 
     with pytest.raises(TaskError, match=error) if error else contextlib.nullcontext():
         check(per_sample=True)
     if error == "more than once":
         check(per_sample=False)  # a client's whole update is clipped
+
+
+@pytest.mark.parametrize(
+    ("train", "warning"),
+    [
+        (TensorDataset(ROWS[30:]), "Task.test has samples of Task.train"),
+        (TensorDataset(torch.arange(40).unfold(0, 5, 1)), "overlapping windows"),
+        (TensorDataset(torch.arange(40).unfold(0, 5, 4)), None),
+    ],
+)
+def test_private_training_warns_of_unprotected_values(train, warning):
+    found = overlap.OverlapCheck(True, torch.manual_seed, [TABLE]).add({0: train})
+    assert [warning in x for x in found] == ([True] if warning else [])

@@ -19,6 +19,7 @@ from ..task import Task
 from .errors import TaskError
 from .generators import Generators
 from .loading import Settings
+from .overlap import OverlapCheck
 from .reproducibility import (
     MAX_READ_BYTES,
     MAX_READ_SAMPLES,
@@ -188,6 +189,8 @@ class PrivateSplit:
         self._loaded: dict[int, tuple[Split, Generators]] = {}
         self._streams: dict[int, StreamReader] = {}
         self._digests: dict[int, tuple[int, list[str]]] = {}
+        #: Checks each dataset before its first use in a private run.
+        self.overlap: OverlapCheck | None = None
         self._warnings: dict[int, list[str]] = {}
 
     def reader(self, node: int) -> StreamReader | None:
@@ -255,6 +258,8 @@ class PrivateSplit:
         if found != size:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
         self._warnings[node] = own.warnings(stream) if len(self.node_sizes) > 1 else []
+        if self.overlap is not None:
+            self._warnings[node] += self.overlap.add({node: dataset})
         if stream is None:
             split = Split(name, [dataset], per_node=False, nodes=1)
             self._loaded[node] = split, Generators(split.parts, self._device)
@@ -337,6 +342,18 @@ def read_batch(task: Task, split: Any, indices: Sequence[int]) -> Any:
     if task.collate is None and isinstance(split, Split) and (batch := split.gather(indices)):
         return batch
     return collate(task, split.fetch(indices))
+
+
+def may_mix_samples(task: Task, split: Split | PrivateSplit, indices: Sequence[int]) -> bool:
+    """Whether the user's code sees several samples at once when `read_batch` reads them."""
+    dataset, _ = split.dataset_of(sorted(indices))
+    return task.collate is not None or _reads_batches(dataset)
+
+
+def _reads_batches(dataset: Any) -> bool:
+    if type(dataset) is Subset:
+        return _reads_batches(dataset.dataset)
+    return bool(getattr(dataset, "__getitems__", None))
 
 
 def _is_plain_tensor(x: Any) -> bool:

@@ -60,8 +60,11 @@ class Inventory:
         return {"buffers": buffers, "frozen": [{"name": x.name, "shape": x.shape} for x in saved]}
 
 
-def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
-    """Classifies the values of a model and leaves them unchanged."""
+def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool) -> Inventory:
+    """Classifies the values of a model and leaves them unchanged.
+
+    A private run cannot have state, so every value that the trial leaves alone must stay constant.
+    """
     model = objective.model
     parameters = parameter_slots(model)
     trainable = [x for x in parameters if x.value.requires_grad]
@@ -90,7 +93,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
     counting = {x.module for x in trial.changed if not isinstance(x.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
         likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
-        is_state = likely or slot in trial.changed
+        is_state = (likely and not is_private) or slot in trial.changed
         (result.state if is_state else result.constants).append(slot)
     # It may also schedule a setting of a submodule, such as a dropout rate.
     nested = {x for module in counting for x in module.modules()}
@@ -98,7 +101,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass) -> Inventory:
         is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
         if slot in trial.changed:
             result.state.append(slot)
-        elif (slot.module in counting or is_setting) and not trial.has_written(slot):
+        elif (slot.module in counting or is_setting or is_private) and not trial.has_written(slot):
             result.constants.append(slot)
     result.state += flag_slots(model, counting)
     result.local = {

@@ -39,6 +39,10 @@ class Objective:
             task.metrics if callable(task.metrics) and not is_accumulator(task.metrics) else None
         )
         self._autocast = autocast
+        #: A trial also sets this if the task turns out to use autocast itself.
+        self.is_half_precision = autocast != "none" or any(
+            x.dtype in (torch.bfloat16, torch.float16) for x in self.model.parameters()
+        )
         if autocast == "float16":
             _require_float16_autocast(self.device)
         self._in_eval = _kept_in_eval(self.model)
@@ -68,8 +72,7 @@ class Objective:
 
     def tolerance(self) -> float:
         """Returns a relative error that rounding in a gradient stays well below."""
-        is_half = any(x.element_size() < 4 for x in self.model.parameters())
-        return 0.05 if is_half or self._autocast != "none" else 1e-3
+        return 0.05 if self.is_half_precision else 1e-3
 
     def training_scores(self, batch: Any) -> Scores:
         with torch.enable_grad(), self._precision():

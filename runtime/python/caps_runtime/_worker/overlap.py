@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -12,73 +12,147 @@ from torch.utils.data import ConcatDataset, Subset, TensorDataset
 from .errors import TaskError
 from .reproducibility import digest
 from .streams import is_stream
-from .tensors import is_storable
+from .tensors import as_array, is_storable
 
 #: Datasets of one size count as copies if this many distinct samples of them are equal.
 _PROBE_SAMPLES = 8
+#: Every worker reads up to this many samples of a dataset to find where they are stored.
+_MAX_LOCATED_SAMPLES = 16384
+
+_NO_KEYS = np.empty(0, np.uint64)
+
+_IN_TEST_SET = (
+    "privacy: Task.test has samples of Task.train, but test metrics have no noise, so epsilon "
+    "does not hold for these samples; use a separate test set"
+)
+_OVERLAPPING_WINDOWS = (
+    "privacy: the samples of Task.train are overlapping windows, so epsilon holds for one window, "
+    "but not for the values in it; use a stride of the window's length"
+)
 
 
-def refuse_overlap(parts: Sequence[Any], per_sample: bool, seed: Callable[[int], None]) -> None:
-    """Raises TaskError if nodes share a sample or, with `per_sample`, if a node repeats one.
+class OverlapCheck:
+    """Compares the nodes' datasets with each other and with the test set, as they are built.
 
-    `parts` holds each node's dataset, or one for all. Subsets, concatenations, views of a tensor
-    and copies of a whole dataset are recognized. `seed` seeds all random generators.
+    A sample has several keys: its index in a dataset, that in all copies of the dataset, and its
+    address in memory. Samples with a common key are the same. Equal values alone prove nothing.
     """
-    nodes = _shared_storage(parts, per_sample) or _copies(parts, seed)
-    if nodes is None:
-        return
-    if nodes[0] == nodes[1]:
-        raise TaskError(
-            "Task.train contains a sample more than once, so clipping would not bound its "
-            "influence; do not oversample"
-        )
-    raise TaskError(
-        f"Task.train gives the same samples to nodes {nodes[0]} and {nodes[1]}, so they would "
-        "spend the privacy budgets of both; give each node its own samples"
-    )
+
+    def __init__(
+        self, per_sample: bool, seed: Callable[[int], None], test: Sequence[Any] = ()
+    ) -> None:
+        """With `per_sample`, a node must not repeat a sample. `seed` seeds all generators."""
+        self._per_sample, self._seed = per_sample, seed
+        #: The sorted keys of all training samples so far, and the node of each.
+        self._known = self._owners = _NO_KEYS
+        #: By id; holding the dataset keeps its id and addresses from being reused.
+        self._origins: dict[int, tuple[Any, list[int]]] = {}
+        self._test = np.concatenate([_NO_KEYS, *map(self._keys, test)])
+
+    def add(self, datasets: Mapping[int, Any]) -> list[str]:
+        """Takes datasets by node and returns warnings. Raises TaskError for a repeated sample."""
+        added = {node: self._keys(x) for node, x in datasets.items()}
+        keys = np.concatenate([self._known, *added.values()])
+        owners = np.concatenate([self._owners, *(np.full_like(x, i) for i, x in added.items())])
+        warnings = [_IN_TEST_SET] if np.isin(keys[len(self._known) :], self._test).any() else []
+        order = np.argsort(keys, kind="stable")
+        keys, owners = keys[order], owners[order]
+        is_repeated = keys[:-1] == keys[1:]
+        if (shared := np.flatnonzero(is_repeated & (owners[:-1] != owners[1:]))).size:
+            first, second = min(zip(owners[shared], owners[shared + 1]))
+            raise TaskError(
+                f"Task.train gives the same samples to nodes {first} and {second}, so they would "
+                "spend the privacy budgets of both; give each node its own samples"
+            )
+        if self._per_sample and is_repeated.any():
+            raise TaskError(
+                "Task.train contains a sample more than once, so clipping would not bound its "
+                "influence; do not oversample"
+            )
+        self._known, self._owners = keys, owners
+        leaves = (leaf for x in datasets.values() for leaf, _ in _leaves(x))
+        if self._per_sample and any(map(_has_windows, leaves)):
+            warnings.append(_OVERLAPPING_WINDOWS)
+        return warnings
+
+    def _keys(self, dataset: Any) -> np.ndarray:
+        keys, origins = [_NO_KEYS], set()
+        for leaf, indices in _leaves(dataset):
+            origins.update(own := self._origins_of(leaf))
+            keys += [np.uint64(x) + indices.astype(np.uint64) for x in own]
+            if not is_stream(leaf):
+                self._seed(0)
+                keys.append(np.array(_addresses(leaf, indices), np.uint64))
+        # A subset or concatenation may also be a copy of a dataset that has another form.
+        for origin in set(self._origins_of(dataset)[1:]) - origins:
+            keys.append(np.uint64(origin) + np.arange(len(dataset), dtype=np.uint64))
+        return np.concatenate(keys)
+
+    def _origins_of(self, dataset: Any) -> list[int]:
+        """Returns keys of sample 0: by the dataset's identity and, if possible, by its content."""
+        if id(dataset) not in self._origins:
+            origins = [digest(id(dataset))]
+            self._seed(0)
+            with contextlib.suppress(Exception):  # reported by the step that needs the sample
+                size = 0 if is_stream(dataset) else len(dataset)
+                count = min(size, _PROBE_SAMPLES)
+                probes = [digest(dataset[i * size // count]) for i in range(count)]
+                if len(set(probes)) == _PROBE_SAMPLES:  # few values may be equal by chance
+                    origins.append(digest(size, probes))
+            self._origins[id(dataset)] = dataset, origins
+        return self._origins[id(dataset)][1]
 
 
-def _shared_storage(parts: Sequence[Any], per_sample: bool) -> tuple[int, int] | None:
-    rows = np.concatenate(
-        [np.insert(_locations(x), 2, node, axis=1) for node, x in enumerate(parts)]
-    )
-    rows = rows[np.lexsort(rows.T[::-1])]
-    before, after = rows[:-1], rows[1:]
-    is_repeated = (before[:, :2] == after[:, :2]).all(axis=1)
-    for i in np.flatnonzero(is_repeated & (per_sample | (before[:, 2] != after[:, 2])))[:1]:
-        return before[i, 2], after[i, 2]
-    return None
+def _leaves(dataset: Any, indices: np.ndarray | None = None) -> Iterator[tuple[Any, np.ndarray]]:
+    """Yields the datasets within subsets and concatenations, with the indices that are used."""
+    size = 1 if is_stream(dataset) else len(dataset)
+    indices = np.arange(size) if indices is None else np.where(indices < 0, indices + size, indices)
+    if not _is_view(dataset):
+        yield dataset, indices
+    elif isinstance(dataset, Subset):
+        yield from _leaves(dataset.dataset, np.asarray(dataset.indices, np.int64)[indices])
+    else:
+        ends = dataset.cumulative_sizes
+        for part, start, end in zip(dataset.datasets, [0, *ends], ends):
+            yield from _leaves(part, indices[(start <= indices) & (indices < end)] - start)
 
 
-def _locations(dataset: Any, indices: np.ndarray | None = None) -> np.ndarray:
-    """Returns [samples, 2]: a dataset's id and an index, or 0 and the address of a row."""
-    if is_stream(dataset):
-        return np.array([[id(dataset), 0]])
-    if indices is None:
-        indices = np.arange(len(dataset))
-    indices = np.where(indices < 0, indices + len(dataset), indices)
-    if type(dataset) is Subset:
-        return _locations(dataset.dataset, np.asarray(dataset.indices, np.int64)[indices])
-    if type(dataset) is ConcatDataset:
-        return np.concatenate([_locations(x) for x in dataset.datasets])[indices]
-    origin, offsets = id(dataset), indices
-    x = dataset.tensors[0] if type(dataset) is TensorDataset else None
-    if x is not None and is_storable(x) and x.numel() and x.stride(0):
-        origin, offsets = 0, x.data_ptr() + indices * x.stride(0) * x.element_size()
-    return np.column_stack([np.full_like(offsets, origin), offsets])
+def _is_view(dataset: Any) -> bool:
+    """A subclass that keeps the length, such as one with a transform, has the same samples."""
+    return getattr(type(dataset), "__len__", None) in (Subset.__len__, ConcatDataset.__len__)
 
 
-def _copies(parts: Sequence[Any], seed: Callable[[int], None]) -> tuple[int, int] | None:
-    owners: dict[tuple[int, ...], int] = {}
-    for node, part in enumerate(parts):
-        if is_stream(part):
-            continue
-        seed(0)
-        probes = []
-        with contextlib.suppress(Exception):  # reported by the step that needs the sample
-            probes = [digest(part[i * len(part) // _PROBE_SAMPLES]) for i in range(_PROBE_SAMPLES)]
-        first = owners.setdefault((len(part), *probes), node)
-        # Few distinct values may well be equal by chance.
-        if first != node and len(set(probes)) == _PROBE_SAMPLES:
-            return first, node
-    return None
+def _addresses(dataset: Any, indices: np.ndarray) -> Sequence[int]:
+    """Returns a key for each sample that is a view of stored arrays."""
+    if type(dataset) is TensorDataset:
+        x = dataset.tensors[0]
+        if not (is_storable(x) and x.numel() and x.stride(0)):
+            return []
+        return x.data_ptr() + indices * x.stride(0) * x.element_size()
+    result = []
+    with contextlib.suppress(Exception):  # reported by the step that needs the sample
+        for index in indices[:_MAX_LOCATED_SAMPLES].tolist():
+            sample, again = dataset[index], dataset[index]
+            places = [_first_array(x).ctypes.data for x in (sample, again)]
+            if places[0] != places[1]:  # each read creates a new array
+                break
+            result.append(digest(places[0], sample))
+    return result
+
+
+def _has_windows(dataset: Any) -> bool:
+    """Whether the first two samples share more than the one token at a window's boundary."""
+    with contextlib.suppress(Exception):  # it has no two samples with arrays
+        first, second = _first_array(dataset[0]), _first_array(dataset[1])
+        return first.ctypes.data != second.ctypes.data and np.shares_memory(first[:-1], second)
+    return False
+
+
+def _first_array(sample: Any) -> np.ndarray:
+    """Returns a view of a sample's first field. Raises an exception if that is not an array."""
+    while isinstance(sample, (tuple, list, Mapping)):
+        sample = next(iter(sample.values() if isinstance(sample, Mapping) else sample))
+    array = sample if isinstance(sample, np.ndarray) else as_array(sample)
+    if array.size == 0:
+        raise ValueError("an empty array has no address")
+    return array

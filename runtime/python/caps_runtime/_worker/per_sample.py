@@ -10,15 +10,17 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 from unittest import mock
 
+import numpy as np
 import torch
 
 from ..task import Task
 from .errors import TaskError, format_error
 from .objective import Objective
+from .reproducibility import digest
 from .roles import autograd_nodes
 
-#: Returns a batch of the given positions in the trial dataset, and its count.
-TrialReader = Callable[[Sequence[int]], "tuple[Any, float]"]
+#: Returns a batch of the given samples, and its count.
+BatchReader = Callable[[Sequence[int]], "tuple[Any, float]"]
 
 _TRIAL_SAMPLES = 16
 _MEAN = 1  # at::Reduction::Mean
@@ -88,24 +90,42 @@ class PerSampleClipper:
         self._hooks.disable_hooks()
         #: For each cross entropy in the loss, its denominator over the batch's count.
         self._denominators: dict[int, float] = {}
+        #: Whether samples may affect each other in a way that `check` cannot measure.
+        self._needs_single_samples = False
         for module in self._model.modules():  # the hooks of Opacus need a layer's own output
             if getattr(module, "inplace", None) is True:
                 module.inplace = False
 
-    def set_clipped_sum(self, batch: Any, size: int, count: float, clip_norm: float) -> None:
-        """Sets the parameters' `grad`. A gradient that is not finite counts as zero."""
-        gradients = self._gradients(batch, size, count)
-        self._model.zero_grad(set_to_none=True)  # also of parameters that Opacus has missed
-        if not gradients:
-            return
-        flat = [x.reshape(size, -1) for x in gradients.values()]
-        norms = [torch.linalg.vector_norm(x, dim=1, dtype=torch.float64) for x in flat]
-        factors = (clip_norm / torch.stack(norms).norm(dim=0)).clamp(max=1).nan_to_num(0)
-        for name, values in gradients.items():
-            total = torch.tensordot(factors, values.double().nan_to_num(0, 0, 0), dims=1)
-            self._parameters[name].grad = total.to(self._parameters[name])
+    def clipped_sum(
+        self, read: BatchReader, samples: Sequence[int], clip_norm: float, may_mix: bool
+    ) -> torch.Tensor:
+        """Returns [P] in float64. A gradient that is not finite counts as zero.
 
-    def check(self, read: TrialReader, available: int, seed: Callable[[int], None]) -> None:
+        A sample gets a pass of its own wherever the others could affect it, as with `may_mix`.
+        """
+        sizes = [x.numel() for x in self._parameters.values()]
+        result = torch.zeros(sum(sizes), dtype=torch.float64, device="cpu")
+        sums = dict(zip(self._parameters, result.split(sizes)))
+
+        def add_if_finite(part: Sequence[int]) -> bool:
+            batch, count = read(part)
+            gradients = self._gradients(batch, len(part), count)
+            rows = {k: x.reshape(len(part), -1) for k, x in gradients.items()}
+            norms = [torch.linalg.vector_norm(x, dim=1, dtype=torch.float64) for x in rows.values()]
+            if not norms or not (norm := torch.stack(norms).norm(dim=0)).isfinite().all():
+                return False
+            factors = (clip_norm / norm).clamp(max=1)
+            for name, values in rows.items():
+                sums[name] += (factors @ values.double()).cpu()
+            return True
+
+        # A value that is not finite may have spread, or made the loss skip the whole batch.
+        if may_mix or self._needs_single_samples or not add_if_finite(samples):
+            for sample in samples:
+                add_if_finite([sample])
+        return result
+
+    def check(self, read: BatchReader, available: int, seed: Callable[[int], None]) -> None:
         """Raises TaskError unless trial samples have the same gradients alone and together.
 
         Otherwise, one sample would change the others' gradients, and clipping would not bound it.
@@ -114,7 +134,10 @@ class PerSampleClipper:
         def gradients(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
             batch, count = read(positions)
             seed(draw)
+            before = _random_state()
             own = self._gradients(batch, len(positions), count)
+            # Random code, such as mixup, may combine samples in only some of the batches.
+            self._needs_single_samples |= _random_state() != before
             for name, x in self._parameters.items():
                 if x.grad is not None and not (name in own and _close(own[name].sum(0), x.grad)):
                     raise TaskError(
@@ -132,7 +155,7 @@ class PerSampleClipper:
             return not error > self._objective.tolerance() * scale + 1e-5
 
         spread = random.Random(0).sample(range(available), min(_TRIAL_SAMPLES, available))
-        with self._without_dropout():
+        with self._without_dropout(), self._watching_precision():
             together = gradients(spread)
             if _close(gradients(spread, draw=1), together):
                 apart = torch.cat([gradients([i]) for i in spread])
@@ -141,6 +164,9 @@ class PerSampleClipper:
         self._model.zero_grad(set_to_none=True)
         if not _close(apart, together):
             raise TaskError(_COUPLED_SAMPLES)
+        # The trial proves nothing without gradients to compare.
+        if len(spread) < 2 or not together.any() or not together.isfinite().all():
+            self._needs_single_samples = True
 
     def _gradients(self, batch: Any, size: int, count: float) -> dict[str, torch.Tensor]:
         """Returns [size, ...] for each parameter that has a gradient."""
@@ -197,6 +223,18 @@ class PerSampleClipper:
                     delattr(module, name)
 
     @contextlib.contextmanager
+    def _watching_precision(self) -> Iterator[None]:
+        """In half precision, the size of a batch changes how all of its gradients are rounded."""
+
+        def watch(_: torch.nn.Module, inputs: Any, output: Any) -> None:
+            if torch.is_tensor(output) and output.dtype in (torch.bfloat16, torch.float16):
+                self._objective.is_half_precision = True
+
+        with torch.nn.modules.module.register_module_forward_hook(watch):
+            yield
+        self._needs_single_samples |= self._objective.is_half_precision
+
+    @contextlib.contextmanager
     def _without_dropout(self) -> Iterator[None]:
         """Opacus sees only modules in training mode, so those with parameters stay in it."""
         modes = {x: x.training for x in self._model.modules()}
@@ -207,3 +245,7 @@ class PerSampleClipper:
         finally:
             for module, mode in modes.items():
                 module.training = mode
+
+
+def _random_state() -> int:
+    return digest(random.getstate(), np.random.get_state(), torch.get_rng_state())

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import mmap
 import os
+from typing import Any
 
 import numpy as np
 import torch
 
+from .checkpoint import extra_state
 from .errors import CorruptModelError, TaskError
 from .inventory import Inventory
 from .objective import describe_value
@@ -135,6 +137,43 @@ class ConstantGuard:
                     f"pass Task(state=['{slot.name}']) to give each node its own copy"
                 )
             del self._fingerprints[slot]  # a cache that grows with the input
+
+
+class PrivacyGuard:
+    """A `ConstantGuard` that compares every bit, because any write could store a private sample."""
+
+    def __init__(self, inventory: Inventory, model: torch.nn.Module) -> None:
+        self._model = model
+        self._values = {x: _bits(x).clone() for x in inventory.constants}
+        self._entries = self._saved_entries()
+
+    def check(self) -> None:
+        changed = [
+            x.name
+            for x, old in self._values.items()
+            if not x.has_original_shape()
+            or (x.is_parameter and x.value.requires_grad)
+            or not torch.equal(_bits(x), old)
+        ]
+        changed += sorted(name for name, _ in self._entries.items() ^ self._saved_entries().items())
+        if changed:
+            raise CorruptModelError(
+                f"the model changed '{changed[0]}', which may depend on the data and would be "
+                "released without noise; keep it constant, or remove [privacy]"
+            )
+
+    def _saved_entries(self) -> dict[str, Any]:
+        """Returns the shapes of a checkpoint's tensors, and its extra state."""
+        saved = self._model.state_dict()
+        shapes = {name: getattr(x, "shape", None) for name, x in saved.items()}
+        return shapes | {name: repr(x) for name, x in extra_state(saved).items()}
+
+
+def _bits(slot: Slot) -> torch.Tensor:
+    """Unlike the values, their bits compare equal for NaN."""
+    value = slot.tensor()
+    integers = {1: torch.uint8, 2: torch.int16, 4: torch.int32, 8: torch.int64}
+    return value.view(integers[value.element_size()])
 
 
 def _views(vector: torch.Tensor, slots: list[Slot]) -> list[torch.Tensor]:

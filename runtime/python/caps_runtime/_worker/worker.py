@@ -19,6 +19,7 @@ from .data import (
     PrivateSplit,
     Split,
     class_indices,
+    may_mix_samples,
     open_splits,
     read_batch,
     to_device,
@@ -32,7 +33,7 @@ from .loading import Settings, load_task
 from .objective import Objective, Scores, foreign_parameters
 from .optimizer_trial import OptimizerTrial
 from .optimizers import OPTIMIZER_FIELDS, Loan, TaskOptimizer
-from .overlap import refuse_overlap
+from .overlap import OverlapCheck
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .prefetch import Request
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
@@ -40,7 +41,7 @@ from .roles import ParameterUses, autograd_nodes, parameter_roles
 from .streams import StreamSplit
 from .tensors import Reply, RequestHandler, Tensors
 from .torchscript import ScriptObjective
-from .vectors import ConstantGuard, SharedVectors
+from .vectors import ConstantGuard, PrivacyGuard, SharedVectors
 from .whole_set import WholeSetMetrics
 
 
@@ -99,9 +100,14 @@ class Worker(RequestHandler):
         is_double = any(x.value.dtype == torch.float64 for x in parameters)
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
+        self._reset_guard()
         optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
+        self._check_overlap()
         self._prepare_clipper()
-        self._guard = ConstantGuard(self._inventory)
+        if self._privacy_level() == "none":
+            self._reset_guard()
+        elif not self._inventory.state:  # the program refuses state
+            self._guard.check()  # these trials have used private samples too
         fields, tensors = self._describe_data() if self._splits else ({}, {})
         roles = parameter_roles(self._model, parameters, self._uses)
         fields.update(
@@ -145,18 +151,16 @@ class Worker(RequestHandler):
     ) -> Reply:
         """Updates the shared vectors and returns the means over a batch.
 
-        With `clip_norm`, the gradient is the sum of the samples' clipped ones.
+        With `clip_norm`, it returns only the sum of the samples' clipped gradients.
         """
         self._vectors.load()
+        if clip_norm and self._clipper is not None:
+            return self._clipped_sum(seed, samples, clip_norm, origin)
         batch, count = self._training_batch(tensors, seed, split, samples, **origin)
         if self._task.step is not None:
             return self._custom_step(batch, count, loan)
-        if clip_norm and self._clipper is not None:
-            self._clipper.set_clipped_sum(batch, len(samples), count, clip_norm)
-            scores, missing = Scores(torch.zeros(())), self._vectors.store_gradient()
-        else:
-            scores = self._objective.training_scores(batch)
-            missing = self._backward(scores.loss)
+        scores = self._objective.training_scores(batch)
+        missing = self._backward(scores.loss)
         self._guard.check()
         self._vectors.store()
         if count == 0:  # a mean of no terms is 0 / 0
@@ -239,6 +243,8 @@ class Worker(RequestHandler):
 
     def state_dict(self, _: Tensors) -> Reply:
         """Returns the metadata and tensors of a checkpoint."""
+        if self._privacy_level() != "none":
+            self._guard.check()  # a step that has raised an exception was not checked
         self._vectors.load()
         metadata, tensors = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
         content = metadata | self._frozen.describe(tensors), tensors
@@ -255,7 +261,7 @@ class Worker(RequestHandler):
             saved.load(self._model)
             saved.check_omitted(self._frozen.names)
         finally:
-            self._guard = ConstantGuard(self._inventory)
+            self._reset_guard()
         self._vectors.store()
         return {}, {}
 
@@ -285,17 +291,48 @@ class Worker(RequestHandler):
             )
         return task
 
+    def _privacy_level(self) -> str:
+        level = self._settings.privacy_level
+        return "sample" if level == "none" and self._privacy is not None else level
+
+    def _reset_guard(self) -> None:
+        if self._privacy_level() == "none":
+            self._guard = ConstantGuard(self._inventory)
+        else:
+            self._guard = PrivacyGuard(self._inventory, self._model)
+
+    def _check_overlap(self) -> None:
+        if self._privacy_level() == "none" or not self._splits:
+            return
+        train, test = self._splits["train"], getattr(self._splits.get("test"), "parts", ())
+        check = OverlapCheck(self._privacy_level() == "sample", self._generators.seed, test)
+        if isinstance(train, PrivateSplit):
+            train.overlap = check
+        self._warnings += check.add(dict(enumerate(train.parts)))
+
+    def _clipped_sum(
+        self, seed: int, samples: Sequence[int], clip_norm: float, origin: dict[str, Any]
+    ) -> Reply:
+        """Attaches the sum, which the dtype of the shared gradient would round."""
+
+        def read(part: Sequence[int]) -> tuple[Any, float]:
+            own_seed = seed if part is samples else digest(seed, part)
+            return self._training_batch({}, own_seed, "train", part, **origin)
+
+        may_mix = may_mix_samples(self._task, self._splits["train"], samples)
+        total = self._clipper.clipped_sum(read, samples, clip_norm, may_mix)
+        self._guard.check()
+        self._vectors.store()
+        fields, values = _scores_reply(Scores(torch.zeros(())), len(samples), scale=1)
+        return {**fields, "missing": []}, {**values, "clipped_sum": total}
+
     def _prepare_clipper(self) -> None:
         if is_prepared_by_opacus(self._model):
             raise TaskError(
                 "Task.optimizer prepares the model for Opacus; return the plain optimizer, and "
                 'set privacy.level = "sample"'
             )
-        level = self._settings.privacy_level
-        is_per_sample = level == "sample" or (level == "none" and self._privacy is not None)
-        parts = self._splits["train"].parts if self._splits else ()
-        if parts and (is_per_sample or level == "client"):
-            refuse_overlap(parts, is_per_sample, self._generators.seed)
+        is_per_sample = self._privacy_level() == "sample" and self._splits
         # The program explains why it refuses the others.
         if not is_per_sample or self._task.step is not None or self._inventory.state:
             return
@@ -308,7 +345,9 @@ class Worker(RequestHandler):
         def read(samples: Sequence[int]) -> tuple[Any, float]:
             return self._batch({}, 0, name, list(samples))
 
+        self._guard.check()
         self._clipper = PerSampleClipper(self._objective)
+        self._reset_guard()  # the clipper changes settings of layers
         self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
     def _custom_step(self, batch: Any, count: float, loan: dict[str, Any] | None) -> Reply:
@@ -445,7 +484,9 @@ class Worker(RequestHandler):
             if getattr(self._task, field) is not None:
                 self._optimizers[field] = TaskOptimizer(self._task, field, self._model)
         extra_state = checkpoint.extra_state(self._model.state_dict())
-        self._inventory = take_inventory(self._objective, lambda i: self._trial_pass(batch(i)))
+        self._inventory = take_inventory(
+            self._objective, lambda i: self._trial_pass(batch(i)), self._privacy_level() != "none"
+        )
         self._warnings += self._inventory.warnings
         self._frozen = checkpoint.FrozenTensors(self._model, self._inventory.constants)
         if path:
