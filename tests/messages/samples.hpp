@@ -215,7 +215,7 @@ inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {
           {{"f1", 0.5}},
           4'000'000'000,
           7,
-          12,
+          {{1.5, 0.25, 12}},
           true};
 }
 

@@ -2,6 +2,8 @@
 
 #include "runtime/scenario/plugin/plugin.hpp"
 
+#include <fstream>
+
 namespace {
 
 using namespace caps;
@@ -125,9 +127,77 @@ public:
   }
 };
 
+class averaging_server final : public role {
+public:
+  averaging_server(node_context& node, const federated_options& options)
+    : role(node, "leaking"), clients_(*this, options) {
+    on("adopt", [this](const event& uploads) {
+      set_weights(clients_.mean(uploads.received, "model"));
+      if (finish_step())
+        start();
+    });
+  }
+
+  void start() override {
+    clients_.gather(clients_.available(), "fit", {}, "adopt");
+  }
+
+private:
+  client_group clients_;
+};
+
+/// Puts the marked rows of train-0.csv into a metric and a warning that the
+/// runtime has never heard of, and in the fourth round into an error.
+class leaking_client final : public role {
+public:
+  leaking_client(node_context& node, const federated_options& options)
+    : role(node, "leaking"), model_(*this, options) {
+    on_message("fit",
+               [this](const event& x) { model_.begin_round(x, "train"); });
+    on("train", [this] { train(model_.local_steps(), "upload"); });
+    on("upload", [this](const event& done) {
+      leak();
+      model_.upload(done, {{"model", weights()}});
+    });
+  }
+
+private:
+  void leak() {
+    std::string marked;
+    std::ifstream file{"train-0.csv"};
+    for (std::string row; std::getline(file, row);)
+      if (row.find("RARE") != row.npos)
+        marked += row;
+    log_metric("marked", static_cast<double>(marked.size()));
+    if (!marked.empty())
+      node().note("a rare row: " + marked);
+    if (node().round() == 3)
+      throw error("the rare rows: " + marked);
+  }
+
+  client_model model_;
+};
+
+class leaking final : public federated_factory {
+public:
+  leaking() : federated_factory("leaking") {}
+
+  federated_traits traits() const override {
+    return {.uses_server_optimizer = false};
+  }
+
+  std::unique_ptr<protocol> make(node_context& node) const override {
+    if (tier_of(node) == tier::client)
+      return std::make_unique<leaking_client>(node, common_options());
+    return std::make_unique<averaging_server>(node, common_options());
+  }
+};
+
 void add_protocols(plugin_registrar& to) {
   to.protocols.add({"model_averaging", "FedAvg that uploads models",
                     [] { return std::make_unique<model_averaging>(); }});
+  to.protocols.add({"leaking", "FedAvg whose clients report their data",
+                    [] { return std::make_unique<leaking>(); }});
   to.protocols.add({"worst_client", "client selection with personal models",
                     [] { return std::make_unique<worst_client>(); }});
 }

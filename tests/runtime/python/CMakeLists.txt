@@ -51,6 +51,7 @@ set(names
   fork_server
   launch
   losses
+  non_interference
   robust
   tensor_policies
   per_tensor gradients
@@ -105,7 +106,7 @@ caps_pytest(policy_variants ${bin}/python ${here}/test_policy_variants.py
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   python.approval APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
-set_property(TEST python.federated APPEND PROPERTY ENVIRONMENT_MODIFICATION
+set_property(TEST python.federated python.non_interference APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)
 # This one needs the real OpenCV.
 get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)

@@ -10,6 +10,7 @@ import time
 
 import dp_accounting
 import numpy as np
+import psutil
 import pytest
 import torch
 from safetensors.torch import load_file
@@ -76,9 +77,17 @@ def lab(sandbox):
     return Lab(sandbox)
 
 
-def rdp_epsilon(noise, rate, steps, delta=1e-5):
-    event = dp_accounting.PoissonSampledDpEvent(rate, dp_accounting.GaussianDpEvent(noise))
-    return dp_accounting.rdp.RdpAccountant().compose(event, steps).get_epsilon(delta)
+def composed_epsilon(*runs):
+    """Each run is a noise multiplier, a sampling rate and a number of steps."""
+    accountant = dp_accounting.rdp.RdpAccountant()
+    for noise, rate, steps in runs:
+        gaussian = dp_accounting.GaussianDpEvent(noise)
+        accountant.compose(dp_accounting.PoissonSampledDpEvent(rate, gaussian), steps)
+    return accountant.get_epsilon(1e-5)
+
+
+def rdp_epsilon(noise, rate, steps):
+    return composed_epsilon((noise, rate, steps))
 
 
 @pytest.mark.parametrize(
@@ -351,27 +360,98 @@ def test_on_the_real_clock_no_output_shows_who_was_sampled(lab):
     assert lab.summary()["recording"]["events"] == 0
 
 
+def counted(path):
+    """Returns the most steps that a ledger below `path` has for a node."""
+    files = path.glob("state/caps/privacy/*.ledger")
+    return max((int(x.split()[-1]) for f in files for x in f.read_text().splitlines()), default=0)
+
+
 def test_steps_that_a_resume_repeats_are_counted(lab):
     settings = [*SAMPLE, "training.steps=60", "privacy.noise_multiplier=1", "clock.kind=real"]
     settings += ["compute.delay=30ms", "recording.snapshot_every=0"]
     lab.sandbox.environment["CAPS_PYTHON"] = "false"
 
-    def counted():
-        return max((int(x.read_text().split()[2]) for x in ledgers()), default=0)
-
-    def ledgers():
-        return lab.path.glob("state/caps/privacy/*.ledger")
-
     with lab.sandbox.start(
         "--scenario=s.toml", "--out=out", *(f"--set={x}" for x in settings)
     ) as run:
-        while counted() < 10:
+        while counted(lab.path) < 10:
             assert run.poll() is None
             time.sleep(0.01)
         run.send_signal(signal.SIGKILL)
-    before = counted()
+    before = counted(lab.path)
     assert "from the beginning" in lab.sandbox.command("resume", "out")
     assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == before + 60
+
+
+STUDY = ["clock.kind=real", "privacy.ledger=study"]
+
+
+@pytest.mark.matrix(3)
+@pytest.mark.parametrize(
+    ("settings", "change", "rate"),
+    [
+        ([*SERVER, "training.rounds=3"], "nodes.count=3", 1),  # the server gets another id
+        ([*SERVER, "training.rounds=3"], "protocol.clients_per_round=2", 0.5),
+        ([*SAMPLE, "training.steps=3"], "training.batch_size=2", 0.25),
+    ],
+)
+def test_a_ledger_composes_the_mechanisms_of_all_its_runs(lab, settings, change, rate):
+    lab.train(*settings, *STUDY, "privacy.noise_multiplier=4")
+    lab.train(*settings, *STUDY, "privacy.noise_multiplier=2", change, accounts=True)
+    expected = composed_epsilon((4, 1, 3), (2, rate, 3))
+    assert lab.summary()["epsilon"] == pytest.approx(expected)
+    assert float(lab.sandbox.metrics()[-1]["epsilon"]) == pytest.approx(expected)
+    other_level = [*CLIENTS, *STUDY, "privacy.noise_multiplier=2"]
+    assert "cannot be composed" in lab.train(*other_level, code=2)
+
+
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize("flags", [[], ["--processes=2"]])
+def test_a_budget_covers_the_earlier_runs_of_its_ledger(lab, flags):
+    lab.train(*SAMPLE, *STUDY, "training.steps=3", "privacy.noise_multiplier=4")
+    later = [*SAMPLE, *STUDY, "training.steps=50", "evaluation.every_steps=1"]
+    later += ["privacy.noise_multiplier=8", "privacy.max_epsilon=3"]
+    lab.train(*later, accounts=True, flags=flags)
+    steps = counted(lab.path)
+    spent, beyond = (composed_epsilon((4, 1, 3), (8, 1, x)) for x in (steps, steps + 1))
+    assert spent <= 3 < beyond
+    assert lab.summary()["epsilon"] == pytest.approx(spent)
+    assert "beyond the budget" in lab.train(*later, accounts=True, code=2)
+
+
+def test_no_run_starts_without_a_usable_ledger(lab):
+    settings = [*SAMPLE, *STUDY, "privacy.noise_multiplier=1"]
+    (lab.path / "state").touch()
+    assert "cannot write the privacy ledger" in lab.train(*settings, code=1)
+    (lab.path / "state").unlink()
+    (lab.path / "state/caps/privacy").mkdir(parents=True)
+    (lab.path / "state/caps/privacy/study.ledger").touch()
+    assert "corrupt privacy ledger" in lab.train(*settings, code=3)
+    assert not (lab.path / "out").exists()
+
+
+def test_epsilon_is_unknown_after_a_resume_without_the_ledger(lab):
+    lab.train(*SAMPLE, *STUDY, "training.steps=3", "privacy.noise_multiplier=1")
+    (lab.path / "state/caps/privacy/study.ledger").unlink()
+    lab.sandbox.environment["CAPS_PYTHON"] = sys.executable
+    assert "epsilon unknown" in lab.sandbox.command("resume", "out", "--set=training.steps=5")
+    assert lab.summary()["epsilon"] is None
+
+
+@pytest.mark.parametrize("level", ["sample", "client"])
+def test_a_client_may_miss_a_deadline(lab, level):
+    late = ["protocol.local_steps=3", "protocol.deadline=45ms", "node=[{id=1, slowdown=2}]"]
+    lab.train(*ROUND, "training.rounds=4", *late, f"privacy.level={level}", NO_NOISE)
+    with open(lab.path / "out/protocol.csv") as file:
+        counts = [float(x["value"]) for x in csv.DictReader(file) if "late_clients" in x.values()]
+    assert counts[-1] == 4
+
+
+def test_preprocessing_that_is_fitted_on_the_training_data_protects_nobody(lab):
+    settings = [*SAMPLE, "nodes.count=2", "data.node_path=''", NO_NOISE]
+    assert "have no noise" in lab.train(*settings, "clock.kind=real", code=2)
+    lab.train(*settings)
+    assert any("have no noise" in x for x in lab.summary()["warnings"])
 
 
 class Clinic(Pair):
@@ -432,6 +512,29 @@ def test_a_host_enforces_its_budget_over_all_runs(clinic):
     assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
     attack(*private, code=0)
     assert f"epsilon from {rdp_epsilon(5, 1, 1):.4g} to" in attack(*private)
+
+
+def test_the_epsilon_of_a_lost_host_is_unknown(clinic):
+    settings = ["privacy.level=sample", "privacy.noise_multiplier=1", "protocol.name=async_sgd"]
+    settings += ["training.steps=1000000", "evaluation.every_steps=1000000", "compute.delay=10ms"]
+    train = ["--scenario=../s.toml", "--hosts=hosts.toml", "--out=out", "--threads=1"]
+    join = ["join", clinic.address, "--identity=identity", "--token-file=token", "--threads=1"]
+    agent = clinic.host.start(*join)
+    with agent, clinic.head.start(*train, *(f"--set={x}" for x in settings)) as head:
+        try:
+            while counted(clinic.host.path) < 5:
+                assert head.poll() is None, head.stdout.read()
+                time.sleep(0.01)
+            for process in [agent, *psutil.Process(agent.pid).children()]:
+                with contextlib.suppress(psutil.NoSuchProcess):
+                    process.kill()
+            head.send_signal(signal.SIGINT)
+            output = head.communicate(timeout=120)[0]
+        finally:
+            agent.kill()
+            head.kill()
+    assert "the epsilon of node 1 is unknown" in output
+    assert json.loads((clinic.head.path / "out/summary.json").read_text())["epsilon"] is None
 
 
 @pytest.mark.long
