@@ -30,7 +30,7 @@ void replace_table(run_plan& plan, const std::string& table,
   for (const auto& key : locations.changed_in(table)) {
     if (!locations.overrides_key("task.python", key))
       throw_task_conflict(locations, key, field);
-    plan.warnings.push_back(
+    plan.warn_of_scenario(
       fmt::format("{}: {}: has no effect: Task.{} replaces it",
                   locations.location(key), key, field));
   }

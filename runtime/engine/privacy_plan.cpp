@@ -86,12 +86,22 @@ void check_private_task(const run_plan& plan, const source_map& locations) {
                     ? "share it, or use the level \"sample\""
                     : "replace batch normalization with group normalization, "
                       "and remove other running statistics"));
-  if (!is_per_sample)
+  const auto& loading = plan.data.train->loading();
+  if (!is_per_sample) {
+    refuse_if(plan.result.are_personal, "privacy.level",
+              "personal models would be released without noise; use the level "
+              "\"sample\"");
+    refuse_if(plan.scenario.privacy.noise_at == "clients"
+                && (loading.has_sampler || !loading.stream_sizes.empty()),
+              "privacy.noise_at",
+              "a client reports the number and size of its batches without "
+              "noise; use a map-style dataset, and remove Task.sampler and "
+              "batch_sampler");
     return;
+  }
   refuse_if(model.has_custom_step, "privacy.level",
             "DP-SGD cannot clip the gradients inside Task.step; use Task.loss "
             "and Task.optimizer");
-  const auto& loading = plan.data.train->loading();
   refuse_if(loading.has_sampler || !loading.stream_sizes.empty()
               || loading.lookahead > 0,
             "privacy.level",

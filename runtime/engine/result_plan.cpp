@@ -76,13 +76,13 @@ void warn_of_missing_samples(run_plan& plan) {
        {std::pair{"validation", &validation.own}, std::pair{"test", &test.own}})
     if (auto count = std::ranges::count_if(
           *sets, [](const sample_set& own) { return own.indices.empty(); }))
-      plan.warnings.push_back(
+      plan.warn_of_scenario(
         fmt::format("the {0} metrics leave out the personal models of {1} of "
                     "{2} nodes, which have no {0} samples of their own",
                     split, count, sets->size()));
   if (!test.own.empty() && validation.own.empty()
       && !validation.common.indices.empty())
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "the personal models are validated on the samples of all nodes, because "
       "the validation set is not partitioned; remove data.validation to select "
       "them on their own test samples");

@@ -55,7 +55,7 @@ void warn_of_coarse_chunks(run_plan& plan) {
   auto chunks = nodes * buckets;
   if (protocol.forms_ring() && numel % chunks != 0
       && numel < chunk_numel_min * chunks)
-    plan.warnings.push_back(fmt::format(
+    plan.warn_of_scenario(fmt::format(
       "a ring of {} nodes cannot divide the proxy's {} parameters evenly, so "
       "projected times may be too long; use a proxy with at least {}",
       nodes, numel, chunk_numel_min * chunks));
@@ -74,7 +74,7 @@ void warn_of_coarse_ratio(run_plan& plan) {
   auto deviation = std::abs(
     static_cast<double>(count) / (ratio * static_cast<double>(numel)) - 1);
   if (deviation > error_max)
-    plan.warnings.push_back(fmt::format(
+    plan.warn_of_scenario(fmt::format(
       "protocol.ratio selects {} of {} elements of the proxy, so projected "
       "traffic is off by {:.0f} %; use a larger proxy",
       count, numel, 100 * deviation));
@@ -85,13 +85,13 @@ void warn_of_other_tensors(run_plan& plan) {
   constexpr double buffer_share_max = 0.02;
   const auto& layout = plan.model->layout();
   if (plan.model->describe().personal)
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "target: personal tensors do not shrink the projected messages; describe "
       "only the shared tensors in [target], and set compute.flops");
   auto share = static_cast<double>(layout.averaged_numel())
                / static_cast<double>(layout.numel());
   if (plan.training.protocol->forms_ring() && share > buffer_share_max)
-    plan.warnings.push_back(fmt::format(
+    plan.warn_of_scenario(fmt::format(
       "target: an all-reduce scales the proxy's buffers with its parameters, "
       "which adds {:.0f} % to the projected traffic; use a proxy with fewer "
       "buffers",
@@ -127,7 +127,7 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
   refuse_if(plan.model->describe().has_custom_step,
             "the task defines its own step");
   if (names_python_protocol(x.protocol.name()) || !x.plugins.empty())
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "target.timing_only: gradients are random and losses are 0, so the "
       "prediction is wrong if the messages or decisions of your protocol "
       "depend on their values");
@@ -161,11 +161,11 @@ void plan_target(run_plan& plan, bool whole_tensors,
   warn_of_coarse_ratio(plan);
   warn_of_other_tensors(plan);
   if (auto name = compressor_name(x); name == "caps")
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "target: the compressor is assumed to skip the same fraction of the "
       "target as of the proxy");
   else if (name == "python")
-    plan.warnings.emplace_back(
+    plan.warn_of_scenario(
       "target: the compressor's tensors are assumed to grow in proportion to "
       "the number of parameters");
 }

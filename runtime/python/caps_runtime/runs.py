@@ -346,8 +346,22 @@ def run(
         if task is not None:
             if not isinstance(task, str):
                 task = _pickled.save_task(task, folder)
+                stack.callback(_warn_of_private_pickle, folder, _summary_time(folder))
             command += _set_flags({"task.python": task})
         return _train([*command, *args], Run(folder, trust=True), server)
+
+
+def _warn_of_private_pickle(folder: Path, earlier: int | None) -> None:
+    """`earlier` is the time of the summary from before the run."""
+    has_results = _summary_time(folder) not in (None, earlier)
+    if has_results and "privacy" in json.loads((folder / "summary.json").read_text()):
+        warnings.warn(
+            f"{folder}/pickled_task_*.pt holds the task with any data that it refers to, which "
+            "[privacy] does not protect; delete it before you share the run, or pass the task as "
+            '"file.py:function"',
+            RuntimeWarning,
+            stacklevel=4,
+        )
 
 
 def _set_flags(settings: Mapping[str, Any] | None) -> list[str]:
