@@ -40,20 +40,20 @@ UNINDEXED_STREAM = "Task.train is a stream, whose samples cannot be evaluated; u
 
 def open_splits(
     task: Task, settings: Settings, device: torch.device
-) -> tuple[dict[str, Any], list[str]]:
+) -> tuple[dict[str, Any], dict[str, list[str]]]:
     """Returns "train", and "test" if the task has it, and warnings about per-node datasets.
 
     A test stream is read into memory.
     """
-    splits, warnings = {}, []
+    splits, warnings = {}, {"train": [], "test": []}
     if settings.node_sizes:
         splits["train"] = PrivateSplit(task, settings, device)
     else:
-        splits["train"], warnings = _open_train(task, settings)
+        splits["train"], warnings["train"] = _open_train(task, settings)
     if task.test is not None:
         parts, first = _parts("test", task.test, settings.nodes)
         splits["test"] = Split("test", parts, first is not None, settings.nodes)
-        warnings += first.warnings() if first else []
+        warnings["test"] = first.warnings() if first else []
     return splits, warnings
 
 
@@ -259,7 +259,7 @@ class PrivateSplit:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
         self._warnings[node] = own.warnings(stream) if len(self.node_sizes) > 1 else []
         if self.overlap is not None:
-            self._warnings[node] += self.overlap.add({node: dataset})
+            self._warnings[node] = self.overlap.add({node: dataset}, self._warnings[node])
         if stream is None:
             split = Split(name, [dataset], per_node=False, nodes=1)
             self._loaded[node] = split, Generators(split.parts, self._device)

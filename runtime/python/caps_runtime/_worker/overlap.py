@@ -49,8 +49,16 @@ class OverlapCheck:
         self._origins: dict[int, tuple[Any, list[int]]] = {}
         self._test = np.concatenate([_NO_KEYS, *map(self._keys, test)])
 
-    def add(self, datasets: Mapping[int, Any]) -> list[str]:
-        """Takes datasets by node and returns warnings. Raises TaskError for a repeated sample."""
+    def add(self, datasets: Mapping[int, Any], shard_warnings: Sequence[str] = ()) -> list[str]:
+        """Takes datasets by node and returns warnings. Raises TaskError for a repeated sample.
+
+        `shard_warnings` are the findings of `shard_checks`, which a private run cannot tolerate.
+        """
+        if self._per_sample and any(map(is_stream, datasets.values())):
+            raise TaskError(
+                "Task.train is a stream, but DP-SGD draws its batches by Poisson sampling; use a "
+                "map-style dataset"
+            )
         added = {node: self._keys(x) for node, x in datasets.items()}
         keys = np.concatenate([self._known, *added.values()])
         owners = np.concatenate([self._owners, *(np.full_like(x, i) for i, x in added.items())])
@@ -69,6 +77,8 @@ class OverlapCheck:
                 "Task.train contains a sample more than once, so clipping would not bound its "
                 "influence; do not oversample"
             )
+        for text in shard_warnings[:1]:
+            raise TaskError(f"a sample could spend the privacy budgets of several nodes: {text}")
         self._known, self._owners = keys, owners
         leaves = (leaf for x in datasets.values() for leaf, _ in _leaves(x))
         if self._per_sample and any(map(_has_windows, leaves)):

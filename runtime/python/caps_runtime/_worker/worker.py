@@ -79,7 +79,8 @@ class Worker(RequestHandler):
             task = self._load_task()
             self._objective = Objective(task, settings.autocast)
             self._splits, warnings = open_splits(task, settings, self._objective.device)
-            self._warnings += warnings
+            self._shard_warnings = warnings["train"]
+            self._warnings += warnings["train"] + warnings["test"]
             self._loader = Loader(task, self._splits["train"], settings)
         self._warnings += self._objective.warnings()
         self._task, self._model = self._objective.task, self._objective.model
@@ -308,7 +309,7 @@ class Worker(RequestHandler):
         check = OverlapCheck(self._privacy_level() == "sample", self._generators.seed, test)
         if isinstance(train, PrivateSplit):
             train.overlap = check
-        self._warnings += check.add(dict(enumerate(train.parts)))
+        self._warnings += check.add(dict(enumerate(train.parts)), self._shard_warnings)
 
     def _clipped_sum(
         self, seed: int, samples: Sequence[int], clip_norm: float, origin: dict[str, Any]

@@ -104,3 +104,70 @@ def wrapped():
     import opacus
 
     return caps.Task(opacus.GradSampleModule(network()), images())
+
+
+def neighbors(kind, present):
+    """Without `present`, one sample has no label, as if the batch had not drawn it."""
+    dtype = torch.bfloat16 if kind == "bfloat16" else torch.float32
+    x = 1 + torch.randn(600, 64, generator=torch.Generator().manual_seed(0))
+    y = torch.zeros(600, dtype=torch.long)
+    x[1], y[1] = (torch.nan if kind == "nan" else 100, 0) if present else (0, -100)
+    model = nn.Linear(64, 2, bias=False).to(dtype)
+    nn.init.zeros_(model.weight)
+
+    def loss(model, batch):
+        with torch.autocast("cpu", torch.bfloat16, enabled=kind == "autocast"):
+            return functional.cross_entropy(model(batch[0]), batch[1]).nan_to_num()
+
+    def collate(samples):
+        x, y = torch.utils.data.default_collate(samples)
+        return x / (x.max() / 10).clamp(min=1), y
+
+    task = caps.Task(model, TensorDataset(x.to(dtype), y), loss=loss)
+    task.count = lambda batch: (batch[1] >= 0).sum()
+    task.collate = collate if kind == "collate" else None
+    return task
+
+
+class Centered(nn.Module):
+    def __init__(self, write):
+        super().__init__()
+        self.register_buffer("mean", torch.full((200,), 0.5))
+        self.register_buffer("unset", None)
+        self.layer, self.write = nn.Linear(200, 2), write
+
+    def forward(self, x):
+        if self.write == "element" and x.max() > 1:
+            self.mean.data[1] = x.max()
+        if self.write == "new" and x.max() > 1:
+            self.unset = x.max()
+        return self.layer(x - self.mean)
+
+
+def buffered(write=""):
+    """With `write`, the model stores the value 12345 of a sample that the trial steps miss."""
+    x = torch.rand(200, 200)
+    x[101, 0] = 12345
+    return caps.Task(Centered(write), TensorDataset(x, torch.arange(200) % 2))
+
+
+class Rows(torch.utils.data.IterableDataset):
+    def __len__(self):
+        return 8
+
+    def __iter__(self):
+        return iter(list(images())[:8])
+
+
+def per_node(flaw=""):
+    """Each call reads the data anew."""
+
+    def train(node):
+        if flaw == "stream":
+            return Rows()
+        indices = {"repeated": [node] * 8, "shared": range(7 * node, 7 * node + 8)}
+        if flaw == "shuffled":
+            return TensorDataset(*images()[torch.randperm(16)[:8]])
+        return torch.utils.data.Subset(images(), indices.get(flaw, range(node, 16, 2)))
+
+    return caps.Task(network(), train, TensorDataset(torch.rand(3, 1, 6, 6), torch.arange(3)))
