@@ -12,7 +12,7 @@ import signal
 import subprocess
 import sys
 import tty
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple, TextIO
@@ -20,7 +20,7 @@ from urllib.parse import unquote, urlparse
 
 from . import _fork_server
 from ._callbacks import CallbackServer
-from ._errors import RunError
+from ._errors import RunError, printable
 
 _BUFFER_SIZE = 1 << 16
 _POLL_SECONDS = 0.05
@@ -106,7 +106,15 @@ def output(arguments: Sequence[str], *, foreground: bool = False) -> bytes:
         raise SystemExit(code)
     if code != 0:
         raise RunError(error_message(code, (err or b"").decode(errors="replace")), code)
+    relay_warnings((err or b"").splitlines())
     return out
+
+
+def relay_warnings(lines: Iterable[bytes]) -> None:
+    """Print the warnings among the lines of the executable's standard error."""
+    for line in lines:
+        if line.startswith(b"warning: "):
+            print(printable(line.decode(errors="replace").rstrip()), file=sys.stderr)
 
 
 def call(arguments: Sequence[str], callbacks: CallbackServer | None = None) -> Outcome:

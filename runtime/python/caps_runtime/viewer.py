@@ -5,7 +5,8 @@ from __future__ import annotations
 import atexit
 import html
 import subprocess
-import tempfile
+import threading
+from collections import deque
 from collections.abc import Sequence
 from contextlib import suppress
 
@@ -25,16 +26,27 @@ class Viewer:
 
     def __init__(self, arguments: Sequence[str]) -> None:
         self.height = 800
-        with tempfile.TemporaryFile("w+", errors="replace") as log:
-            self._process = _program.start(["view", *arguments], stdout=subprocess.PIPE, stderr=log)
-            atexit.register(self.close)
-            assert self._process.stdout is not None
-            with self._process.stdout as output:
-                self.url: str = output.readline().decode().strip()
-            if not self.url:
-                exit_code = self._process.wait()
-                log.seek(0)
-                raise RuntimeError(_program.error_message(exit_code, log.read()))
+        pipe = subprocess.PIPE
+        self._process = _program.start(["view", *arguments], stdout=pipe, stderr=pipe)
+        atexit.register(self.close)
+        self._log: deque[bytes] = deque(maxlen=1000)
+        reader = threading.Thread(target=self._read_log, daemon=True)
+        reader.start()
+        assert self._process.stdout is not None
+        with self._process.stdout as output:
+            self.url: str = output.readline().decode().strip()
+        if not self.url:
+            exit_code = self._process.wait()
+            reader.join()
+            log = b"".join(self._log).decode(errors="replace")
+            raise RuntimeError(_program.error_message(exit_code, log))
+
+    def _read_log(self) -> None:
+        assert self._process.stderr is not None
+        with self._process.stderr as lines:
+            for line in lines:
+                self._log.append(line)
+                _program.relay_warnings([line])
 
     def wait(self) -> None:
         """Serve until Ctrl-C. Use this at the end of a script."""
