@@ -49,6 +49,7 @@ set(names
   evaluation stopping
   feature_table
   fork_server
+  kept_sources
   launch
   losses
   non_interference

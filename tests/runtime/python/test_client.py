@@ -208,7 +208,7 @@ def run_script(source):
     return subprocess.run([sys.executable, "script.py"], capture_output=True, text=True).stderr
 
 
-def test_a_pickled_task_is_refused_if_its_imports_have_changed():
+def test_a_pickled_task_needs_the_copies_of_changed_imports():
     Path("net.py").write_text("import torch\nclass Net(torch.nn.Linear): pass\n")
     assert not run_script("""
 import net, torch
@@ -217,6 +217,8 @@ caps.run({}, task, out="out", threads=1)
 """)
     with open("net.py", "a") as file:
         file.write("edited = True\n")
+    caps.load("out", trust=True).fork(3, threads=1)
+    os.remove("out/sources/sha256sums.txt")
     with pytest.raises(caps.RunError, match="has changed"):
         caps.load("out", trust=True).fork(3, threads=1)
 

@@ -1,6 +1,7 @@
 """Subclasses of `caps_runtime.Compressor`, under built-in and Python protocols."""
 
 import json
+import shutil
 import subprocess
 import sys
 
@@ -95,14 +96,16 @@ def test_a_fork_restores_the_state_and_takes_new_options_but_no_code(random_k):
     assert "cannot change" in random_k.command(*fork, f"--set={compressor('TopK')[1]}", code=2)
 
 
-def test_untrusted_code_is_not_run_and_changed_code_is_refused(sandbox):
+def test_neither_untrusted_nor_changed_code_is_used(sandbox):
     sandbox.train("protocols", "protocol.name=sync_sgd", *compressor("TopK"))
     with open(sandbox.path / "compressors.py", "a") as file:
         file.write(f"open({str(sandbox.path / 'ran')!r}, 'w')\n")
     fork = "fork", "out/run.caps", "--at=5"
     assert "pass --trust" in sandbox.command(*fork, code=2)
     sandbox.command("replay", "out/run.caps", "--command=goto end")
+    assert "using the run's copy" in sandbox.command(*fork, "--trust")
     assert not (sandbox.path / "ran").exists()
+    shutil.rmtree(sandbox.path / "out/sources")
     assert "protocol.compressor_digest" in sandbox.command(*fork, "--trust", code=2)
 
 

@@ -115,10 +115,11 @@ def test_the_later_selection_wins(noisy):
     assert json.loads((noisy.path / "by_name/summary.json").read_text())["protocol"] == "dsgd"
 
 
-def test_changed_code_is_refused(sandbox):
+def test_changed_code_is_refused_without_a_copy(sandbox):
     shutil.copy(EXAMPLES / "dsgd.py", sandbox.path / "inner.py")
     (sandbox.path / "outer.py").write_text("from inner import DSGD\n")
     sandbox.train("protocols", "protocol.python=outer.py:DSGD")
+    shutil.rmtree(sandbox.path / "out/sources")
     with open(sandbox.path / "inner.py", "a") as file:
         file.write("edited = True\n")
     assert "SHA-256" in sandbox.command("fork", "out/run.caps", "--at=5", "--trust", code=2)

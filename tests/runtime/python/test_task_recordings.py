@@ -93,9 +93,10 @@ def test_a_study_does_not_resume_a_foreign_recording(recorded):
     assert summary.exists()
 
 
-def test_changed_code_is_refused(sandbox):
+def test_changed_code_is_refused_without_a_copy(sandbox):
     (sandbox.path / "outer.py").write_text("from small import make_task\n")
     sandbox.train("ring", "task.python=outer.py:make_task")
+    shutil.rmtree(sandbox.path / "out/sources")
     for name, code, message in [("small.py", 3, "has changed"), ("outer.py", 2, "SHA-256")]:
         with open(sandbox.path / name, "a") as file:
             file.write("edited = True\n")
