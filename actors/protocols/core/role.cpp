@@ -1,5 +1,7 @@
 #include "actors/protocols/core/role.hpp"
 
+#include "actors/node/privacy_budget.hpp"
+#include "actors/node/release_policy.hpp"
 #include "actors/protocols/core/attributed.hpp"
 #include "actors/protocols/core/in_place_guard.hpp"
 #include "actors/protocols/core/state_table.hpp"
@@ -10,6 +12,19 @@
 #include <algorithm>
 
 namespace caps {
+
+namespace {
+
+bool releases_own_metrics(node_context& node) {
+  if (node.privacy() == nullptr)
+    return true;
+  const auto& privacy = node.privacy()->config();
+  return release_policy{privacy.mode, privacy.is_simulated()}
+    .of_node(node.role() != node_role::parameter_server)
+    .allows(disclosure::diagnostics);
+}
+
+} // namespace
 
 role::role(node_context& node, std::string_view protocol_name)
   : node_(node), protocol_name_(protocol_name), channel_(node, *this) {}
@@ -220,6 +235,9 @@ void role::optimizer_step(const at::Tensor& direction) {
 }
 
 void role::log_metric(const std::string& name, double value) {
+  if (!releases_own_metrics(node_)) // snapshots have the logged values too
+    return node_.note(
+      fmt::format("[privacy] withholds the protocol metric '{}'", name));
   auto i = std::ranges::find(logged_, name, &metric_value::name);
   if (i != logged_.end())
     i->value = value;
