@@ -46,7 +46,8 @@ held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
                        random_stream& stream) {
   if (folds < 2 || folds > size || fold < 0 || fold >= folds)
     throw input_error(
-      fmt::format("cannot hold out fold {} of {} from {} training samples",
+      fmt::format("cannot hold out fold {} of {} from {} training samples; "
+                  "check data.fold and data.folds",
                   fold, folds, size));
   auto order = all_of(size);
   stream.shuffle(std::span{order});

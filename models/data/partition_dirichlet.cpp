@@ -94,8 +94,9 @@ private:
     auto most = static_cast<int64_t>(request.samples.size()) / request.nodes;
     if (min_samples_ > most)
       throw input_error(fmt::format(
-        "partition '{}' cannot give each of {} nodes {} of {} samples", scheme_,
-        request.nodes, min_samples_, request.samples.size()));
+        "partition '{}' cannot give each of {} nodes {} of {} samples; "
+        "decrease min_samples",
+        scheme_, request.nodes, min_samples_, request.samples.size()));
   }
 
   const char* scheme_;

@@ -80,7 +80,7 @@ public:
     if (std::cmp_greater(classes_per_node_, members.size()))
       throw input_error(
         fmt::format("partition 'class_windows' cannot give a node {} of {} "
-                    "classes",
+                    "classes; decrease classes_per_node",
                     classes_per_node_, members.size()));
     stream.shuffle(std::span{members});
     shards result(static_cast<size_t>(request.nodes));

@@ -24,9 +24,10 @@ public:
     if (request.nodes > 0
         && shards_per_node_
              > static_cast<int64_t>(request.samples.size()) / request.nodes)
-      throw input_error(fmt::format(
-        "partition 'shards' cannot make {} nodes x {} shards from {} samples",
-        request.nodes, shards_per_node_, request.samples.size()));
+      throw input_error(
+        fmt::format("partition 'shards' cannot make {} nodes x {} shards from "
+                    "{} samples; decrease shards_per_node",
+                    request.nodes, shards_per_node_, request.samples.size()));
     auto parts = request.nodes * shards_per_node_;
     require_samples(request, parts, "shards");
     std::vector<int64_t> order;

@@ -218,7 +218,8 @@ private:
     if (tokens.size() <= context_length_)
       throw data_error(
         fmt::format("{}: the {} split has {} tokens, but one sample "
-                    "needs {}; use more text or a smaller data.context_length",
+                    "needs {}; use more text or a smaller data.context_length, "
+                    "or change data.test_fraction",
                     tokens.origin(), name, tokens.size(), context_length_ + 1));
     return std::make_shared<token_dataset>(tokens, context_length_, vocabulary);
   }

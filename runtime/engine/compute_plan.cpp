@@ -35,10 +35,11 @@ double charged_parameters(const run_plan& plan) {
 
 compute_model::duration step_time_of(double seconds) {
   if (!(seconds <= step_seconds_max))
-    throw input_error(fmt::format(
-      "a mini-batch would take {:.3g} s, but the limit is {:g} s; peak_tflops "
-      "is in units of 10^12 FLOP/s",
-      seconds, step_seconds_max));
+    throw input_error(
+      fmt::format("a mini-batch would take {:.3g} s, but the limit is {:g} s; "
+                  "check flops, target.tokens_per_step, mfu and peak_tflops, "
+                  "which is in units of 10^12 FLOP/s",
+                  seconds, step_seconds_max));
   return compute_model::duration{
     std::max<int64_t>(1, std::llround(seconds * 1e9))};
 }

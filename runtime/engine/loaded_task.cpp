@@ -68,16 +68,34 @@ dataset_pair load_scenario_data(const scenario& scenario,
   });
 }
 
+/// A layer does not know which keys have given it its size, so errors list
+/// them.
+std::shared_ptr<const net> make_net(const scenario& scenario,
+                                    const data_shape& shape,
+                                    const source_map& locations) {
+  try {
+    auto result = scenario.model.factory()->make(shape);
+    auto numel = result->layout().numel();
+    require_memory(sizeof(float) * static_cast<double>(numel),
+                   fmt::format("model: {} parameters", numel));
+    return result;
+  } catch (const input_error& e) {
+    auto keys = locations.changed_in("model");
+    std::erase(keys, "model.name");
+    if (keys.empty())
+      throw;
+    throw input_error(
+      fmt::format("{} (the scenario sets {})", e.what(), join(keys)));
+  }
+}
+
 loaded_task load_native_task(const scenario& scenario,
                              const source_map& locations) {
   auto data = load_scenario_data(scenario, locations);
   auto model = locations.locate("model", [&] {
     auto shape = data.train->shape();
-    auto network = scenario.model.factory()->make(shape);
-    auto numel = network->layout().numel();
-    require_memory(sizeof(float) * static_cast<double>(numel),
-                   fmt::format("model: {} parameters", numel));
-    return with_loss(std::move(network), scenario.loss, shape);
+    return with_loss(make_net(scenario, shape, locations), scenario.loss,
+                     shape);
   });
   auto start = locations.locate("model.init_from", [&] {
     return load_initial_weights(scenario, model->layout());

@@ -13,7 +13,7 @@ public:
   fedprox_algorithm() : federated_algorithm("fedprox") {}
 
   void options(option_visitor& visitor) override {
-    visitor.real("mu", mu_, non_negative(),
+    visitor.real("mu", mu_, between(0, 1e30),
                  "weight of the proximal term; 0 is fedavg");
   }
 

@@ -106,7 +106,7 @@ public:
 
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, local_steps_);
-    visitor.real("moving_rate", moving_rate_, positive(),
+    visitor.real("moving_rate", moving_rate_, {.min = 1e-30},
                  "moving rate beta; each exchange moves the worker and the "
                  "center by alpha = beta / workers of their difference");
     serving.describe(visitor);

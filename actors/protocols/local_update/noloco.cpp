@@ -112,11 +112,12 @@ class noloco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
-    visitor.real("outer_lr", options_.outer_lr, positive(),
+    visitor.real("outer_lr", options_.outer_lr,
+                 {.min = 0, .max = 1e30, .min_open = true},
                  "beta, the factor of the pair's mean parameter change");
     visitor.real("outer_momentum", options_.outer_momentum, between_open(0, 1),
                  "alpha, the momentum of the outer step");
-    visitor.real("gamma", options_.gamma, non_negative(),
+    visitor.real("gamma", options_.gamma, between(0, 1e30),
                  "strength of the pull toward the pair's mean slow weights");
     options_.aggregation.describe(visitor);
     options_.compression.describe(visitor);

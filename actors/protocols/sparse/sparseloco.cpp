@@ -55,7 +55,8 @@ public:
 
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, local_steps_);
-    visitor.real("outer_lr", outer_lr_, positive(),
+    visitor.real("outer_lr", outer_lr_,
+                 {.min = 0, .max = 1e30, .min_open = true},
                  "learning rate of the outer step");
     visitor.integer("bits", updates_.compression.bits, {.min = 0, .max = 8},
                     "bits per value; 0 for no quantization");

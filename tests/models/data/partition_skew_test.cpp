@@ -148,7 +148,8 @@ TEST_CASE("class window options are validated", "[partition_skew]") {
   auto data = labeled(1'000, 10);
   CHECK(partition_error("class_windows", data, 3,
                         {{"classes_per_node", int64_t{11}}})
-        == "partition 'class_windows' cannot give a node 11 of 10 classes");
+        == "partition 'class_windows' cannot give a node 11 of 10 classes; "
+           "decrease classes_per_node");
   CHECK(contains(partition_error("class_windows", labeled(20, 10), 20),
                  "without a sample"));
   // With one class per node, two classes are unassigned.

@@ -75,9 +75,9 @@ void federated_options::check(const federated_traits& traits,
     throw input_error(
       "a hierarchical protocol needs sites; set protocol.sites");
   if (std::max(local_epochs, local_steps) * site_rounds > local_work_max)
-    throw input_error(fmt::format("site_rounds times the local work of a "
-                                  "round must not exceed {}",
-                                  local_work_max));
+    throw input_error(fmt::format(
+      "site_rounds times local_epochs or local_steps must not exceed {}",
+      local_work_max));
   clients /= std::max<int64_t>(1, sites); // of the smallest site
   if (concurrency > clients)
     throw input_error(fmt::format(
