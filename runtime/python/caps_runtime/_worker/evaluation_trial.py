@@ -8,7 +8,9 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from .errors import list_names
 from .objective import Objective
+from .slots import Slot
 from .whole_set import WholeSetMetrics
 
 _MAX_SAMPLES = 32
@@ -54,6 +56,21 @@ class EvaluationTrial:
             "metrics over the whole set, with a dictionary in Task.metrics"
             for name in names
             if math.isclose(values[name], reseeded.get(name, math.nan), rel_tol=1e-7)
+        ]
+
+    def unsaved_state_warnings(self, unsaved: list[Slot]) -> list[str]:
+        """Warns if the scores depend on state that weight files omit. Modifies that state."""
+        if not unsaved:
+            return []
+        values = self._evaluate(self._batch_size)
+        for slot in unsaved:
+            slot.assign(slot.tensor() + 1)
+        others = self._evaluate(self._batch_size)
+        if not any(self._differ(values[x], others[x]) for x in values if x in others):
+            return []
+        return [
+            "saved models will not reproduce their scores, which depend on values outside "
+            f"state_dict(); make {list_names([x.name for x in unsaved])} persistent buffers"
         ]
 
     def _differ(self, a: float, b: float) -> bool:

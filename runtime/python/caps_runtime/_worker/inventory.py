@@ -45,6 +45,18 @@ class Inventory:
     #: The part of `state` that nodes do not average, unless the scenario says so.
     local: set[Slot] = field(default_factory=set)
 
+    def unsaved_state(self) -> list[Slot]:
+        """Lists the numbers in `state` that the state dictionary lacks, also as extra state."""
+        suffix = "_extra_state"
+        owners = tuple(x[: -len(suffix)] for x in self.persistent if x.endswith(suffix))
+        return [
+            x
+            for x in self.state
+            if x.name not in self.persistent
+            and not x.name.startswith(owners)
+            and x.tensor().dtype != torch.bool
+        ]
+
     def describe_policies(self) -> dict[str, list[dict[str, Any]]]:
         """Lists the buffers with their default policies, and the frozen tensors."""
         buffers = [

@@ -231,6 +231,7 @@ class Worker(RequestHandler):
         with catch_warnings():
             simplefilter("ignore")  # such as that a class has no samples
             fields = {"higher_is_better": trial.directions(), "warnings": trial.warnings()}
+            fields["warnings"] += trial.unsaved_state_warnings(self._inventory.unsaved_state())
         self._guard.check()
         return fields, {}
 

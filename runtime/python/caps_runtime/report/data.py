@@ -130,12 +130,12 @@ class RunData:
         """The last row of each node, by ascending ID."""
         return dict(sorted({row["node"]: row for row in self.rows}.items()))
 
-    @cached_property
+    @property
     def mean_model_name(self) -> str:
         """The model that the mean_model_test columns describe."""
         return "server's model" if self.has_servers else "averaged model"
 
-    @property
+    @cached_property
     def has_servers(self) -> bool:
         return any(node >= self.nodes for node in self.last_rows)
 
