@@ -54,7 +54,7 @@ set(names
   losses
   non_interference
   robust
-  tensor_policies
+  tensor_policies result_models
   per_tensor gradients
   ringmaster server_faults
   federated

@@ -206,6 +206,7 @@ def test_an_error_names_the_protocol_and_the_handler(sandbox, statement, text):
         ("WrongGroup", 'server_state has no effect with group = "neighbors"'),
         ("NoStart", "must define the method 'start_server'"),
         ("WrongShape", "state 'm' has a shape, so it must start as a number"),
+        ("WorkerReport", "'reported_weights' has no effect"),
         ("WrongReport", "'reported_weights' must name"),
     ],
 )

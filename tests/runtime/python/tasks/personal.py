@@ -30,6 +30,23 @@ def disagreeing():
     return caps.Task(classifier(), shard, shard)
 
 
+class Annealed(nn.Linear):
+    """Its temperature is not in the state dictionary."""
+
+    def __init__(self):
+        super().__init__(3, 2, dtype=torch.float64)
+        self.temperature = 2.0
+
+    def forward(self, x):
+        if self.training:
+            self.temperature *= 0.9
+        return super().forward(x) / self.temperature
+
+
+def annealed():
+    return caps.Task(Annealed(), shard, shard)
+
+
 class Memory(nn.Module):
     """Keeps recent outputs and their classes in a ring buffer, as contrastive methods do."""
 

@@ -271,5 +271,11 @@ class WrongShape(Gossip):
     state = {"m": caps.State("zeros", shape=(3,))}
 
 
+class WorkerReport(caps.Protocol):
+    group = "servers"
+    state = {"own": caps.State("weights")}
+    reported_weights = "own"
+
+
 class WrongReport(Gossip):
     reported_weights = "personal"
