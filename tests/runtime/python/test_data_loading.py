@@ -127,7 +127,8 @@ def test_a_fork_continues_within_an_epoch(sandbox, kind):
         ["fault=[{kind='restart', node=1, at='35ms', duration='100ms'}]", "training.steps=30"],
         ["fault=[{kind='join', node=1, at='50ms'}]", "training.steps=30"],
         [FEDAVG, "training.rounds=10"],
-        ["protocol={name='async_sgd', servers=2}", "training.steps=20"],
+        # With momentum, the run is unstable, and its diagnosis reads the batches again.
+        ["protocol={name='async_sgd', servers=2}", "training.steps=20", "optimizer.momentum=0"],
     ],
     ids=["restart", "join", "clients", "servers"],
 )
