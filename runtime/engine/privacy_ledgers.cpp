@@ -22,24 +22,38 @@ std::string guarantee_prefix(const privacy_options& options) {
 /// Covers what decides which samples a node has, but none of their values.
 std::string partition_name(const run_plan& plan) {
   const auto& x = plan.scenario;
-  auto digest = hash_ranges(std::array{x.seed}, x.data_name(), x.node_path,
-                            entry_point_name(x.task.python),
-                            x.task.digest.text(), x.task.arguments);
+  auto digest = hash_ranges(
+    std::array{x.task.python.empty() ? 0 : x.seed}, x.data_name(), x.node_path,
+    entry_point_name(x.task.python), x.task.digest.text(), x.task.arguments);
   for (const auto& shard : plan.node_shards)
     digest = hash_ranges(std::array{digest}, shard);
   return guarantee_prefix(x.privacy) + checksum_text(digest);
 }
 
-void check_same_guarantee(const privacy_options& options,
-                          const privacy_ledger& ledger) {
-  for (const auto& [account, events] : ledger.accounts)
-    if (!account.partition.starts_with(guarantee_prefix(options))
-        && std::ranges::max(events, {}, &privacy_event::steps).steps > 0)
-      throw input_error(fmt::format(
-        "privacy.ledger: '{}' has steps with another privacy.level or "
-        "privacy.noise_at, which cannot be composed with this run's; keep both "
-        "keys as they were",
-        options.ledger));
+/// Another partition counts with its busiest node. That needs the steps of all
+/// nodes, and is no bound for a client whose samples were on several.
+void check_composable(const run_plan& plan, const privacy_ledger& ledger) {
+  const auto& options = plan.scenario.privacy;
+  const auto& privacy = *plan.training.privacy;
+  auto has_all_nodes = std::ranges::all_of(plan.nodes, [&](const auto& node) {
+    return !privacy.adds_noise(node.id)
+           || ledger.accounts.contains(privacy.run.account_of(node.id));
+  });
+  auto refuse = [&](std::string_view difference) {
+    throw input_error(fmt::format(
+      "privacy.ledger: '{}' has steps that cannot be composed with this run's; "
+      "keep {} as they were",
+      options.ledger, difference));
+  };
+  for (const auto& [account, events] : ledger.accounts) {
+    if (account.partition == privacy.run.partition
+        || std::ranges::max(events, {}, &privacy_event::steps).steps == 0)
+      continue;
+    if (!account.partition.starts_with(guarantee_prefix(options)))
+      refuse("privacy.level and privacy.noise_at");
+    if (options.level == "client" || !has_all_nodes)
+      refuse("the nodes, the data or task, the partition and the seed");
+  }
 }
 
 /// A run that continues may have spent its budget, and still has to finish.
@@ -96,14 +110,15 @@ void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
   if (privacy->run.spare_steps) // its start must not delay a step
     accountant::start();
   privacy_ledger::update(privacy->run.ledger, [&](privacy_ledger& ledger) {
-    check_same_guarantee(plan.scenario.privacy, ledger);
     for (auto id : noising) {
       auto& own = ledger.accounts[privacy->run.account_of(id)];
       if (continues && own.empty())
         add_steps(own, unknown_privacy_steps);
       add_steps(own, privacy->event_of(id, 0));
-      check_budget_left(plan, ledger, id, continues);
     }
+    check_composable(plan, ledger);
+    for (auto id : noising)
+      check_budget_left(plan, ledger, id, continues);
   });
   if (const auto& host = privacy->host)
     privacy_ledger::update(host->ledger, [&](privacy_ledger& ledger) {

@@ -3,6 +3,7 @@
 #include "messages/base/atomic_file.hpp"
 #include "runtime/cluster/election/leader_election.hpp"
 #include "runtime/cluster/election/run_commit.hpp"
+#include "runtime/engine/privacy_plan.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_level.hpp"
@@ -42,8 +43,15 @@ void check_candidate(const run_options& options, const components& registry) {
   if (options.force || options.view)
     throw input_error("--rendezvous cannot be used with --force or --view");
   hosts_of(options, job_of(options, true));
-  auto level = load_run(options, registry).scenario.recording;
-  if (parse_recording_level(level) < recording_level::events)
+  auto scenario = load_run(options, registry).scenario;
+  if (!release_policy_of(scenario).allows(disclosure::trace))
+    throw input_error("--rendezvous: failover resumes from a snapshot, which "
+                      "privacy.level = \"client\" withholds; use one head");
+  if (scenario.privacy.is_enabled() && scenario.privacy.ledger.empty())
+    throw input_error(
+      "--rendezvous: set privacy.ledger, so that epsilon covers "
+      "the steps of all terms");
+  if (parse_recording_level(scenario.recording) < recording_level::events)
     throw input_error("--rendezvous: failover resumes from the recording; use "
                       "--record events");
 }

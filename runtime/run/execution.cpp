@@ -155,7 +155,7 @@ exit_code run_launched_worker(const run_plan& plan,
   // The head does not know this host's memory.
   if (spec.network && !nodes.empty())
     check_host_memory(plan, nodes);
-  open_privacy_ledgers(plan, nodes, spec.incarnation > 0 || spec.resume_time);
+  open_privacy_ledgers(plan, nodes, spec.continues());
   for (const auto& x : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", spec.process, x);
   auto recording = make_shard_recorder(plan, spec);

@@ -226,6 +226,14 @@ exit_code resume_run(const resume_options& options,
   auto repeats_last = !on_real_clock && end && is_final(end->code);
   if (!options.from_start)
     from = run_snapshot_before(file, repeats_last ? last : last + 1);
+  if (on_real_clock && plan.scenario.privacy.budget() > 0 && !from
+      && !options.from_start)
+    throw input_error(fmt::format(
+      "{}: has no run snapshot, so resume would replace its model with one "
+      "that "
+      "gets only the rest of the privacy budget; start a new run with "
+      "model.init_from and privacy.ledger = \"{}\", or pass --from-start",
+      file.path().string(), plan.scenario.privacy.ledger));
   if (from) {
     reports.original = &file;
     settings.from = &*from;

@@ -32,7 +32,8 @@ void apply_host_budget(run_plan& plan, const launch_spec& spec) {
   for (auto id : spec.placement.nodes_of(spec.process)) {
     auto rest = privacy.event_of(
       id, privacy.nodes.at(static_cast<size_t>(id)).planned_steps);
-    rest.steps -= steps_of(taken.accounts[privacy.run.account_of(id)], rest);
+    if (spec.continues())
+      rest.steps -= steps_of(taken.accounts[privacy.run.account_of(id)], rest);
     if (rest.steps > 0)
       total.push_back(rest);
   }

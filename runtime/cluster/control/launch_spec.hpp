@@ -91,6 +91,11 @@ struct launch_spec {
   std::optional<int64_t> resume_time = std::nullopt;
   /// Set by the host's agent, whatever the head has sent.
   host_policy policy{};
+  /// See `run_settings::resumes`.
+  bool resumes = false;
+
+  /// Whether the process's nodes may have trained in this run before.
+  bool continues() const noexcept { return resumes || incarnation > 0; }
 };
 
 template <class Inspector>
@@ -131,7 +136,8 @@ typename Inspector::result_type inspect(Inspector& f, launch_spec& spec) {
   };
   return f(spec.process, nodes, processes, spec.sockets, has_network, network,
            spec.incarnation, spec.streams, spec.part, spec.run, spec.states,
-           resume_time, spec.policy, caf::meta::load_callback(load));
+           resume_time, spec.policy, spec.resumes,
+           caf::meta::load_callback(load));
 }
 
 /// The file, next to the scenario, in which a worker of a multi-host run leaves

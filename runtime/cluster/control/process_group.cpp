@@ -120,6 +120,7 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
   request_.spec.network = settings_.network;
   request_.spec.run = shards_.run;
   request_.spec.resume_time = resume_time_of(run.from);
+  request_.spec.resumes = run.resumes;
 }
 
 process_group::~process_group() {

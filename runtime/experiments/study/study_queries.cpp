@@ -24,6 +24,12 @@ namespace {
 
 json_object describe_scenario(loaded_scenario loaded) {
   reject_overridden_keys(loaded);
+  if (const auto& given = loaded.scenario; given.privacy.is_enabled()
+                                           && given.clock == "real"
+                                           && given.privacy.ledger.empty())
+    throw input_error(
+      "privacy.ledger: set it for a study on the real clock, so "
+      "that epsilon covers all trials");
   normalize_scenario(loaded);
   auto& resolved = loaded.scenario;
   if (measures_step_time(resolved))

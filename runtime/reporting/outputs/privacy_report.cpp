@@ -83,10 +83,10 @@ void privacy_report::add_unreported_nodes() {
     next_.notify(node_event{
       {},
       0,
-      fmt::format("the epsilon of node {} is unknown, because the node or its "
-                  "ledger was lost; its steps are in the ledger '{}' of each "
-                  "host that ran it",
-                  id, plan_.scenario.privacy.ledger),
+      fmt::format(
+        "the epsilon of node {} is unknown, because it has not reported all of "
+        "its steps; they are in the ledger '{}' of each host that ran it",
+        id, plan_.scenario.privacy.ledger),
       event_severity::warning});
 }
 

@@ -390,7 +390,7 @@ STUDY = ["clock.kind=real", "privacy.ledger=study"]
 @pytest.mark.parametrize(
     ("settings", "change", "rate"),
     [
-        ([*SERVER, "training.rounds=3"], "nodes.count=3", 1),  # the server gets another id
+        ([*SAMPLE, "training.steps=3"], "nodes.count=3", 1),
         ([*SERVER, "training.rounds=3"], "protocol.clients_per_round=2", 0.5),
         ([*SAMPLE, "training.steps=3"], "training.batch_size=2", 0.25),
     ],
@@ -417,6 +417,21 @@ def test_a_budget_covers_the_earlier_runs_of_its_ledger(lab, flags):
     assert spent <= 3 < beyond
     assert lab.summary()["epsilon"] == pytest.approx(spent)
     assert "beyond the budget" in lab.train(*later, accounts=True, code=2)
+
+
+def test_clients_of_another_partition_are_not_composed(lab):
+    settings = [*SERVER, *STUDY, "privacy.noise_multiplier=1"]
+    lab.train(*settings)
+    assert "cannot be composed" in lab.train(*settings, "nodes.count=3", code=2)
+
+
+@pytest.mark.long
+def test_resume_keeps_a_model_that_the_budget_cannot_train_again(lab):
+    budget = ["privacy.noise_multiplier=5", "privacy.max_epsilon=1"]
+    before = lab.weights(*SERVER, *STUDY, *budget, accounts=True)
+    output = lab.sandbox.command("resume", "out", "--set=training.rounds=2", code=2)
+    assert "the rest of the privacy budget" in output
+    assert torch.equal(flat(lab.path / "out/4.safetensors"), before)
 
 
 def test_no_run_starts_without_a_usable_ledger(lab):
