@@ -23,6 +23,10 @@ bool outlives_edge(const caf::message& content) {
            protocol_message::outlives_edge);
 }
 
+message_stamp membership_stamp(node_parts& parts) {
+  return parts.disclosures.release(parts.messenger.next_stamp());
+}
+
 } // namespace
 
 // -- messages -----------------------------------------------------------------
@@ -77,7 +81,9 @@ int64_t node_membership::accept_proposal(const view_proposal& proposal) {
 }
 
 void node_membership::send_bound(view_bound answer) {
-  answer.stamp = parts_.messenger.next_stamp();
+  answer.stamp = membership_stamp(parts_);
+  if (!parts_.disclosures.allows(disclosure::participation))
+    answer.step = 0; // with a server, views take effect at once
   caf::anon_send(service_, answer);
 }
 
@@ -134,7 +140,7 @@ void node_membership::enter(const node_view& view) {
   // A state transfer that was presumed lost has arrived after all.
   if (view.begins)
     caf::anon_send(service_,
-                   node_joined{parts_.messenger.next_stamp(), view.number});
+                   node_joined{membership_stamp(parts_), view.number});
 }
 
 edge_changes node_membership::install(const node_view& view) {
@@ -172,7 +178,7 @@ node_membership::reject_update(const std::string& cause) {
   go_offline(
     fmt::format("node {} rejects its update: its {}", parts_.id(), cause));
   caf::anon_send(service_,
-                 update_rejected{parts_.messenger.next_stamp(), permanent,
+                 update_rejected{membership_stamp(parts_), permanent,
                                  parts_.disclosures.release(
                                    parts_.id(), error_code::diverged,
                                    parts_.status.divergence_text(cause))});
@@ -184,7 +190,7 @@ node_membership::reject_update(const std::string& cause) {
 
 void node_membership::request_rejoin() {
   parts_.views.clear();
-  caf::anon_send(service_, rejoin_request{parts_.messenger.next_stamp()});
+  caf::anon_send(service_, rejoin_request{membership_stamp(parts_)});
 }
 
 // -- joining ------------------------------------------------------------------
@@ -261,7 +267,7 @@ void node_membership::join(const std::string& origin,
                       fmt::format("node {} begins in view {} at step {}{}{}",
                                   parts_.id(), view.number, parts_.step(),
                                   origin.empty() ? "" : " with ", origin));
-  caf::anon_send(service_, node_joined{messenger.next_stamp(), view.number});
+  caf::anon_send(service_, node_joined{membership_stamp(parts_), view.number});
   parts_.reporter.send_online();
   parts_.protocol->process_start(messenger.now());
   stop_waiting();

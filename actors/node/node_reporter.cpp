@@ -183,7 +183,9 @@ void node_reporter::send_offline() {
 }
 
 void node_reporter::send_online() {
-  caf::anon_send(evaluator_, node_online{next_stamp(), training_.position()});
+  auto position
+    = disclosures_.allows(disclosure::participation) ? training_.position() : 0;
+  caf::anon_send(evaluator_, node_online{next_stamp(), position});
 }
 
 void node_reporter::send_metrics(std::vector<metric_value> values) {

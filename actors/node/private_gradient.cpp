@@ -25,7 +25,9 @@ gradient_summary private_gradient::compute(const training_config& training,
                                            gradient_tensors& tensors) {
   const auto& model = training.model->describe();
   clipped_sum sum{tensors.gradient, clip_norm_};
-  // If this function throws, a snapshot must find no gradient without noise.
+  // If this function throws, a snapshot must find no gradient without noise,
+  // which reused memory could also hold.
+  tensors.gradient.zero_();
   // A sum stays in float64, because rounding it would let one sample move it by
   // more than the clipping norm.
   gradient_tensors raw{tensors.weights,
@@ -53,8 +55,6 @@ gradient_summary private_gradient::compute(const training_config& training,
   if (random_)
     tensors.gradient.copy_(std::move(sum).release(
       noise_multiplier_, model.sums_loss ? 1 : expected_size_, *random_));
-  else
-    tensors.gradient.zero_();
   return {.samples = std::llround(expected_size_)};
 }
 

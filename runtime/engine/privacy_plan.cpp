@@ -293,6 +293,10 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
     result.adaptive = plan_adaptive_clipping(x, result);
   });
   plan.training.disclosures = release_policy_of(x);
+  if (!plan.training.disclosures.allows(disclosure::participation))
+    plan.warn_of_scenario(
+      "privacy: bytes, messages and samples are reported as "
+      "0, because they would count the sampled clients");
   plan.training.privacy = std::make_shared<privacy_config>(std::move(result));
 }
 

@@ -131,10 +131,10 @@ std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec) {
 
 void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
-                       const error& reason) {
+                       const release_policy& disclosures, const error& reason) {
   // These two name only paths that the head has sent.
   auto is_public
-    = !spec.policy.is_enforced
+    = disclosures.allows(disclosure::text)
       || dynamic_cast<const policy_refusal*>(&reason) != nullptr
       || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
   if (!spec.network)
@@ -166,7 +166,8 @@ exit_code run_launched_worker(const run_plan& plan,
     recording->notify(run_end{end.code, is_public ? end.text : withheld_text});
   if (!end.text.empty()) {
     print_diagnostic("process {}: error: {}\n", spec.process, end.text);
-    write_exit_reason(spec, scenario_file, error{end.text});
+    write_exit_reason(spec, scenario_file, plan.training.disclosures,
+                      error{end.text});
   }
   return end.code;
 }

@@ -62,10 +62,11 @@ exit_code run_launched_worker(const run_plan& plan,
                               const std::filesystem::path& scenario_file);
 
 /// Writes a worker's error to a file that the host service forwards to the
-/// head. Under a host policy, withholds any text that could quote a file.
+/// head. Withholds any text that could quote a file, unless `disclosures`
+/// allows it.
 void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
-                       const error& reason);
+                       const release_policy& disclosures, const error& reason);
 
 /// Serves one run as a worker host of a scheduler job.
 exit_code join_head(const job& job, const scheduler_options& options);

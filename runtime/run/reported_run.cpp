@@ -145,12 +145,17 @@ void check_space_for_weights(const run_plan& plan,
                             human_bytes(needed), human_bytes(free)));
 }
 
-/// Returns the warnings that the results may contain.
+/// Returns the warnings that the results may contain. Those that start with
+/// "privacy: " are fixed texts that qualify the guarantee.
 std::vector<std::string> released_warnings(const run_plan& plan,
                                            const report_options& options) {
-  return plan.training.disclosures.allows(disclosure::text)
-           ? all_warnings(plan, options)
-           : plan.scenario_warnings;
+  auto result = all_warnings(plan, options);
+  if (!plan.training.disclosures.allows(disclosure::text))
+    std::erase_if(result, [&](const std::string& text) {
+      return !text.starts_with("privacy: ")
+             && std::ranges::count(plan.scenario_warnings, text) == 0;
+    });
+  return result;
 }
 
 /// Replaces the earlier results with the new ones once the run has started or,

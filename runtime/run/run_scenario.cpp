@@ -6,6 +6,7 @@
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/engine/metric_probe.hpp"
 #include "runtime/engine/node_data.hpp"
+#include "runtime/engine/privacy_plan.hpp"
 #include "runtime/engine/run.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -40,12 +41,18 @@ components worker_components(components registry, const launch_spec& spec,
   return with_kept_sources(std::move(registry), scenario_file, false);
 }
 
+release_policy on_host_of(const launch_spec& spec, release_policy run) {
+  return spec.policy.is_enforced ? run.on_guarded_host() : run;
+}
+
 /// @param spec the launch specification from the parent; empty if the user
 ///   started this process
+/// @param disclosures is set as soon as the scenario is read
 exit_code run_with_launch_spec(const run_options& options,
                                const components& registry,
                                const std::optional<job>& job,
-                               const launch_spec& spec) {
+                               const launch_spec& spec,
+                               release_policy& disclosures) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.processes = options.processes;
@@ -63,6 +70,7 @@ exit_code run_with_launch_spec(const run_options& options,
   auto loaded = load_run(
     options,
     joins ? worker_components(registry, spec, options.scenario) : registry);
+  disclosures = release_policy_of(loaded.scenario);
   check_host_scenario(loaded.scenario, spec);
   // Loading may re-execute the program, which then reads the file again.
   if (joins)
@@ -73,8 +81,7 @@ exit_code run_with_launch_spec(const run_options& options,
     omit_test_set(loaded.scenario);
   auto plan = make_plan(std::move(loaded), &setup);
   if (joins) {
-    if (spec.policy.is_enforced)
-      plan.training.disclosures = plan.training.disclosures.on_guarded_host();
+    plan.training.disclosures = on_host_of(spec, plan.training.disclosures);
     apply_host_budget(plan, spec);
     setup.end();
     return run_launched_worker(plan, settings, spec, options.scenario);
@@ -140,10 +147,12 @@ exit_code run_scenario(const run_options& options, const components& registry) {
   auto spec = options.launch_spec_fd >= 0
                 ? read_launch_spec(options.launch_spec_fd)
                 : launch_spec{};
+  release_policy disclosures;
   try {
-    return run_with_launch_spec(options, registry, scheduler_job, spec);
+    return run_with_launch_spec(options, registry, scheduler_job, spec,
+                                disclosures);
   } catch (const error& e) {
-    write_exit_reason(spec, options.scenario, e);
+    write_exit_reason(spec, options.scenario, on_host_of(spec, disclosures), e);
     throw;
   }
 }

@@ -139,6 +139,9 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   } else if (options.split == "validation") {
     result.samples = plan.result.validation;
   } else {
+    if (!plan.training.disclosures.allows(disclosure::batch_statistics))
+      print_diagnostic("warning: metrics of the training data have no noise, "
+                       "so the run's epsilon does not cover them\n");
     auto& [data, indices] = result.samples.common;
     data = plan.data.train;
     indices.resize(static_cast<size_t>(data->size()));

@@ -114,6 +114,11 @@ private:
       auto test = plan.result.test.common;
       result_.data = test.data;
       result_.indices = std::move(test.indices);
+    } else if (!plan.training.disclosures.allows(
+                 disclosure::batch_statistics)) {
+      throw input_error(fmt::format(
+        "{}: [privacy] withholds the loss on training data; use --split test",
+        first_.string()));
     } else {
       result_.data = plan.data.train;
       result_.indices = training_samples(plan);

@@ -16,7 +16,7 @@ import torch
 from safetensors.torch import load_file
 
 from conftest import reserved_address
-from test_policy import HERE, Pair
+from test_policy import HERE, SECRET, Pair
 
 NODES, ROWS, FEATURES, CLASSES = 4, 8, 500, 4
 SCENARIO = """
@@ -254,6 +254,12 @@ def test_without_the_accountant_a_run_records_the_mechanism(lab):
         }
     ]
     lab.train(*SAMPLE, "privacy.target_epsilon=1", code=2)
+
+
+def test_no_landscape_shows_the_training_loss(lab):
+    lab.train(*SAMPLE, NO_NOISE)
+    lab.sandbox.environment["CAPS_PYTHON"] = sys.executable
+    assert "use --split test" in lab.sandbox.command("landscape", "out", code=2)
 
 
 def test_check_predicts_epsilon(lab):
@@ -527,6 +533,14 @@ def test_a_host_enforces_its_budget_over_all_runs(clinic):
     assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
     attack(*private, code=0)
     assert f"epsilon from {rdp_epsilon(5, 1, 1):.4g} to" in attack(*private)
+
+
+def test_an_error_in_private_data_stays_on_a_host_that_trusts_the_head(clinic):
+    table = (clinic.path / "host/train-1.csv").read_text()
+    clinic.write("host/train-1.csv", table.replace(f"{clinic.row[0]:.9g}", SECRET, 1))
+    output = clinic.train("privacy.level=sample", NO_NOISE, allow=["--trust"])
+    assert SECRET in clinic.log
+    clinic.assert_secret_stays_on_host(output)
 
 
 def test_the_epsilon_of_a_lost_host_is_unknown(clinic):
