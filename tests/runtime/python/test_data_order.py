@@ -249,6 +249,8 @@ def test_other_overlaps_get_a_warning():
         lambda _: torch.randint(20, [50]).tolist(),
         lambda i: (torch.randperm(50) + 50 * i).tolist(),
         lambda i: (torch.randperm(5000) + 5000 * i).tolist(),
+        lambda i: data.random_split(range(100 * i, 100 * i + 100), [80, 20])[0],
+        lambda i: Generated(lambda: (torch.randperm(5000) + 5000 * i).tolist()),
         lambda i: Generated(lambda: (torch.randperm(50) + 50 * i).tolist()),
         lambda i: Generated(lambda: (random.random() + i for _ in itertools.count())),
     ],

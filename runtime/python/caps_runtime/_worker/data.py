@@ -72,7 +72,7 @@ def _open_train(task: Task, settings: Settings) -> tuple[Split | StreamSplit, li
         split, stream = Split("train", parts, first is not None, settings.nodes), None
     if len(parts) == 1:
         return split, []
-    return split, overlap_warnings(parts) or first.warnings(stream)
+    return split, overlap_warnings(parts) or first.warnings(stream, parts[1:])
 
 
 class Split:

@@ -52,36 +52,47 @@ class NodeDataset:
         self.value = build()
         self._is_random = digest(self._generators.state()) != before
 
-    def warnings(self, stream: Stream | None = None) -> list[str]:
+    def warnings(self, stream: Stream | None = None, others: Sequence[Any] = ()) -> list[str]:
         """Warns if other random numbers select other samples from the same source.
 
-        Needs no other node's data. `stream` reads `value` if that is iterable.
+        `stream` reads `value` if that is iterable. `others` are the other nodes' datasets, if
+        known; they may show that the source belongs to this node alone.
         """
         is_selected = False
         # The task's function need not allow a second call.
         with self._generators.preserved(), contextlib.suppress(Exception):
             self._generators.seed(digest("another seed"))
             if stream is not None:
-                is_selected = self._stream_selects(stream)
-            elif self._is_random:
-                is_selected = _are_selections(self.value, self._build())
+                is_selected = self._stream_selects(stream, others)
+            elif self._is_random and _are_selections(self.value, second := self._build()):
+                is_selected = not _is_own_source(self.value, second, others)
         warning = (
             f"Task.{self._name}(node) selects samples with random numbers that differ in each "
             f"call, so parts of one dataset would overlap and miss samples; {_ADVICE}"
         )
         return [warning] if is_selected else []
 
-    def _stream_selects(self, stream: Stream) -> bool:
+    def _stream_selects(self, stream: Stream, others: Sequence[Stream]) -> bool:
         own = stream.prefix()
         if not (self._is_random or own.draws_at_start or own.draws_later):
             return False
-        other = Stream(stream.name, self._build() if self._is_random else self.value, 0).prefix()
-        if set(own.digests) == set(other.digests):
+        second = Stream(stream.name, self._build() if self._is_random else self.value, 0)
+        other = second.prefix()
+        if set(own.digests) == set(other.digests) or _is_own_source(stream, second, others):
             return False
         # Two shuffles of a long stream may begin without a common sample. Unlike a stream of
         # synthetic samples, they draw their random numbers in advance.
         is_shuffled = not own.is_complete and not own.draws_later
         return is_shuffled or _share_samples([own.digests, other.digests])
+
+
+def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
+    """Whether two selections of a node share samples, but none with the datasets of `others`."""
+    if not (others := others[:_MAX_NODES]):
+        return False
+    probes = _probe(first), _probe(second)
+    own = {*probes[0], *probes[1]}
+    return _share_samples(probes) and all(own.isdisjoint(_probe(x, len(others))) for x in others)
 
 
 def _are_selections(first: Any, second: Any) -> bool:
