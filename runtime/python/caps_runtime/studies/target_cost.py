@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 
+import numpy as np
 import pandas as pd
 
 from ..report.data import RunData
@@ -16,7 +17,7 @@ def cost_of_target(run: RunData, target: float, objective: Objective) -> dict[st
     They are the time of the slowest node and the bytes sent by all nodes when the mean test value
     first reached `target`, interpolated linearly between evaluations but never before the first.
     """
-    values = {row["position"]: row.get(f"test_{objective.name}") for row in run.means}
+    values = _values_by_position(run, objective.name)
     previous, previous_cost = math.nan, None
     for position, cost in _costs_by_position(run).iterrows():
         if (value := values.get(position)) is None:
@@ -28,6 +29,22 @@ def cost_of_target(run: RunData, target: float, objective: Objective) -> dict[st
             cost = previous_cost + (target - previous) / (value - previous) * (cost - previous_cost)
         return cost.to_dict()
     return {}
+
+
+def _values_by_position(run: RunData, metric: str) -> dict[float, float | None]:
+    column = f"test_{metric}"
+    means = {row["position"]: row.get(column) for row in run.means}
+    scored = [x for x in run.rows if x["position"] > 0 and x.get(column) is not None]
+    if run.unit != "round" or not scored or any(x["node"] >= run.nodes for x in scored):
+        return means
+    # A round's mean covers only its clients, but the result is the latest model of every client.
+    latest = {}
+    for position, rows in run.values(column).query("position > 0").groupby("position"):
+        latest = {node: x for node, x in latest.items() if node not in run.excluded_nodes}
+        latest.update(zip(rows["node"], rows["value"]))
+        values = np.array([*latest.values()])
+        means[position] = np.exp(np.log(values).mean()) if metric == "perplexity" else values.mean()
+    return means
 
 
 def _costs_by_position(run: RunData) -> pd.DataFrame:
