@@ -371,6 +371,16 @@ void evaluator_state::close_evaluation(node_snapshot whole) {
   rows.push_back(row);
   if (!stops_after(rows, whole.final || flushed))
     return;
+  if (auto scored = std::ssize(rows) - 1;
+      !is_result && config.stopping.options.is_enabled()
+      && scored + std::ssize(offline) < *config.result.server) {
+    auto text = fmt::format(
+      "the run stopped early with the personal models of only {} of {} nodes; "
+      "the final metrics leave out the others",
+      scored, *config.result.server);
+    config.observer->notify(
+      node_event{{}, whole.time, text, event_severity::warning});
+  }
   parts.clear();
   whole.final = true;
   config.observer->notify(whole);

@@ -89,6 +89,11 @@ private:
         fmt::format("{}: no parameter snapshots for a trajectory; record with "
                     "recording.level = \"events\"",
                     x.run().source.string()));
+    if (plan.result.are_personal)
+      result_.remarks.push_back(
+        fmt::format("{}: the run's scores are those of personal models, but "
+                    "the landscape shows one model on the samples of all nodes",
+                    x.run().source.string()));
     if (is_first)
       set_origin(x, plan, run_trajectories);
     for (auto& path : run_trajectories) {

@@ -11,6 +11,8 @@ from torch.nn import functional
 
 import caps_runtime as caps
 from caps_runtime.report.data import read_metrics
+from caps_runtime.studies.definition import Objective
+from caps_runtime.studies.target_cost import cost_of_target
 from tasks import personal
 
 NODES = SERVER = 3
@@ -96,6 +98,23 @@ def test_stopping_keeps_the_personal_models_that_met_the_target(box, name):
     summary = check_personal_models(box).summary
     assert summary["stopping"]["reason"] == "target"
     assert summary["stopping"]["best"]["value"] == approx(summary["mean_test_loss"])
+
+
+def test_a_study_target_is_not_reached_by_one_client(box):
+    box.train("built_in", *DITTO, "protocol.clients_per_round=1")
+    run = read_metrics(box.path / "out")
+    scores = run.values("test_loss").pivot_table("value", "position", "node")
+    best = scores.ffill().mean(axis=1).min()
+    assert scores.mean(axis=1).min() < best - 1e-6
+    assert not cost_of_target(run, best - 1e-6, Objective("loss", minimize=True))
+    assert cost_of_target(run, best + 1e-6, Objective("loss", minimize=True))
+
+
+def test_results_of_only_some_personal_models_are_warned_of(box):
+    box.train("built_in", *DITTO, "protocol.clients_per_round=1", "stopping.target=0.001")
+    assert any("only 1 of 3 nodes" in x for x in caps.load(box.path / "out").summary["warnings"])
+    options = "--directions=random", "--grid=3", "--samples=10", "--trust"
+    assert "the landscape shows one model" in box.command("landscape", "out", *options)
 
 
 def test_a_fork_stops_with_the_same_personal_models(box):
