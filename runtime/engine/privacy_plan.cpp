@@ -224,7 +224,7 @@ void resolve_privacy(scenario& x, const source_map& locations) {
             "privacy.level",
             "needs noise; set privacy.target_epsilon or "
             "privacy.noise_multiplier");
-  refuse_if(x.departed_data != "keep", "membership.departed_data",
+  refuse_if(x.departed_data != "keep", "membership.data",
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");
   refuse_if(compressor_name(x) == "caps", "protocol.compressor",

@@ -133,7 +133,7 @@ private:
       if (scenario_.faults[i].is_byzantine())
         refuse(fmt::format("fault[{}].kind", i),
                "the runtime cannot corrupt a program's gradients");
-    for (auto key : {"membership.departed_data", "membership.state_from"})
+    for (auto key : {"membership.data", "membership.state_from"})
       refuse_changed(key, "the program has its own data and state");
   }
 
