@@ -1,5 +1,29 @@
 # Third-party libraries, all through imported targets, so that their headers
-# are SYSTEM. bootstrap lists their Debian packages.
+# are SYSTEM. bootstrap lists their Debian packages, and environment.yml their
+# conda-forge packages.
+
+# CAPS_CONDA_PREFIX is the conda environment that provides the compiler, if any.
+# That compiler has its own glibc, so the system's libraries must not be found.
+get_filename_component(CAPS_CONDA_PREFIX "${CMAKE_CXX_COMPILER}/../.." ABSOLUTE)
+# The program finds its default interpreter through this link.
+set(caps_environment_link "${PROJECT_BINARY_DIR}/environment")
+if(EXISTS "${CAPS_CONDA_PREFIX}/conda-meta")
+  execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-sysroot
+    OUTPUT_VARIABLE caps_sysroot OUTPUT_STRIP_TRAILING_WHITESPACE)
+  list(APPEND CMAKE_FIND_ROOT_PATH "${CAPS_CONDA_PREFIX}" "${caps_sysroot}")
+  list(PREPEND CMAKE_PREFIX_PATH "${CAPS_CONDA_PREFIX}")
+  foreach(kind INCLUDE LIBRARY PACKAGE)
+    set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)
+  endforeach()
+  # RPATH, unlike RUNPATH, has priority over the LD_LIBRARY_PATH of a cluster's
+  # modules.
+  add_link_options(LINKER:--disable-new-dtags)
+  file(CREATE_LINK "${CAPS_CONDA_PREFIX}" "${caps_environment_link}" SYMBOLIC)
+else()
+  set(CAPS_CONDA_PREFIX "")
+  file(REMOVE "${caps_environment_link}")
+endif()
+
 find_package(CAF 0.17.6 REQUIRED COMPONENTS io)
 find_package(CURL REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -13,7 +37,11 @@ find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(SQLite3 3.37 REQUIRED) # strict tables
 find_package(SQLiteCpp REQUIRED)
-find_package(Protobuf 3.12 REQUIRED)
+# Only Protobuf's own package knows that it needs Abseil. Debian 12 has none.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf 3.12 MODULE REQUIRED)
+endif()
 
 # caps_import(name header [find_path options]): the target caps::name for a
 # library without a CMake package.

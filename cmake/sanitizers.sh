@@ -12,46 +12,6 @@ thread_targets=(caps_runtime_program
 # Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
 thread_tests_not='^plugins\.(out_of_tree|conformance)$'
 
-# Builds CAF with ThreadSanitizer into the directory $1. An uninstrumented CAF
-# hides its synchronization, so every message would be reported as a race.
-build_thread_caf() {
-  local prefix=$1 work=$1.work
-  [[ -e $prefix/built ]] && return
-  rm -rf "$work" "$prefix"
-  mkdir -p "$work/apt/lists/partial" "$work/apt/cache"
-  say "building CAF with ThreadSanitizer (first run only; takes several minutes)"
-  local version
-  version=$(dpkg-query --show --showformat '${source:Version}' libcaf-dev)
-  # Use private package lists, since few systems enable deb-src.
-  if [[ -e /etc/apt/sources.list.d/debian.sources ]]; then
-    sed 's/^Types:.*/Types: deb-src/' /etc/apt/sources.list.d/debian.sources \
-      >"$work/apt/all.sources"
-  else
-    sed -n 's/^deb /deb-src /p' /etc/apt/sources.list >"$work/apt/all.list"
-  fi
-  local apt=(apt-get -o "Dir::State::lists=$work/apt/lists"
-    -o "Dir::Cache=$work/apt/cache" -o APT::Sandbox::User=root
-    -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$work/apt")
-  (
-    cd "$work"
-    "${apt[@]}" update
-    "${apt[@]}" source --download-only --tar-only "actor-framework=$version"
-    tar -xf actor-framework_*.orig.tar.*
-    cmake -S actor-framework-*/ -B build -G Ninja \
-      -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_STANDARD=17 \
-      -DCMAKE_CXX_FLAGS="-fsanitize=thread -O1 -g1 -w -include limits" \
-      -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_INSTALL_PREFIX="$prefix" \
-      -DCAF_NO_EXAMPLES=ON -DCAF_NO_UNIT_TESTS=ON -DCAF_NO_TOOLS=ON \
-      -DCAF_NO_OPENCL=ON -DCAF_NO_PYTHON=ON
-    ninja -C build install
-  ) >"$work/log" 2>&1 || {
-    tail -n 20 "$work/log" >&2
-    die "cannot build CAF; see above and $work/log"
-  }
-  touch "$prefix/built"
-  rm -rf "$work"
-}
-
 # Leak detection is off because LibTorch and CAF do not free their globals.
 sanitizer_settings() {
   export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 CAPS_LONG_TESTS=1
@@ -70,7 +30,9 @@ sanitize_address() {
 
 sanitize_thread() {
   local caf=$root/build-tsan/caf
-  build_thread_caf "$caf"
+  # An uninstrumented CAF hides its synchronization, so every message would be
+  # reported as a race.
+  build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
   configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
   build "$root/build-tsan" "${thread_targets[@]}"
   ctest --test-dir "$root/build-tsan" --output-on-failure \

@@ -11,7 +11,12 @@ set(caps_test_environment
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
 # Debian's packages are installed for the system interpreter, which need not be
 # the first on PATH.
-set(CAPS_TEST_PYTHON /usr/bin/python3 CACHE FILEPATH "Python with the test packages of ./bootstrap")
+set(python_prefix /usr)
+if(CAPS_CONDA_PREFIX)
+  set(python_prefix ${CAPS_CONDA_PREFIX})
+endif()
+set(CAPS_TEST_PYTHON ${python_prefix}/bin/python3
+  CACHE FILEPATH "Python with the test packages of ./bootstrap")
 list(APPEND caps_test_environment CAPS_PYTHON=${CAPS_TEST_PYTHON} PYTHONDONTWRITEBYTECODE=1)
 # The fixture python.pip_install installs the Python package here.
 set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)

@@ -1,0 +1,75 @@
+# Provides the dependencies without Debian's packages or root: a conda-forge
+# environment, plus the two libraries that conda-forge lacks. Sourced by
+# bootstrap, whose functions and variables it uses.
+
+# setup_script(name [arguments]): runs cmake/name.py. RHEL 8 may have only the
+# interpreter of its own tools.
+setup_script() {
+  local python
+  for python in python3 /usr/bin/python3 /usr/libexec/platform-python; do
+    if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 6))' 2>/dev/null; then
+      env -u PYTHONSAFEPATH "$python" -B "$root/cmake/$1.py" "${@:2}" || exit
+      return
+    fi
+  done
+  die "found no Python 3.6 or later; install it, or load its module"
+}
+
+# activate_conda(prefix): also hides other environments and loaded modules.
+activate_conda() {
+  unset AR AS CFLAGS CMAKE_ARGS CMAKE_INCLUDE_PATH CMAKE_LIBRARY_PATH \
+    CMAKE_TOOLCHAIN_FILE COMPILER_PATH CONDA_BUILD_SYSROOT CPATH \
+    CPLUS_INCLUDE_PATH CPPFLAGS CXXFLAGS C_INCLUDE_PATH GCC_EXEC_PREFIX LD \
+    LDFLAGS LD_RUN_PATH LIBRARY_PATH PKG_CONFIG_PATH PYTHONHOME PYTHONPATH
+  export PATH=$1/bin:$PATH CONDA_PREFIX=$1 CMAKE_PREFIX_PATH=$1 \
+    CC=$1/bin/gcc CXX=$1/bin/g++ PYTHONNOUSERSITE=1
+}
+
+# build_from_archive(name prefix [arguments]): runs install_name(prefix
+# [arguments]) in the unpacked release, unless that has been done.
+build_from_archive() {
+  local name=$1 prefix=$2 archive recipe
+  shift
+  local work=$prefix/src/$name stamp=$prefix/$name.stamp
+  recipe=$(declare -f "install_$name" | tr -d '[:space:]')$*
+  [[ -f $stamp && $(<"$stamp") == "$recipe" ]] && return
+  archive=$(setup_script release_archives "$name" "$release/archives") || exit
+  say "building $name"
+  rm -rf "$work" "$stamp"
+  mkdir -p "$work" "$prefix/share/licenses/$name"
+  archive=$(readlink -f "$archive")
+  if ! (cd "$work" && cmake -E tar xf "$archive" && cd ./*/ && "install_$name" "$@") \
+    >"$work/log" 2>&1; then
+    tail -n 20 "$work/log" >&2
+    die "cannot build $name; see above and $work/log"
+  fi
+  rm -rf "$work"
+  printf '%s\n' "$recipe" >"$stamp"
+}
+
+# install_caf(prefix compiler-flags). CAF relies on headers that older standard
+# libraries included indirectly.
+install_caf() {
+  cmake -B build -G Ninja -DCMAKE_POLICY_VERSION_MINIMUM=3.5 \
+    -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE="-DNDEBUG $2" \
+    -DCMAKE_CXX_FLAGS="-std=c++11 -w -include cstdint -include limits" \
+    -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_INSTALL_PREFIX="$1" \
+    -DCMAKE_INSTALL_LIBDIR=lib \
+    -DCAF_NO_{EXAMPLES,OPENCL,OPENSSL,PYTHON,TOOLS,UNIT_TESTS}=ON \
+    && ninja -C build install && cp LICENSE "$1/share/licenses/caf"
+}
+
+install_libcsv() {
+  "$CC" -O2 -fPIC -shared -Wl,-soname,libcsv.so.3 -o "$1/lib/libcsv.so.3" libcsv.c \
+    && ln -sf libcsv.so.3 "$1/lib/libcsv.so" && cp csv.h "$1/include" \
+    && cp COPYING.LESSER "$1/share/licenses/libcsv"
+}
+
+# use_conda(prefix [further or replaced package specifications]): creates and
+# activates the environment for a build.
+use_conda() {
+  setup_script conda_environment "$1" --add "${@:2}"
+  activate_conda "$1"
+  build_from_archive libcsv "$1"
+  build_from_archive caf "$1" -O2
+}
