@@ -6,6 +6,16 @@
 // LeNet-5 at batch size 2,048. Background threads must stay off, because the
 // fork server requires a single-threaded process.
 
+#include <cstdlib>
+
+#include <malloc.h>
+
 extern "C" {
 const char* malloc_conf = "dirty_decay_ms:-1";
+
+// conda-forge's jemalloc lacks this function, so its `free` would receive
+// blocks of the C library.
+void* aligned_alloc(size_t alignment, size_t size) noexcept {
+  return ::memalign(alignment, size);
+}
 }
