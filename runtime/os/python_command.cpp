@@ -41,6 +41,16 @@ std::string python_package_parent() {
   return "";
 }
 
+/// Returns the interpreter of the conda environment that this build tree uses.
+std::optional<std::string> build_interpreter() {
+  std::error_code missing;
+  auto folder = std::filesystem::canonical(
+    executable_path().parent_path() / "environment/bin", missing);
+  if (missing)
+    return std::nullopt;
+  return (folder / "python3").string();
+}
+
 std::vector<std::string>
 python_command_line(const std::string& interpreter, const std::string& command,
                     const std::vector<std::string>& arguments) {
@@ -100,10 +110,10 @@ std::string find_command_interpreter(const std::string& command) {
   auto problem = interpreter_problem(preferred, command);
   if (!problem)
     return preferred;
-  // Debian's libraries are invisible in most virtual environments.
-  constexpr auto debian = "/usr/bin/python3";
-  if (preferred == "python3" && !interpreter_problem(debian, command))
-    return debian;
+  // What bootstrap installs is invisible in most virtual environments.
+  auto fallback = build_interpreter().value_or("/usr/bin/python3");
+  if (preferred == "python3" && !interpreter_problem(fallback, command))
+    return fallback;
   throw missing_python_error(*problem);
 }
 
@@ -111,7 +121,11 @@ std::string find_command_interpreter(const std::string& command) {
 
 std::string python_interpreter() {
   const auto* chosen = std::getenv("CAPS_PYTHON");
-  return chosen != nullptr && *chosen != '\0' ? chosen : "python3";
+  if (chosen != nullptr && *chosen != '\0')
+    return chosen;
+  if (std::getenv("VIRTUAL_ENV") != nullptr)
+    return "python3";
+  return build_interpreter().value_or("python3");
 }
 
 void exec_python_command(const std::string& command,

@@ -10,8 +10,8 @@
 namespace caps {
 
 // Reports, figures and studies are commands of the Python package, listed in
-// caps_runtime/_commands.py. They run on `CAPS_PYTHON`, or else on the first of
-// `python3` and `/usr/bin/python3` that has the command's libraries. They find
+// caps_runtime/_commands.py. They run on `python_interpreter()`. If that is
+// `python3` and lacks their libraries, they use the one of bootstrap. They find
 // this program in `CAPS_RUNTIME`, and import nothing from the current
 // directory.
 
@@ -21,7 +21,9 @@ public:
   using input_error::input_error;
 };
 
-/// Returns the interpreter for the user's code: `CAPS_PYTHON`, or "python3".
+/// Returns the interpreter for the user's code: `CAPS_PYTHON`, or else that of
+/// an active virtual environment, or else that of the build's conda
+/// environment, or else "python3".
 std::string python_interpreter();
 
 /// Replaces this process by a command of the Python package.
