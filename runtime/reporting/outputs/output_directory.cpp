@@ -360,7 +360,9 @@ fs::path default_output_directory(const std::string& scenario_name) {
   // Users link "runs" to larger disks, but within a run the link is not theirs.
   auto is_in_run = fs::exists(manifest_name) || fs::exists("run.caps");
   auto runs = is_in_run ? default_location({}, "runs") : "runs";
-  auto now = fmt::localtime(std::time(nullptr));
+  auto seconds = std::time(nullptr);
+  std::tm now{};
+  ::localtime_r(&seconds, &now);
   auto stem
     = fmt::format("{}-{:%Y%m%d-%H%M%S}",
                   checked_subdirectory(runs, scenario_name).string(), now);
