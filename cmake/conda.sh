@@ -50,11 +50,15 @@ build_from_archive() {
 # install_caf(prefix compiler-flags). CAF relies on headers that older standard
 # libraries included indirectly.
 install_caf() {
+  # A unity build is several times faster, but these files have clashing names.
+  local alone="PROPERTY SKIP_UNITY_BUILD_INCLUSION ON"
+  sed -i "1i set_property(SOURCE src/detail/ripemd_160.cpp $alone)" libcaf_core/CMakeLists.txt
+  sed -i "1i set_property(SOURCE src/io/network/native_socket.cpp $alone)" libcaf_io/CMakeLists.txt
   cmake -B build -G Ninja -DCMAKE_POLICY_VERSION_MINIMUM=3.5 \
     -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE="-DNDEBUG $2" \
     -DCMAKE_CXX_FLAGS="-std=c++11 -w -include cstdint -include limits" \
     -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_INSTALL_PREFIX="$1" \
-    -DCMAKE_INSTALL_LIBDIR=lib \
+    -DCMAKE_INSTALL_LIBDIR=lib -DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0 \
     -DCAF_NO_{EXAMPLES,OPENCL,OPENSSL,PYTHON,TOOLS,UNIT_TESTS}=ON \
     && ninja -C build install && cp LICENSE "$1/share/licenses/caf"
 }
