@@ -63,6 +63,9 @@ live_recording::live_recording(fs::path path, const std::atomic<bool>& canceled,
                                bool written_here)
   : path_(std::move(path)), canceled_(canceled), written_here_(written_here) {
   open(resolve_live_recording(path_));
+  // If the writer is about to finalize the file, `poll` has to release it.
+  if (has_log(opened_) && (written_here_ || user_->find()))
+    has_ended_ = false;
 }
 
 void live_recording::open(const fs::path& path) {

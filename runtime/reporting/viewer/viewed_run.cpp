@@ -62,14 +62,14 @@ run_views& viewed_run::views(int64_t until) {
 viewed_run::progress viewed_run::load_more() {
   using poll_result = live_recording::poll_result;
   if (views().read(reading_time))
-    return state_ = progress::reading;
+    return progress::reading;
   auto polled = seen_.poll();
   if (polled == poll_result::replaced) {
     views_.reset();
     ++generation_;
   }
   if (polled != poll_result::unchanged)
-    return state_ = progress::reading;
+    return progress::reading;
   return state_ = seen_.is_live() ? progress::growing : progress::whole;
 }
 

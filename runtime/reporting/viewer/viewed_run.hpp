@@ -51,7 +51,8 @@ public:
   /// Loads events for one time slice and returns the progress.
   progress load_more();
 
-  /// The last result of `load_more`.
+  /// What the page shows: `reading` only until `load_more` first catches up,
+  /// so that a live run stays `growing` while its new events load.
   progress state() const noexcept { return state_; }
 
   /// Increases whenever the file is replaced.

@@ -583,8 +583,9 @@ await test("exports curves as CSV and SVG", async () => {
 });
 
 await test("follows a run to its end", async () => {
+  // The run lasts until it is stopped, however slow the browser is.
   const run = await live("live", "ring3", [
-    "training.epochs=2",
+    "training.epochs=1000",
     "data.samples_per_node=3200",
   ]);
   // The page may open while the server still reports the run as loading.
@@ -605,12 +606,13 @@ await test("follows a run to its end", async () => {
   );
   await page.screenshot({ path: `${folder}/screenshots/live.png` });
   const before = await page.evaluate(event);
-  // The recording is finalized to one file although the viewer has it open.
-  await page.waitForSelector(".live", { state: "detached", timeout: 60_000 });
   await page.waitForFunction(
     (x) => Number(new URLSearchParams(location.hash.slice(1)).get("event")) > x,
     before,
   );
+  process.kill(run.pid, "SIGINT");
+  // The recording is finalized to one file although the viewer has it open.
+  await page.waitForSelector(".live", { state: "detached", timeout: 60_000 });
   const file = `${folder}/runs/live/run.caps`;
   assert.ok(!existsSync(`${file}-wal`));
   const { event: last } = replay(file, "goto end");

@@ -232,6 +232,38 @@ TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[view_api]") {
         == 20);
 }
 
+TEST_CASE_METHOD(fixture, "a live run stays live while new events load",
+                 "[view_api]") {
+  using enum viewed_run::progress;
+  SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
+  run.exec("PRAGMA journal_mode = WAL; CREATE TEMP TABLE later AS SELECT * "
+           "FROM event WHERE sequence > 21; DELETE FROM event WHERE sequence > "
+           "21");
+  viewer_hooks hooks;
+  viewed_run seen{made.file(), hooks, canceled, std::chrono::minutes{1}, true};
+  while (seen.load_more() == reading)
+    CHECK(seen.state() == reading);
+  run.exec("INSERT INTO event SELECT * FROM later");
+  CHECK(seen.load_more() == reading);
+  CHECK(seen.state() == growing);
+}
+
+TEST_CASE_METHOD(fixture, "a recording opened as its run ends is finalized",
+                 "[view_api]") {
+  SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
+  run.exec("PRAGMA journal_mode = WAL; INSERT INTO meta VALUES('ended', '{}')");
+  live_recording seen{made.file(), canceled, true};
+  REQUIRE(seen.is_live());
+  std::jthread writer{[&](const std::stop_token& stop) {
+    while (!stop.stop_requested()
+           && run.tryExec("PRAGMA journal_mode = DELETE") != SQLite::OK)
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }};
+  seen.poll();
+  CHECK_FALSE(seen.is_live());
+  CHECK_FALSE(std::filesystem::exists(made.file().string() + "-wal"));
+}
+
 TEST_CASE_METHOD(fixture, "the layers endpoint returns per-layer statistics",
                  "[view_api]") {
   auto end = ask("layers", R"({"event": 39, "node": 1, "layer": "a"})");
