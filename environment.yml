@@ -20,7 +20,7 @@ dependencies:
   - fmt=12.1
   - jemalloc=5.3
   - libboost-headers=1.91
-  - libcurl=8
+  - libcurl=8.21.0=hcf29cc6_1 # without ICU, which would add 15 MB to the wheel
   - libedit=3.1
   - libprotobuf=7.35
   - minizip=4.2
@@ -28,7 +28,7 @@ dependencies:
   - openssl=3
   - prometheus-cpp=1.3
   - spdlog=1.17
-  - sqlite=3
+  - sqlite=3.53.4=hbc0de68_0 # without ICU
   - sqlitecpp=3.3
   - tomlplusplus=3.3
   - xxhash=0.8
