@@ -37,7 +37,6 @@ build_from_archive() {
   say "building $name"
   rm -rf "$work" "$stamp"
   mkdir -p "$work" "$prefix/share/licenses/$name"
-  archive=$(readlink -f "$archive")
   if ! (cd "$work" && cmake -E tar xf "$archive" && cd ./*/ && "install_$name" "$@") \
     >"$work/log" 2>&1; then
     tail -n 20 "$work/log" >&2
@@ -76,4 +75,21 @@ use_conda() {
   activate_conda "$1"
   build_from_archive libcsv "$1"
   build_from_archive caf "$1" -O2
+}
+
+# Downloads the dataset of the examples, unless it is installed.
+provide_fashion_mnist() {
+  local data=${CAPS_DATA_DIR:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/caps/datasets} folder
+  for folder in /usr/share/datasets/fashion-mnist "$data"/{fashion_mnist,fashion-mnist,FashionMNIST}{,/raw}; do
+    [[ -e $folder/train-images-idx3-ubyte.gz || -e $folder/train-images-idx3-ubyte ]] && return
+  done
+  say "downloading Fashion-MNIST"
+  local download=("$release/caps_runtime" download fashion_mnist) problem archive
+  problem=$("${download[@]}" 2>&1) && return
+  folder=$(mktemp -d)
+  archive=$(setup_script release_archives fashion_mnist "$folder" 2>/dev/null) \
+    && (cd "$folder" && cmake -E tar xf "$archive") \
+    && "${download[@]}" --mirror "file://$(echo "$folder"/*/data/fashion)" >&2 \
+    || say "continuing without Fashion-MNIST: ${problem#*error: }"
+  rm -rf "$folder"
 }

@@ -26,6 +26,12 @@ ARCHIVES = {
         ["e2bf5bd243f08bb7d8adde197cfe3e6d71314ed3378fe0692f8932f4c3b3928c"],
         "actor-framework",
     ),
+    # Contains the official files, for networks that admit only package registries.
+    "fashion_mnist": Archive(
+        None,
+        ["094d3928be84192f9bb88f33ff2cfeef692db8ff1da67763f52318fbda5a2fd4"],
+        "dataset-fashion-mnist",
+    ),
     "libcsv": Archive(
         "https://downloads.sourceforge.net/project/libcsv/libcsv/libcsv-3.0.3/libcsv-3.0.3.tar.gz",
         [
@@ -63,7 +69,7 @@ def output_of(*command, cwd=None):
 
 
 def verified_copy(archive, folder):
-    for file in filter(Path.is_file, Path(folder).glob("*.tar*")):
+    for file in filter(Path.is_file, Path(folder).resolve().glob("*.tar*")):
         if hashlib.sha256(file.read_bytes()).hexdigest() in archive.checksums:
             return file
     return None
@@ -71,7 +77,7 @@ def verified_copy(archive, folder):
 
 def download_release(archive, folder):
     with urllib.request.urlopen(archive.url, timeout=30) as response:
-        (folder / "release.tar").write_bytes(response.read())
+        (folder / Path(archive.url).name).write_bytes(response.read())
 
 
 def download_debian_source(archive, folder):
@@ -99,7 +105,7 @@ def fetch(name, folder):
         return found
     if local:
         say(f"CAPS_ARCHIVES: no archive in {local} has the checksum of {name}; downloading it")
-    downloads = [download_release]
+    downloads = [download_release] if archive.url else []
     if archive.debian_source and shutil.which("apt-get"):
         downloads.append(download_debian_source)
     folder.mkdir(parents=True, exist_ok=True)
@@ -113,10 +119,12 @@ def fetch(name, folder):
                 continue
             found = verified_copy(archive, work)
             if found:
-                result = folder / f"{name}.tar{Path(archive.url).suffix}"
+                result = folder / f"{name}-{found.name}"
                 found.replace(result)
                 return result
             problems.append("wrong checksum")
+    if not archive.url:
+        raise SetupError(f"cannot download Debian's source package {archive.debian_source}")
     raise SetupError(
         f"cannot download {archive.url}: {problems[0]}; check the network (https_proxy, "
         "SSL_CERT_FILE), or set CAPS_ARCHIVES to a directory with a copy of that file "
