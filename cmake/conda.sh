@@ -75,6 +75,10 @@ use_conda() {
   activate_conda "$1"
   build_from_archive libcsv "$1"
   build_from_archive caf "$1" -O2
+  # Like an editable installation of the Python package.
+  local site
+  site=$("$1/bin/python3" -c 'import site; print(site.getsitepackages()[0])')
+  [[ -s $site/caps_runtime.pth ]] || echo "$root/runtime/python" >"$site/caps_runtime.pth"
 }
 
 # Downloads the dataset of the examples, unless it is installed.
