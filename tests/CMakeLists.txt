@@ -1,6 +1,15 @@
 # One test program per layer and one ctest entry per test file, so that LibTorch
 # is loaded (half a second) only once per file.
 find_package(Catch2 REQUIRED)
+# conda-forge has only the header.
+if(NOT TARGET Catch2::Catch2WithMain)
+  file(CONFIGURE OUTPUT catch_main.cpp
+    CONTENT "#define CATCH_CONFIG_MAIN\n#include <catch2/catch.hpp>\n")
+  add_library(catch_main STATIC ${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp)
+  add_library(Catch2::Catch2WithMain ALIAS catch_main)
+  target_link_libraries(catch_main PUBLIC Catch2::Catch2)
+  caps_optimize(catch_main -O0)
+endif()
 include(caps_test)
 include(caps_empty_libraries)
 
