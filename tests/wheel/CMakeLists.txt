@@ -1,4 +1,4 @@
-# `./bootstrap wheel` packs the release build, so other builds skip these tests.
+# `./bootstrap wheel` works in build/, so other builds skip these tests.
 if(NOT PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build")
   return()
 endif()
@@ -11,3 +11,5 @@ set_tests_properties(wheel.bare_systems PROPERTIES
   FIXTURES_REQUIRED wheel SKIP_RETURN_CODE 77)
 set_tests_properties(wheel.build wheel.bare_systems PROPERTIES
   LABELS "wheel;long" TIMEOUT 2400)
+# Beside a build on system packages, it compiles the program again.
+set_tests_properties(wheel.build PROPERTIES TIMEOUT 7200)

@@ -1,14 +1,19 @@
-"""The steps of a new user, which tests/wheel/run executes on a bare system without a network."""
+"""The steps of a new user, which tests/wheel/run executes on a bare system without a network.
+
+Its arguments are the system's file of trusted certificates and the environment of the build.
+"""
 
 import json
 import os
+import pty
+import re
 import shutil
 import signal
-import struct
+import ssl
 import subprocess
 import sys
 import threading
-import zlib
+from contextlib import suppress
 from functools import partial
 from http.server import HTTPServer, SimpleHTTPRequestHandler
 from importlib import metadata
@@ -51,12 +56,37 @@ def install_beside_torch():
     assert "dirty_decay_ms:-1" in shell("MALLOC_CONF=confirm_conf:true caps_runtime --version")
 
 
-def train_ring3():
+def check_bundle(prefix):
+    files = {str(x): x.locate() for x in metadata.files("caps_runtime")}
+    for package in ("caf", "cli11", "gcc", "libcsv", "libopenblas", "libtorch", "openssl"):
+        assert any(f".dist-info/licenses/{package}/" in x for x in files), package
+    libraries = [file for name, file in files.items() if name.startswith("caps_runtime/lib/")]
+    assert libraries
+    # A cluster's modules may provide other libraries of the same names.
+    Path("modules").mkdir()
+    for library in libraries:
+        paths = re.findall(re.escape(os.fsencode(prefix)) + b"[^\0]*", library.read_bytes())
+        assert all(x.endswith((b".cpp", b".hpp")) for x in paths), paths  # in error messages
+        Path("modules", library.name).touch()
+    shell(f"env LD_LIBRARY_PATH=modules {files['caps_runtime/bin/caps_runtime']} --version")
+
+
+def download_dataset(certificates):
     assert "caps_runtime download fashion_mnist" in shell(RING3, code=3)
     assert "without a network, first copy" in shell("caps_runtime download fashion_mnist", code=3)
     server = HTTPServer(("127.0.0.1", 8000), partial(SimpleHTTPRequestHandler, directory="mirror"))
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain("mirror.crt", "mirror.key")
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    shell("caps_runtime download fashion_mnist --mirror http://localhost:8000")
+    download = "caps_runtime download fashion_mnist --mirror https://localhost:8000"
+    assert "cert" in shell(download, code=3)
+    certificates.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copy("mirror.crt", certificates)
+    shell(download)
+
+
+def train_ring3():
     print(shell(f"{RING3} --out ring3"))
     assert accuracy("ring3") > 0.6
 
@@ -90,31 +120,29 @@ def train_python_task():
     assert run.state_dict(node=0)["weight"].equal(caps.load("task").state_dict(node=0)["weight"])
 
 
-def gray_png(value):
-    """One pixel."""
-    header = b"IHDR" + struct.pack(">IIB4x", 1, 1, 8)
-    chunks = [header, b"IDAT" + zlib.compress(bytes([0, value])), b"IEND"]
-    framed = (struct.pack(f">I{len(x)}sI", len(x) - 4, x, zlib.crc32(x)) for x in chunks)
-    return b"\x89PNG\r\n\x1a\n" + b"".join(framed)
-
-
-def train_on_image_files():
-    """OpenCV must work with the stubs of its optional libraries."""
-    for value in range(0, 250, 2):
-        file = Path("images", "dark" if value < 125 else "light", f"{value}.png")
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_bytes(gray_png(value))
-    Path("images.toml").write_text(
-        'nodes.count = 2\nmodel.name = "logistic"\ntraining.batch_size = 4\noptimizer.lr = 0.5\n'
-        'data = {name = "image_folder", path = "images", height = 1, width = 1}\n'
-    )
-    shell("caps_runtime --scenario images.toml --out decoded")
-    assert accuracy("decoded") > 0.8
-
-
 def load_plugin():
     """A plugin of the source build must find the wheel's libraries."""
-    shell("caps_runtime --scenario images.toml --out plugin --plugin ./test_algorithms.so")
+    shell(f"{RING3} --set data.samples_per_node=64 --out plugin --plugin ./test_algorithms.so")
+
+
+def debugger_output(terminal_type):
+    ours, theirs = pty.openpty()
+    command = ["env", f"TERM={terminal_type}", "caps_runtime", "replay", "ring3"]
+    output = b""
+    with subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs) as debugger:
+        os.close(theirs)
+        os.write(ours, b"quit\n")
+        with suppress(OSError):  # the debugger has closed the terminal
+            while block := os.read(ours, 4096):
+                output += block
+    os.close(ours)
+    assert debugger.returncode == 0, output
+    return output
+
+
+def debug_on_terminal():
+    assert b"dumb terminal" in debugger_output("no-such-terminal")
+    assert b"dumb terminal" not in debugger_output("xterm")
 
 
 def view():
@@ -142,11 +170,13 @@ def draw_landscape():
 if __name__ == "__main__":
     os.chdir(Path(__file__).parent)
     install_beside_torch()
+    check_bundle(prefix=sys.argv[2])
+    download_dataset(certificates=Path(sys.argv[1]))
     train_ring3()
     edit_examples()
     train_python_task()
-    train_on_image_files()
     load_plugin()
+    debug_on_terminal()
     view()
     write_report()
     draw_landscape()
