@@ -81,6 +81,18 @@ use_conda() {
   [[ -s $site/caps_runtime.pth ]] || echo "$root/runtime/python" >"$site/caps_runtime.pth"
 }
 
+# use_conda_cuda(prefix): the same with a CUDA build of PyTorch, the versions
+# that it requires, and the toolkit that its CMake package looks for.
+use_conda_cuda() {
+  local cuda=12.9
+  # Hide the toolkits of loaded modules.
+  unset CUDACXX CUDAHOSTCXX CUDAToolkit_ROOT CUDA_BIN_PATH CUDA_HOME CUDA_PATH CUDA_ROOT MKLROOT
+  # A login node has no driver whose version the solver could detect.
+  CONDA_OVERRIDE_CUDA=$cuda use_conda "$1" 'pytorch=2.10.0=cuda129_mkl*' \
+    'libblas=3.11.0=*mkl' libprotobuf=6.33 python=3.13 safetensors=0.7 \
+    cuda-{libraries-dev,nvcc,nvtx-dev,version}=$cuda
+}
+
 # Downloads the dataset of the examples, unless it is installed.
 provide_fashion_mnist() {
   local data=${CAPS_DATA_DIR:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/caps/datasets} folder
