@@ -6,10 +6,11 @@ list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 
 option(CAPS_TESTS "Build the tests" ON)
 option(CAPS_BENCH "Build the benchmarks (caps_bench)" ON)
-# Warnings are errors only with the tested compiler.
+# Warnings are errors only with the tested compiler and processor.
 set(caps_werror OFF)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU
-   AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+   AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\."
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set(caps_werror ON)
 endif()
 option(CAPS_WERROR "Turn warnings into errors" ${caps_werror})

@@ -17,6 +17,10 @@ add_test(NAME checks.format COMMAND find messages models actors runtime scenario
 set_tests_properties(checks.format PROPERTIES LABELS checks FIXTURES_REQUIRED python.venv)
 caps_test_timeout(checks.format 300)
 
+add_test(NAME checks.deployment COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_deployment.sh
+  ${PROJECT_BINARY_DIR}/conda-linters)
+set_tests_properties(checks.deployment PROPERTIES LABELS "checks;long" TIMEOUT 900)
+
 # Checks that headers without a matching source file (see check_layers.cmake)
 # are self-contained. Each gets a generated source file, which the test compiles
 # incrementally.
