@@ -36,6 +36,7 @@ caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
 set(names
+  bootstrap
   calibrate
   checkpoints loss_scaling
   federated_data
