@@ -47,7 +47,7 @@ endif()
 # library without a CMake package.
 function(caps_import name header)
   string(TOUPPER ${name} variable)
-  find_path(${variable}_INCLUDE_DIR ${header} ${ARGN} REQUIRED)
+  find_path(${variable}_INCLUDE_DIR ${header} REQUIRED)
   find_library(${variable}_LIBRARY ${name} REQUIRED)
   mark_as_advanced(${variable}_INCLUDE_DIR ${variable}_LIBRARY)
   add_library(caps::${name} UNKNOWN IMPORTED)
@@ -76,11 +76,6 @@ caps_import(zstd zstd.h)
 caps_import(edit histedit.h)
 caps_import(csv csv.h)
 caps_import(minizip minizip/unzip.h)
-# OpenCV's CMake package is in libopencv-dev, which installs every module.
-foreach(module core imgcodecs imgproc)
-  caps_import(opencv_${module} opencv2/${module}.hpp PATH_SUFFIXES opencv4)
-endforeach()
-find_package(JPEG REQUIRED)
 # prometheus-cpp's CMake package also looks for curl and CivetWeb.
 caps_import(prometheus-cpp-core prometheus/metric_family.h)
 

@@ -23,6 +23,7 @@ caps_sources(models GROUP tensor
 
 caps_sources(models GROUP data
   data/array_data.cpp
+  data/array_samples.cpp
   data/built_in_datasets.cpp
   data/built_in_partitions.cpp
   data/byte_source.cpp
@@ -38,8 +39,6 @@ caps_sources(models GROUP data
   data/file_dataset.cpp
   data/idx.cpp
   data/image_dataset.cpp
-  data/image_folder.cpp
-  data/image_samples.cpp
   data/least_squares.cpp
   data/mnist.cpp
   data/partition.cpp
@@ -53,16 +52,12 @@ caps_sources(models GROUP data
   data/published_data.cpp
   data/resharding.cpp
   data/row_dataset.cpp
-  data/sample_source.cpp
   data/sampler.cpp
   data/synthetic.cpp
   data/table_split.cpp
   data/text_data.cpp
   data/token_dataset.cpp
   data/token_sequence.cpp
-  io/image_cache.cpp
-  io/image_file.cpp
-  io/jpeg_check.cpp
   io/npy.cpp
   io/npz.cpp
   io/safetensors.cpp
@@ -170,10 +165,4 @@ caps_sources(models GROUP compression
   compression/varint.cpp)
 
 target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
-  caps::opencv_imgcodecs caps::opencv_imgproc caps::opencv_core JPEG::JPEG
   Boost::headers)
-
-# These define or include macros that would leak into a unity group.
-set_source_files_properties(
-  io/image_file.cpp io/jpeg_check.cpp
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -39,10 +39,6 @@ registry<dataset_factory> built_in_datasets() {
               "your own table of labels and numeric or categorical features, "
               "or a folder with train.csv and test.csv",
               make_csv_factory});
-  result.add({"image_folder",
-              "your own images, train/CLASS/* and test/CLASS/*, or "
-              "CLASS/* alone",
-              make_image_folder_factory});
   result.add({"text",
               "next-token prediction on a text or token file, or on a folder "
               "with train and test files",

@@ -57,7 +57,7 @@ void dataset::check_sample(int64_t i) const {
 dataset_pair dataset_factory::make_split(const data_source&,
                                          const std::string&) const {
   throw input_error("data.node_path: this dataset cannot be read per node; use "
-                    "csv, npz, safetensors, image_folder or text");
+                    "csv, npz, safetensors or text");
 }
 
 batch_source own_batches(std::shared_ptr<const dataset> data, int64_t node) {

@@ -17,7 +17,6 @@ std::unique_ptr<dataset_factory> make_least_squares_factory();
 std::unique_ptr<dataset_factory> make_npz_factory();
 std::unique_ptr<dataset_factory> make_safetensors_factory();
 std::unique_ptr<dataset_factory> make_csv_factory();
-std::unique_ptr<dataset_factory> make_image_folder_factory();
 std::unique_ptr<dataset_factory> make_text_factory();
 std::unique_ptr<dataset_factory> make_tiny_shakespeare_factory();
 

@@ -320,10 +320,7 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                         source.path);
   if (std::ranges::all_of(train_summary, &channel_summary::is_constant))
     data.warnings.push_back(fmt::format(
-      "{}: all training samples have the same features{}", source.path,
-      sample_shape(*train.samples).size() == 3
-        ? "; note that the alpha channel of image files is ignored"
-        : ""));
+      "{}: all training samples have the same features", source.path));
   client_table clients;
   clients.train = clients.add(clients_of(train, rows.train));
   clients.test = clients.add(clients_of(test, rows.test));

@@ -13,7 +13,7 @@ namespace caps {
 
 /// Raw samples, each with a class label or each with a regression target.
 struct labeled_samples {
-  std::shared_ptr<const sample_source> samples;
+  std::shared_ptr<const array_samples> samples;
   std::vector<std::string> labels{};
   std::vector<double> targets{};
   /// The client id of each sample; empty if there are none.

@@ -21,7 +21,7 @@ struct channel_strides {
   int64_t plane;
   bool last;
 
-  explicit channel_strides(const sample_source& source)
+  explicit channel_strides(const array_samples& source)
     : channels(sample_shape(source).front()), last(source.channels_last()) {
     auto shape = sample_shape(source);
     plane = std::accumulate(shape.begin() + 1, shape.end(), int64_t{1},
@@ -102,7 +102,7 @@ channel_summary summarize_bytes(const std::array<int64_t, 256>& counts) {
 
 } // namespace
 
-std::vector<int64_t> sample_shape(const sample_source& source) {
+std::vector<int64_t> sample_shape(const array_samples& source) {
   const auto& shape = source.numbers().shape;
   std::vector<int64_t> result{shape.begin() + 1, shape.end()};
   if (result.empty())
@@ -127,16 +127,13 @@ channel_summary summarize_values(std::span<const double> values) {
   return summarize_reals(1, for_each).front();
 }
 
-std::vector<channel_summary> summarize_channels(const sample_source& source,
+std::vector<channel_summary> summarize_channels(const array_samples& source,
                                                 std::span<const int64_t> rows) {
   channel_strides walk{source};
   auto channel_count = static_cast<size_t>(walk.channels);
-  auto most = static_cast<size_t>(source.statistics_samples_max());
-  auto stride = std::max<size_t>(1, (rows.size() + most - 1) / most);
-  std::vector<std::byte> scratch;
   auto for_each_number = [&](auto type, auto&& f) {
-    for (size_t i = 0; i < rows.size(); i += stride) {
-      auto begin = source.read(rows[i], scratch);
+    for (auto row : rows) {
+      auto begin = source.read(row);
       for (int64_t c = 0; c < walk.channels; ++c)
         for (int64_t k = 0; k < walk.plane; ++k)
           f(static_cast<size_t>(c),
@@ -157,7 +154,7 @@ std::vector<channel_summary> summarize_channels(const sample_source& source,
   });
 }
 
-file_dataset::file_dataset(std::shared_ptr<const sample_source> source,
+file_dataset::file_dataset(std::shared_ptr<const array_samples> source,
                            std::vector<int64_t> rows,
                            const sample_targets& targets,
                            const std::vector<channel_statistics>& statistics)
@@ -236,7 +233,6 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
   channel_strides walk{*source_};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
   auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
-  std::vector<std::byte> scratch;
   auto fill
     = [&](int64_t c, Real black, const crop_flip& crop, const auto& value) {
         auto first = walk.first(c);
@@ -254,7 +250,7 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
         out += walk.plane;
       };
   for (auto i : indices) {
-    auto begin = source_->read(rows_[static_cast<size_t>(i)], scratch);
+    auto begin = source_->read(rows_[static_cast<size_t>(i)]);
     auto crop
       = augmentation.enabled() ? draw(augmentation, *stream) : crop_flip{};
     if (!tables.empty()) {

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "models/data/array_samples.hpp"
 #include "models/data/image_dataset.hpp"
-#include "models/data/sample_source.hpp"
 
 #include <limits>
 #include <memory>
@@ -19,14 +19,14 @@ struct sample_targets {
   int64_t class_count = 0;
 };
 
-/// A dataset that reads samples on demand from files or memory maps. uint8
+/// A dataset that reads samples on demand from an array. uint8
 /// images are normalized as in `image_dataset`, and other data as (x - mean) /
 /// standard deviation.
 class file_dataset final : public dataset {
 public:
   /// @param rows indices into `source` of this dataset's samples
   /// @param statistics one entry per channel or feature
-  file_dataset(std::shared_ptr<const sample_source> source,
+  file_dataset(std::shared_ptr<const array_samples> source,
                std::vector<int64_t> rows, const sample_targets& targets,
                const std::vector<channel_statistics>& statistics);
 
@@ -44,8 +44,6 @@ public:
 
   std::vector<double> black() const override;
 
-  bool is_decoded() const override { return source_->is_decoded(); }
-
   uint64_t digest() const override;
 
   std::string origin() const override { return source_->numbers().origin; }
@@ -57,7 +55,7 @@ private:
                    const augmentation& augmentation,
                    random_stream* stream) const;
 
-  std::shared_ptr<const sample_source> source_;
+  std::shared_ptr<const array_samples> source_;
   std::vector<int64_t> rows_;
   data_shape shape_;
   std::vector<int64_t> classes_;
@@ -70,7 +68,7 @@ private:
 
 /// Returns the model input shape of one sample. Images are [channels, height,
 /// width]; 2-D samples get one channel.
-std::vector<int64_t> sample_shape(const sample_source& source);
+std::vector<int64_t> sample_shape(const array_samples& source);
 
 /// The distribution of one channel or feature.
 struct channel_summary {
@@ -82,10 +80,10 @@ struct channel_summary {
   bool is_constant() const;
 };
 
-/// Summarizes each channel or feature over `rows`, or over an evenly spaced
-/// subset of `statistics_samples_max()` rows. uint8 values are divided by 255.
+/// Summarizes each channel or feature over `rows`. uint8 values are divided by
+/// 255.
 /// @pre `rows` is not empty
-std::vector<channel_summary> summarize_channels(const sample_source& source,
+std::vector<channel_summary> summarize_channels(const array_samples& source,
                                                 std::span<const int64_t> rows);
 
 /// @pre `values` are finite and not empty

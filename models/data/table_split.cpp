@@ -424,7 +424,7 @@ void table_split::encode_one_hot(const column_encoding& encoding, double* out,
                      encoding.name, name_list({unseen.begin(), unseen.end()})));
 }
 
-std::shared_ptr<const sample_source>
+std::shared_ptr<const array_samples>
 table_split::encode(const std::vector<column_encoding>& columns) const {
   size_t width = 0;
   for (const auto& x : columns)

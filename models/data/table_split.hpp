@@ -58,7 +58,7 @@ public:
   bool fits(const std::vector<column_encoding>& columns) const;
 
   /// The feature matrix: float64, [remaining rows, features].
-  std::shared_ptr<const sample_source>
+  std::shared_ptr<const array_samples>
   encode(const std::vector<column_encoding>& columns) const;
 
 private:

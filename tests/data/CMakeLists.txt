@@ -1,9 +1,9 @@
-# Compares the data readers with Pillow, pandas and NumPy.
+# Compares the data readers with pandas and NumPy.
 add_executable(dump_dataset dump_dataset.cpp)
 target_link_libraries(dump_dataset PRIVATE caps::models nlohmann_json::nlohmann_json)
 caps_optimize(dump_dataset -O0)
 
-foreach(name arrays images run_status saved_metadata tables text)
+foreach(name arrays run_status saved_metadata tables text)
   add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
     DUMP_DATASET=$<TARGET_FILE:dump_dataset>
     CAPS_RUNTIME=$<TARGET_FILE:caps_runtime_program>
@@ -11,8 +11,5 @@ foreach(name arrays images run_status saved_metadata tables text)
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   caps_test_timeout(data.${name} 180)
   set_tests_properties(data.${name} PROPERTIES LABELS "data;reference")
+  caps_set_test_environment(data.${name})
 endforeach()
-caps_set_test_environment(data.arrays data.run_status data.saved_metadata
-  data.tables data.text)
-# This one needs the real OpenCV.
-set_tests_properties(data.images PROPERTIES ENVIRONMENT "${caps_test_environment}")

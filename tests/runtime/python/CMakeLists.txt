@@ -110,10 +110,6 @@ set_property(TEST python.peer_algorithm python.policy python.policy_variants pyt
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.federated python.non_interference APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)
-# This one needs the real OpenCV.
-get_test_property(python.private_data ENVIRONMENT_MODIFICATION changes)
-list(FILTER changes EXCLUDE REGEX ^LD_LIBRARY_PATH=)
-set_tests_properties(python.private_data PROPERTIES ENVIRONMENT_MODIFICATION "${changes}")
 
 # The conformance and chaos suites on the example protocols.
 set(examples ${PROJECT_SOURCE_DIR}/scenarios/examples/protocols)

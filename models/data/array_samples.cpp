@@ -1,4 +1,4 @@
-#include "models/data/sample_source.hpp"
+#include "models/data/array_samples.hpp"
 
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
@@ -29,7 +29,7 @@ void check_finite_array(const file_array& array) {
 }
 
 array_samples::array_samples(file_array array, bool channels_last)
-  : sample_source(std::move(array), channels_last) {
+  : numbers_(std::move(array)), channels_last_(channels_last) {
   const auto& x = numbers();
   if (x.shape.empty() || x.bytes.empty())
     throw data_error(fmt::format("{}: holds no samples", x.origin));
