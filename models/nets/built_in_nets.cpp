@@ -5,7 +5,6 @@
 #include "models/nets/mlp.hpp"
 #include "models/nets/net.hpp"
 #include "models/nets/resnet.hpp"
-#include "models/nets/torchscript.hpp"
 #include "models/nets/vgg.hpp"
 
 #include <functional>
@@ -130,8 +129,6 @@ registry<net_factory> built_in_nets() {
   add("least_squares",
       "linear least squares, a convex problem with a known minimizer",
       least_squares());
-  nets.add({"torchscript", "a custom model from a TorchScript file",
-            [] { return std::make_unique<torchscript_options>(); }});
   return nets;
 }
 

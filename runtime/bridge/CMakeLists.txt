@@ -49,7 +49,7 @@ set(worker_files
   node_link.py objective.py optimizer_state.py optimizer_trial.py optimizers.py
   overlap.py per_sample.py prefetch.py protocol_worker.py reproducibility.py
   request_loop.py roles.py samplers.py schedulers.py shard_checks.py slots.py
-  sources.py streams.py tensors.py torchscript.py vectors.py whole_set.py wire.py
+  sources.py streams.py tensors.py vectors.py whole_set.py wire.py
   worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
 file(GLOB launch_files RELATIVE ${package} CONFIGURE_DEPENDS ${package}/_launch/*.py)

@@ -1,6 +1,5 @@
 #include "runtime/bridge/python_task.hpp"
 
-#include "models/data/private_data.hpp"
 #include "runtime/bridge/python_optimizer.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
 #include "runtime/bridge/worker_pool.hpp"
@@ -15,7 +14,6 @@
 #include <cmath>
 #include <cstring>
 #include <functional>
-#include <numeric>
 #include <optional>
 #include <sstream>
 #include <utility>
@@ -24,34 +22,21 @@ namespace caps {
 
 namespace {
 
-std::vector<named_tensor> tensors_of_batch(const batch& x) {
-  return {{"input", x.input}, {"target", x.target}};
-}
-
-/// Refers to samples by index if the worker has them, and otherwise attaches
-/// the result of `gather()`.
-template <class Gather>
+/// Refers to samples by index, since only the workers have them.
 worker_message batch_request(const dataset& data,
-                             std::span<const int64_t> samples, uint64_t seed,
-                             Gather gather) {
+                             std::span<const int64_t> samples, uint64_t seed) {
   worker_message result;
   result.fields["seed"] = seed;
-  if (const auto* remote = dynamic_cast<const remote_dataset*>(&data)) {
-    result.fields["split"] = remote->split();
-    result.fields["samples"] = samples;
-  } else {
-    result.tensors = tensors_of_batch(gather());
-  }
+  result.fields["split"] = dynamic_cast<const remote_dataset&>(data).split();
+  result.fields["samples"] = samples;
   return result;
 }
 
 /// Like `batch_request`, with what the worker needs to read a node's stream and
 /// to prefetch.
-worker_message training_request(const gradient_request& request,
-                                const at::TensorOptions& options) {
+worker_message training_request(const gradient_request& request) {
   auto result
-    = batch_request(request.data, request.samples, request.dropout_seed,
-                    [&] { return request.gather(options.device(at::kCPU)); });
+    = batch_request(request.data, request.samples, request.dropout_seed);
   if (request.node >= 0)
     result.fields["node"] = request.node;
   // Each worker builds a private dataset itself, and must get the same one.
@@ -86,7 +71,6 @@ Scores scores_of_reply(const worker_message& reply) {
   result.loss = *value++;
   for (const auto& name : reply.fields.at("metrics"))
     result.metrics[name.get<std::string>()] = *value++;
-  reply.fields.at("correct").get_to(result.correct);
   return result;
 }
 
@@ -107,7 +91,7 @@ public:
 
   gradient_summary gradient(gradient_tensors& tensors,
                             const gradient_request& request) const override {
-    auto message = training_request(request, tensors.weights.options());
+    auto message = training_request(request);
     gradient_summary result;
     pool_.run("gradient", affinity_of(request), [&](python_worker& worker) {
       worker.assign(tensors.weights, tensors.buffers);
@@ -134,13 +118,11 @@ public:
 
   evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
                           const dataset& data, std::span<const int64_t> samples,
-                          int64_t top) const override {
+                          int64_t /*top*/) const override {
     if (samples.empty())
       return {};
-    auto message = batch_request(
-      data, samples, static_cast<uint64_t>(samples.front()),
-      [&] { return data.gather(samples, weights.scalar_type()); });
-    message.fields["top"] = top;
+    auto message
+      = batch_request(data, samples, static_cast<uint64_t>(samples.front()));
     auto reply = query("evaluate", weights, buffers, message);
     auto result = scores_of_reply<evaluation_sum>(reply);
     reply.fields.at("count").get_to(result.count);
@@ -170,11 +152,9 @@ public:
     return result;
   }
 
-  model_prediction predict(const at::Tensor& weights, const at::Tensor& buffers,
-                           const batch& samples) const override {
-    auto reply = query("predict", weights, buffers,
-                       {.tensors = tensors_of_batch(samples)});
-    return {reply.tensor("output"), samples.target};
+  model_prediction predict(const at::Tensor&, const at::Tensor&,
+                           const batch&) const override {
+    throw input_error("the outputs of a Python task cannot be displayed");
   }
 
   tensor_file state_dict(const at::Tensor& weights,
@@ -294,22 +274,10 @@ task_description describe_worker_task(const python_worker& worker,
           .clips_per_sample = fields.at("clips_per_sample")};
 }
 
-python_worker_config common_worker_config(const scenario& scenario) {
-  return {.settings = {{"seed", scenario.seed},
-                       {"nodes", scenario.nodes},
-                       {"batch_size", scenario.batch_size},
-                       {"dtype", scenario.dtype},
-                       {"autocast", scenario.task.autocast},
-                       {"init_from", scenario.init_from},
-                       {"privacy_level", scenario.privacy.level},
-                       {"saves_frozen", scenario.checkpoint_tensors == "all"}},
-          .sources = scenario.sources,
-          .timeout = scenario.task.timeout};
-}
-
 loaded_task adopt_worker(const scenario& scenario,
                          std::unique_ptr<python_worker> first,
-                         python_worker_config config, dataset_pair data) {
+                         python_worker_config config) {
+  dataset_pair data;
   for (const auto& text : first->description().fields.at("warnings"))
     data.warnings.push_back(text);
   auto description = describe_worker_task(*first, scenario);
@@ -328,21 +296,35 @@ std::string inline_table_to_json(const std::string& text) {
   return result.str();
 }
 
+python_worker_config task_worker_config(const scenario& scenario) {
+  auto splits_optimizer = scenario.protocol.factory()->servers().servers > 1
+                          || scenario.tensors != "{}";
+  return {.settings
+          = {{"entry_point", scenario.task.python},
+             {"options", inline_table_to_json(scenario.task.arguments)},
+             {"seed", scenario.seed},
+             {"nodes", scenario.nodes},
+             {"node_sizes", scenario.node_sizes},
+             {"batch_size", scenario.batch_size},
+             {"drop_last", scenario.drop_last},
+             {"accumulation_steps", scenario.accumulation_steps},
+             {"splits_optimizer", splits_optimizer},
+             {"dtype", scenario.dtype},
+             {"autocast", scenario.task.autocast},
+             {"init_from", scenario.init_from},
+             {"privacy_level", scenario.privacy.level},
+             {"saves_frozen", scenario.checkpoint_tensors == "all"}},
+          .sources = scenario.sources,
+          .timeout = scenario.task.timeout};
+}
+
 } // namespace
 
 loaded_task start_python_task(const scenario& scenario) {
-  auto config = common_worker_config(scenario);
-  config.settings["entry_point"] = scenario.task.python;
-  config.settings["options"] = inline_table_to_json(scenario.task.arguments);
-  config.settings["node_sizes"] = scenario.node_sizes;
-  config.settings["drop_last"] = scenario.drop_last;
-  config.settings["accumulation_steps"] = scenario.accumulation_steps;
-  config.settings["splits_optimizer"]
-    = scenario.protocol.factory()->servers().servers > 1
-      || scenario.tensors != "{}";
+  auto config = task_worker_config(scenario);
   auto first = start_python_worker(config);
   auto description = first->description();
-  auto result = adopt_worker(scenario, std::move(first), std::move(config), {});
+  auto result = adopt_worker(scenario, std::move(first), std::move(config));
   auto model = std::static_pointer_cast<const python_task>(result.model);
   result.optimizers = python_optimizers(
     description, std::bind_front(&python_task::run_optimizer, model));
@@ -371,29 +353,6 @@ loaded_task start_python_task(const scenario& scenario) {
     ids.push_back(std::to_string(ids.size()));
   }
   return result;
-}
-
-loaded_task start_torchscript_task(const scenario& scenario,
-                                   const torchscript_options& script,
-                                   dataset_pair data) {
-  auto config = common_worker_config(scenario);
-  auto shape = data.train->shape();
-  config.settings["torchscript"]
-    = {{"file", script.file},
-       {"initialization", script.fresh ? scenario.initialization : ""},
-       {"classes", shape.classes},
-       {"vocabulary", shape.vocabulary},
-       {"loss", scenario.loss.kind},
-       {"label_smoothing", scenario.loss.label_smoothing}};
-  auto probe = probe_data(data);
-  std::vector<int64_t> trial(static_cast<size_t>(
-    std::min(probe->size(), std::max<int64_t>(scenario.batch_size, 2))));
-  std::iota(trial.begin(), trial.end(), 0);
-  config.trial_batch = tensors_of_batch(probe->gather(
-    trial, scenario.dtype == "float64" ? at::kDouble : at::kFloat));
-  auto first = start_python_worker(config);
-  return adopt_worker(scenario, std::move(first), std::move(config),
-                      std::move(data));
 }
 
 } // namespace caps

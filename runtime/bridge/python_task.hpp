@@ -1,6 +1,5 @@
 #pragma once
 
-#include "models/nets/torchscript.hpp"
 #include "models/training/task.hpp"
 #include "runtime/scenario/scenario.hpp"
 
@@ -13,12 +12,5 @@ namespace caps {
 /// returned datasets have sizes and labels but do not support `gather`.
 /// @throws input_error with the traceback if the task cannot be loaded
 loaded_task start_python_task(const scenario& scenario);
-
-/// Starts a subprocess for a TorchScript file, to which batches of `data` are
-/// sent.
-/// @throws input_error if the file is invalid or does not fit the data
-loaded_task start_torchscript_task(const scenario& scenario,
-                                   const torchscript_options& script,
-                                   dataset_pair data);
 
 } // namespace caps

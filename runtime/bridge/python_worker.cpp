@@ -20,8 +20,7 @@ python_worker::python_worker(const python_worker_config& config)
   channel_.call("load", {config.settings}, {});
   // Describing takes up to this many forward passes.
   constexpr int trial_passes = 8;
-  description_ = channel_.call("describe", {.tensors = config.trial_batch},
-                               trial_passes * timeout_);
+  description_ = channel_.call("describe", {}, trial_passes * timeout_);
   map_vectors();
 }
 

@@ -18,8 +18,6 @@ struct python_worker_config {
   /// The fields of `Settings` in _worker/loading.py.
   nlohmann::json settings;
   std::shared_ptr<source_files> sources;
-  /// Sample data for the trial steps, unless the task has its own.
-  std::vector<named_tensor> trial_batch{};
   /// Time limit of one request; zero for none.
   std::chrono::nanoseconds timeout{0};
 };

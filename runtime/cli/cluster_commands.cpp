@@ -98,7 +98,7 @@ void add_policy_options(CLI::App& app, join_options& options) {
            "directory and the standard datasets; repeatable")
     ->check(CLI::ExistingPath);
   add_list("--allow-code", allowed.code,
-           "Plugin, TorchScript model, Python file or module (with :NAME, "
+           "Plugin, Python file or module (with :NAME, "
            "only that entry point), or directory of such files, that runs may "
            "execute; repeatable [none]");
   add("--scenario", allowed.scenario,

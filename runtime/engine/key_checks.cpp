@@ -353,10 +353,10 @@ void find_task_conflicts(const run_plan& plan, source_map& locations) {
               && !locations.overrides_key("task.python", name))
             locations.warn(name, fmt::format("has no effect: {}", reason));
       };
-  if (!uses_python(plan.scenario))
+  if (plan.scenario.task.python.empty()) {
     warn_ineffective("task", "task.python is not set");
-  if (plan.scenario.task.python.empty())
     return;
+  }
   warn_ineffective("data", "the task provides the data",
                    {"data.samples_per_node", "data.validation", "data.folds",
                     "data.fold", "data.node_sizes"});
@@ -437,9 +437,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
       fmt::format("there are {} test samples", plan.data.test->size()));
   auto has_start
     = x.task.python.empty() && plan.training.start_weights.defined();
-  auto is_fresh = locations.changes("model.fresh") && x.init_from.empty();
   auto preset = "the initial weights are loaded from a file";
-  warn_ineffective("model.initialization", has_start && !is_fresh, preset);
+  warn_ineffective("model.initialization", has_start, preset);
   warn_ineffective("model.shared_init", has_start, preset);
   warn_ineffective("evaluation.top_k", plan.data.train->shape().classes == 0,
                    "the data has no classes");

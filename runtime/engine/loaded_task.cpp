@@ -4,7 +4,6 @@
 #include "messages/base/file_digest.hpp"
 #include "models/data/private_data.hpp"
 #include "models/io/weights.hpp"
-#include "models/nets/torchscript.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/training/native_task.hpp"
 #include "runtime/bridge/python_task.hpp"
@@ -108,27 +107,9 @@ loaded_task load_native_task(const scenario& scenario,
     std::move(data)};
 }
 
-const torchscript_options* torchscript_of(const scenario& x) {
-  return dynamic_cast<const torchscript_options*>(x.model.factory().get());
-}
-
-loaded_task load_torchscript_task(const scenario& scenario,
-                                  const source_map& locations) {
-  const auto& script = *torchscript_of(scenario);
-  auto data = load_scenario_data(scenario, locations);
-  return locations.locate("model", [&] {
-    constexpr auto expected = "a module saved by torch.jit.save";
-    if (script.file.empty())
-      throw input_error(
-        fmt::format("model.file: is not set, expected {}", expected));
-    read_pinned_file(script.file, script.digest, expected);
-    return start_torchscript_task(scenario, script, std::move(data));
-  });
-}
-
 loaded_task load_whole_task(const scenario& scenario,
                             const source_map& locations) {
-  if (!uses_python(scenario))
+  if (scenario.task.python.empty())
     return load_native_task(scenario, locations);
   if (!scenario.init_from.empty())
     locations.locate("model.init_from", [&] {
@@ -137,8 +118,6 @@ loaded_task load_whole_task(const scenario& scenario,
       if (!is_torch_archive(scenario.init_from))
         verify_safetensors(scenario.init_from, checksums::verified_if_present);
     });
-  if (scenario.task.python.empty())
-    return load_torchscript_task(scenario, locations);
   return locations.locate("task.python", [&] {
     if (auto file = entry_point_file(scenario.task.python); !file.empty())
       scenario.sources->check(file, scenario.task.digest, "a Python file");
@@ -168,10 +147,6 @@ held_out validation_split(const scenario& x, int64_t size) {
   random_stream stream{static_cast<uint64_t>(x.seed), no_node, "validation"};
   return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
                      : hold_out(size, x.validation, stream);
-}
-
-bool uses_python(const scenario& x) {
-  return !x.task.python.empty() || torchscript_of(x) != nullptr;
 }
 
 loaded_task load_task(const scenario& scenario, const source_map& locations) {

@@ -9,11 +9,8 @@ namespace caps {
 /// Divides `size` training samples by `data.validation` or `data.folds`.
 held_out validation_split(const scenario& x, int64_t size);
 
-/// Whether the scenario's model runs in Python workers.
-bool uses_python(const scenario& x);
-
 /// Loads the data, model and initial weights that a scenario selects. This
-/// executes the code of a Python task or TorchScript file.
+/// executes the code of a Python task.
 /// @throws input_error with the source location of an invalid key
 /// @throws data_error if data is missing or corrupt
 loaded_task load_task(const scenario& scenario, const source_map& locations);

@@ -481,7 +481,7 @@ void warn_of_large_targets(run_plan& plan) {
   constexpr double magnitude_max = 30;
   auto source = probe_data(plan.data);
   const auto& data = *source;
-  if (uses_python(plan.scenario) || plan.scenario.model.name() != "mlp"
+  if (!plan.scenario.task.python.empty() || plan.scenario.model.name() != "mlp"
       || data.shape().classes > 0)
     return;
   std::vector<int64_t> probes;
@@ -629,7 +629,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
   auto& x = result.scenario;
   check_arithmetic(x, locations);
-  begin(uses_python(x) ? "loading the task" : "loading the data");
+  begin(x.task.python.empty() ? "loading the data" : "loading the task");
   auto runs_program = x.protocol.factory()->program().has_value();
   auto [model, data, needs_float64, optimizers, privacy, directions]
     = runs_program ? load_program(x, locations) : load_task(x, locations);

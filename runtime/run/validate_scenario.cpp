@@ -501,7 +501,7 @@ void validate_without_code(loaded_scenario loaded,
     return std::ranges::find_first_of(locations.unread_tables(), tables)
            == locations.unread_tables().end();
   };
-  if (!uses_python(x) && has_read({"data", "model"}))
+  if (x.task.python.empty() && has_read({"data", "model"}))
     load_task(x, locations);
   else
     skipped.emplace_back("the data and the model");

@@ -171,8 +171,7 @@ void scenario::visit(scenario_visitor& visitor) {
              "initial checkpoint for all nodes: a safetensors state_dict from "
              "a run or from PyTorch (Python models also accept torch.save "
              "files and PEFT's adapter_model.safetensors); empty: random "
-             "initialization, or the weights of the task "
-             "or model.file");
+             "initialization, or the weights of the task");
       init_from_digest.describe(v, "init_from_digest", "model.init_from",
                                 init_from);
       v.inline_table("parameter_roles", parameter_roles,

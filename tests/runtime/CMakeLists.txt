@@ -59,7 +59,6 @@ target_sources(tests_runtime PRIVATE
   support/event_reader.cpp
   support/program.cpp
   support/report.cpp)
-target_sources(tests_runtime PRIVATE ../support/script_maker.cpp)
 caps_test(PROGRAM tests_runtime FILE run/custom_model_test.cpp)
 caps_test(PROGRAM tests_runtime FILE reporting/report/csv_reader_test.cpp)
 caps_test(PROGRAM tests_runtime FILE run/cpu_kernels_test.cpp)

@@ -66,8 +66,6 @@ TEST_CASE("models have the published number of parameters", "[nets]") {
 
 TEST_CASE("the list of published models is complete", "[nets]") {
   for (const auto& name : built_in_nets().names()) {
-    if (name == "torchscript") // size depends on the file
-      continue;
     INFO(name);
     if (name == "gpt") // takes token ids; see gpt_test.cpp
       continue;

@@ -76,7 +76,7 @@ set(names
   study study_file study_rules
   time_breakdown compute_time target target_scale
   optimizer_state task_optimizers
-  task_failures task_recordings task_semantics torchscript worker)
+  task_failures task_recordings task_semantics worker)
 foreach(name IN LISTS names)
   caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
     REQUIRES python.pip_install)

@@ -284,7 +284,7 @@ def test_derivatives_in_evaluation_are_explained():
 
     def evaluate(task_loss):
         client = Client(Task(nn.Linear(3, 1), Rows(), loss=task_loss))
-        client.worker.evaluate({}, 0, 1, "train", range(4))
+        client.worker.evaluate({}, 0, "train", range(4))
 
     with pytest.raises(TaskError, match="enable_grad"):
         evaluate(slope)
@@ -336,7 +336,7 @@ class Peft(nn.Sequential):
 )
 def test_eval_mode_is_kept_unless_it_comes_from_loading(wrapper, base, is_training, warns):
     client = Client(Task(wrapper(base, nn.Linear(3, 1)), Rows(), loss=loss))
-    client.worker.evaluate({}, 0, 1, "train", range(4))
+    client.worker.evaluate({}, 0, "train", range(4))
     assert {x.training for x in base.modules()} == {is_training}
     assert ("'0' is in eval mode" in client.warnings) == warns
 

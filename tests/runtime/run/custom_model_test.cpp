@@ -3,9 +3,6 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/runtime/support/program.hpp"
-#include "tests/support/script_maker.hpp"
-
-#include <ATen/core/Tensor.h>
 
 #include <filesystem>
 
@@ -24,17 +21,24 @@ count = 3
 name = "csv"
 path = "points.csv"
 [model]
-name = "torchscript"
-file = "net.pt"
+name = "mlp"
 [training]
 epochs = 2
 batch_size = 10
 )";
 
-/// A directory with the scenario, its model, and linearly separable 2-D points.
+const std::string task_code = R"(import torch
+from caps_runtime import Task
+
+def make():
+    x = torch.randn(200, 2)
+    data = torch.utils.data.TensorDataset(x, (x[:, 1] > x[:, 0]).long())
+    return Task(torch.nn.Linear(2, 2), train=data, test=data)
+)";
+
+/// A directory with the scenario and linearly separable 2-D points.
 struct custom_model_sandbox : cli_sandbox {
   custom_model_sandbox() : cli_sandbox(custom_scenario) {
-    write_mlp_script(*this / "net.pt", 2, 6, 2);
     std::string points = "x,y,side\n";
     for (int i = 0; i < 200; ++i) {
       auto x = i % 20;
@@ -44,6 +48,15 @@ struct custom_model_sandbox : cli_sandbox {
     }
     write_text(*this / "points.csv", points);
   }
+
+  /// Replaces the model and the data with a Python task.
+  void use_task() const {
+    write_text(*this / "net.py", task_code);
+    write_text(*this / "scenario.toml", R"(nodes.count = 3
+task.python = "net.py:make"
+training = {epochs = 2, batch_size = 10}
+)");
+  }
 };
 
 } // namespace
@@ -51,11 +64,14 @@ struct custom_model_sandbox : cli_sandbox {
 TEST_CASE("custom model and data paths are relative to the scenario",
           "[custom_model]") {
   custom_model_sandbox sandbox;
+  std::string file = GENERATE("points.csv", "net.py");
+  if (file == "net.py")
+    sandbox.use_task();
   auto run = sandbox.train({"--threads", "2"});
   INFO(run.err);
   REQUIRE(run.code == 0);
   auto resolved = read_text(sandbox / "out" / "scenario.toml");
-  CHECK_THAT(resolved, contains((sandbox / "net.pt").string()));
+  CHECK_THAT(resolved, contains((sandbox / file).string()));
   CHECK_THAT(resolved, contains("digest = \""));
   // The result is independent of the directory, threads and processes.
   auto again = sandbox.caps({"--scenario", "out/scenario.toml", "--out",
@@ -75,6 +91,7 @@ TEST_CASE("custom model and data paths are relative to the scenario",
 TEST_CASE("a recording executes model code only with consent",
           "[custom_model]") {
   custom_model_sandbox sandbox;
+  sandbox.use_task();
   REQUIRE(sandbox.train().code == 0);
   auto fork = [&](const std::vector<std::string>& more) {
     std::vector<std::string> words{"fork",  "out/run.caps", "--at",   "20",
@@ -84,15 +101,15 @@ TEST_CASE("a recording executes model code only with consent",
   };
   auto refused = fork({});
   CHECK(refused.code == 2);
-  CHECK_THAT(refused.err, contains("net.pt would execute its code"));
+  CHECK_THAT(refused.err, contains("net.py would execute its code"));
   auto trusted = fork({"--trust"});
   INFO(trusted.err);
   CHECK(trusted.code == 0);
-  write_mlp_script(sandbox / "net.pt", 2, 7, 2);
+  write_text(sandbox / "net.py", task_code + "make = None\n");
   auto changed = fork({"--trust"});
   CHECK(changed.code == 2);
   CHECK_THAT(changed.err,
-             contains("net.pt: content does not match the scenario"));
+             contains("net.py: content does not match the scenario"));
 }
 
 TEST_CASE("a run can start from the final weights of another",
@@ -116,7 +133,7 @@ TEST_CASE("a run can start from the final weights of another",
   CHECK(other.code == 2);
   CHECK_THAT(other.err,
              contains("is missing 'fc.weight'")
-               && contains("unexpected tensors 'b1', 'b2', 'w1', 'w2'"));
+               && contains("unexpected tensors 'fc1.bias', 'fc1.weight'"));
 }
 
 } // namespace custom_model_test

@@ -3,9 +3,6 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/runtime/support/program.hpp"
-#include "tests/support/script_maker.hpp"
-
-#include <ATen/ops/ones.h>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -123,17 +120,22 @@ TEST_CASE_METHOD(status_fixture,
     CHECK_THAT(printed.err, contains("its test loss is inf"));
   }
   SECTION("a buffer that no loss depends on") {
-    using part = caps::test::script_part;
-    caps::test::write_script(
-      shop / "net.pt",
-      {{"w", at::ones({1})}, {"b", at::ones({1}), part::kind::buffer}}, R"(
-def forward(self, x):
-    if self.training:
-        self.b.mul_(1e10)
-    return x.mv(self.w)
+    write_text(shop / "net.py", R"(import torch
+from caps_runtime import Task
+
+class Net(torch.nn.Linear):
+    def forward(self, x):
+        if self.training:
+            self.b.mul_(1e10)
+        return super().forward(x)
+
+def make():
+    model = Net(1, 1)
+    model.register_buffer("b", torch.ones(1))
+    data = torch.utils.data.TensorDataset(torch.rand(8, 1), torch.rand(8, 1))
+    return Task(model, train=data, test=data, loss=torch.nn.MSELoss())
 )");
-    CHECK(run({"model={name='torchscript', file='net.pt'}",
-               "training.epochs=9"})["status"]
+    CHECK(run({"task.python=net.py:make", "training.epochs=9"})["status"]
           == "diverged");
     CHECK_THAT(printed.err, contains("buffers are not finite after step 4"));
   }

@@ -32,7 +32,7 @@ class Settings:
     dtype: str
     autocast: str
     init_from: str
-    entry_point: str = ""
+    entry_point: str
     #: Keyword arguments of the entry point, in JSON.
     options: str = "{}"
     #: The number of samples of each node if they are private, else empty.
@@ -44,8 +44,6 @@ class Settings:
     splits_optimizer: bool = False
     #: Whether checkpoints include the frozen tensors.
     saves_frozen: bool = True
-    #: Arguments of `ScriptObjective`, if there is no entry point.
-    torchscript: dict[str, Any] | None = None
 
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:

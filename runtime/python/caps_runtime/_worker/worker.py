@@ -40,16 +40,12 @@ from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .roles import ParameterUses, autograd_nodes, parameter_roles
 from .streams import StreamSplit
 from .tensors import Reply, RequestHandler, Tensors
-from .torchscript import ScriptObjective
 from .vectors import ConstantGuard, PrivacyGuard, SharedVectors
 from .whole_set import WholeSetMetrics
 
 
 class Worker(RequestHandler):
-    """Receives `load`, then `describe`, then the other requests in any order.
-
-    A batch is either `samples` of a `split`, or the attached "input" and "target".
-    """
+    """Receives `load`, then `describe`, then the other requests in any order."""
 
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd
@@ -71,27 +67,22 @@ class Worker(RequestHandler):
         """Builds the model and the datasets."""
         settings = self._settings = Settings(**fields)
         seed_generators(settings.seed)
-        if settings.torchscript:
-            self._objective = ScriptObjective(
-                settings.autocast, settings.dtype, **settings.torchscript
-            )
-        else:
-            task = self._load_task()
-            self._objective = Objective(task, settings.autocast)
-            self._splits, warnings = open_splits(task, settings, self._objective.device)
-            self._shard_warnings = warnings["train"]
-            self._warnings += warnings["train"] + warnings["test"]
-            self._loader = Loader(task, self._splits["train"], settings)
+        task = self._load_task()
+        self._objective = Objective(task, settings.autocast)
+        self._splits, warnings = open_splits(task, settings, self._objective.device)
+        self._shard_warnings = warnings["train"]
+        self._warnings += warnings["train"] + warnings["test"]
+        self._loader = Loader(task, self._splits["train"], settings)
         self._warnings += self._objective.warnings()
-        self._task, self._model = self._objective.task, self._objective.model
+        self._task, self._model = task, self._objective.model
         self._whole_set = WholeSetMetrics(self._objective)
         use_deterministic_kernels(self._objective.device)
         return {}, {}
 
-    def describe(self, trial_batch: Tensors) -> Reply:
+    def describe(self, _: Tensors) -> Reply:
         """Returns the layout and dataset sizes, and shares the initial values."""
         try:
-            batch = self._trial_batches(trial_batch)
+            batch = self._trial_batches()
             self._prepare_model(batch)
         except TaskError:
             raise
@@ -109,7 +100,7 @@ class Worker(RequestHandler):
             self._reset_guard()
         elif not self._inventory.state:  # the program refuses state
             self._guard.check()  # these trials have used private samples too
-        fields, tensors = self._describe_data() if self._splits else ({}, {})
+        fields, tensors = self._describe_data()
         roles = parameter_roles(self._model, parameters, self._uses)
         fields.update(
             dtype=dtype,
@@ -142,10 +133,10 @@ class Worker(RequestHandler):
 
     def gradient(
         self,
-        tensors: Tensors,
+        _: Tensors,
         seed: int,
-        split: str = "",
-        samples: Sequence[int] = (),
+        split: str,
+        samples: Sequence[int],
         loan: dict[str, Any] | None = None,
         clip_norm: float = 0,
         **origin: Any,
@@ -157,7 +148,7 @@ class Worker(RequestHandler):
         self._vectors.load()
         if clip_norm and self._clipper is not None:
             return self._clipped_sum(seed, samples, clip_norm, origin)
-        batch, count = self._training_batch(tensors, seed, split, samples, **origin)
+        batch, count = self._training_batch(seed, split, samples, **origin)
         if self._task.step is not None:
             return self._custom_step(batch, count, loan)
         scores = self._objective.training_scores(batch)
@@ -188,13 +179,13 @@ class Worker(RequestHandler):
         return self._optimizers[field].schedule(steps), {}
 
     def evaluate(
-        self, tensors: Tensors, seed: int, top: int, split: str = "", samples: Sequence[int] = ()
+        self, _: Tensors, seed: int, split: str, samples: Sequence[int], top: int = 1
     ) -> Reply:
         """Returns the sums over a batch."""
-        if isinstance(self._splits.get(split), StreamSplit):
+        if isinstance(self._splits[split], StreamSplit):
             raise TaskError(UNINDEXED_STREAM)
         self._vectors.load()
-        batch, count = self._batch(tensors, digest(self._settings.seed, seed), split, samples)
+        batch, count = self._batch(digest(self._settings.seed, seed), split, samples)
         try:
             scores = self._objective.evaluation_scores(batch, top)
         except RuntimeError as error:
@@ -211,7 +202,7 @@ class Worker(RequestHandler):
         """Returns the metrics over all `batches`, which are seeded as in `evaluate`."""
         self._vectors.load()
         metrics = self._whole_set.compute(
-            self._batch({}, digest(self._settings.seed, x[0]), split, x)[0] for x in batches
+            self._batch(digest(self._settings.seed, x[0]), split, x)[0] for x in batches
         )
         self._guard.check()
         values = torch.tensor(list(metrics.values()), dtype=torch.float64, device="cpu")
@@ -224,7 +215,7 @@ class Worker(RequestHandler):
             return {"higher_is_better": {}, "warnings": []}, {}
 
         def read(seed: int, samples: Sequence[int]) -> tuple[Any, float]:
-            return self._batch({}, digest(seed, samples[0]), split, samples)
+            return self._batch(digest(seed, samples[0]), split, samples)
 
         self._vectors.load()
         trial = EvaluationTrial(self._objective, self._whole_set, read, source.size, batch_size)
@@ -234,14 +225,6 @@ class Worker(RequestHandler):
             fields["warnings"] += trial.unsaved_state_warnings(self._inventory.unsaved_state())
         self._guard.check()
         return fields, {}
-
-    def predict(self, tensors: Tensors) -> Reply:
-        """Returns the outputs of a TorchScript model."""
-        self._vectors.load()
-        seed_generators(self._settings.seed, self._objective.device)
-        with self._objective.evaluating():
-            output = self._objective.outputs((tensors["input"], tensors["target"]))
-        return {}, {"output": output.to(self._vectors.weights)}
 
     def state_dict(self, _: Tensors) -> Reply:
         """Returns the metadata and tensors of a checkpoint."""
@@ -304,7 +287,7 @@ class Worker(RequestHandler):
             self._guard = PrivacyGuard(self._inventory, self._model)
 
     def _check_overlap(self) -> None:
-        if self._privacy_level() == "none" or not self._splits:
+        if self._privacy_level() == "none":
             return
         train, test = self._splits["train"], getattr(self._splits.get("test"), "parts", ())
         check = OverlapCheck(self._privacy_level() == "sample", self._generators.seed, test)
@@ -319,7 +302,7 @@ class Worker(RequestHandler):
 
         def read(part: Sequence[int]) -> tuple[Any, float]:
             own_seed = seed if part is samples else digest(seed, part)
-            return self._training_batch({}, own_seed, "train", part, **origin)
+            return self._training_batch(own_seed, "train", part, **origin)
 
         may_mix = may_mix_samples(self._task, self._splits["train"], samples)
         total = self._clipper.clipped_sum(read, samples, clip_norm, may_mix)
@@ -334,7 +317,7 @@ class Worker(RequestHandler):
                 "Task.optimizer prepares the model for Opacus; return the plain optimizer, and "
                 'set privacy.level = "sample"'
             )
-        is_per_sample = self._privacy_level() == "sample" and self._splits
+        is_per_sample = self._privacy_level() == "sample"
         # The program explains why it refuses the others.
         if not is_per_sample or self._task.step is not None or self._inventory.state:
             return
@@ -345,7 +328,7 @@ class Worker(RequestHandler):
             raise TaskError('DP-SGD has no loss scaling for float16; use "bfloat16" or float32')
 
         def read(samples: Sequence[int]) -> tuple[Any, float]:
-            return self._batch({}, 0, name, list(samples))
+            return self._batch(0, name, list(samples))
 
         self._guard.check()
         self._clipper = PerSampleClipper(self._objective)
@@ -398,7 +381,6 @@ class Worker(RequestHandler):
 
     def _training_batch(
         self,
-        tensors: Tensors,
         seed: int,
         split: str,
         samples: Sequence[int],
@@ -411,9 +393,9 @@ class Worker(RequestHandler):
         `data_digest` is another worker's reply to `load_node`.
         """
         if split != "train":
-            return self._batch(tensors, seed, split, samples)
+            return self._batch(seed, split, samples)
         if node is None:
-            return self._batch(tensors, seed, split, self._loader.trial_samples(0) or samples)
+            return self._batch(seed, split, self._loader.trial_samples(0) or samples)
         if data_digest is not None and data_digest != self.load_node({}, node)[0]["digest"]:
             raise TaskError(
                 f"Task.train({node}) gives other samples in each worker process; seed its random "
@@ -424,37 +406,31 @@ class Worker(RequestHandler):
         batch = self._on_device(batch)
         return batch, self._objective.count(batch, size)
 
-    def _batch(
-        self, tensors: Tensors, seed: int, split: str, samples: Sequence[int]
-    ) -> tuple[Any, float]:
+    def _batch(self, seed: int, split: str, samples: Sequence[int]) -> tuple[Any, float]:
         """Seeds the generators, and returns a batch and its weight in means."""
-        if isinstance(source := self._splits.get(split), PrivateSplit):
+        if isinstance(source := self._splits[split], PrivateSplit):
             source.prepare(samples, seed)
         self._generators.seed(seed)
-        batch = self._read(tensors, split, samples)
-        if not self._splits:
-            return batch, len(tensors["target"])
+        batch = self._read(split, samples)
         return batch, self._objective.count(batch, len(samples))
 
-    def _read(self, tensors: Tensors, split: str, samples: Sequence[int]) -> Any:
+    def _read(self, split: str, samples: Sequence[int]) -> Any:
         """Collates a batch, which the task may modify in place."""
-        if not self._splits:
-            return self._on_device((tensors["input"], tensors["target"]))
         return self._on_device(read_batch(self._task, self._splits[split], samples))
 
     def _on_device(self, batch: Any) -> Any:
         device = self._objective.device
         return batch if device.type == "cpu" else to_device(batch, device)
 
-    def _trial_batches(self, attached: Tensors) -> Callable[[int], Any]:
+    def _trial_batches(self) -> Callable[[int], Any]:
         """Finds the task's generators, and returns a function that copies trial batch 0 or 1."""
 
         def read(index: int) -> Any:
             name = "test" if self._settings.node_sizes else "train"
-            split, size = self._splits.get(name), self._settings.batch_size
-            samples = (split.last_batch if index else split.first_batch)(size) if split else ()
-            drawn = self._loader.trial_samples(index) if split else None
-            return self._read(attached, name, drawn or samples)
+            split, size = self._splits[name], self._settings.batch_size
+            samples = (split.last_batch if index else split.first_batch)(size)
+            drawn = self._loader.trial_samples(index)
+            return self._read(name, drawn or samples)
 
         def copy_of(index: int) -> Any:
             batch = cached(index)
