@@ -135,9 +135,9 @@ public:
                                   word, value));
       fail(*x,
            fmt::format(
-             "{}: unknown value '{}'{}; known: {}", full(name), word,
+             "{}: unknown value '{}'{}; known: {}{}", full(name), word,
              close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
-             join(valid_names)));
+             join(valid_names), close.empty() ? task_hint(name) : ""));
     }
     put(name, value, std::move(word));
   }
@@ -224,9 +224,9 @@ public:
         = close.empty()
             ? "; valid keys: " + join({known_keys_.begin(), known_keys_.end()})
             : fmt::format("; did you mean '{}'?", close);
-      throw input_error(fmt::format("{}: unknown key '{}'{}",
+      throw input_error(fmt::format("{}: unknown key '{}'{}{}",
                                     location_of(key.source()), full(key.str()),
-                                    hint));
+                                    hint, task_hint(key.str())));
     }
   }
 
@@ -234,6 +234,19 @@ private:
   /// The keys that select a component.
   static constexpr std::array<std::string_view, 4> selectors{
     "kind", "name", "compressor", "outer"};
+
+  /// Points to Python tasks if a key asks for a model or dataset that is not
+  /// built in.
+  std::string_view task_hint(std::string_view name) const {
+    if (path_ == "model"
+        && (name == "name" || name == "file" || name == "path"))
+      return "; for your own model, such as a .pt file, write a Python task "
+             "and set task.python";
+    if (path_ == "data" && name == "name")
+      return "; for other data, such as an image folder, write a Python task "
+             "and set task.python";
+    return "";
+  }
 
   static std::string inline_text(toml::table table) {
     table.is_inline(true);

@@ -117,11 +117,15 @@ TEST_CASE("unknown components are rejected with a list of valid names",
   check_scenario(
     "[model]\nname = \"transformer\"\n",
     "scenario.toml:2:8: model.name: unknown value 'transformer'; known: "
-      + names(caps::built_in_nets()));
+      + names(caps::built_in_nets())
+      + "; for your own model, such as a .pt file, write a Python task and set "
+        "task.python");
   check_scenario(
     "[data]\nname = \"imagenet\"\n",
     "scenario.toml:2:8: data.name: unknown value 'imagenet'; known: "
-      + names(caps::built_in_datasets()));
+      + names(caps::built_in_datasets())
+      + "; for other data, such as an image folder, write a Python task and "
+        "set task.python");
   check_scenario(
     "[topology]\nkind = \"moebius\"\n",
     "scenario.toml:2:8: topology.kind: unknown value 'moebius'; known: "
