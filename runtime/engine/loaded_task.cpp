@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
 #include <utility>
 
@@ -34,6 +35,11 @@ preset_weights load_initial_weights(const scenario& scenario,
     return {};
   auto bytes = read_pinned_file(scenario.init_from, scenario.init_from_digest,
                                 "a safetensors checkpoint");
+  if (is_torch_archive(scenario.init_from))
+    throw data_error(fmt::format(
+      "{}: is a zip archive, but built-in models read only safetensors; for "
+      "a .pt file, write a Python task and set task.python",
+      scenario.init_from));
   if (omits_frozen_parameters(scenario.init_from))
     return {};
   auto type = scenario.dtype == "float64" ? at::kDouble : at::kFloat;
@@ -44,6 +50,40 @@ preset_weights load_initial_weights(const scenario& scenario,
     from_safetensors(bytes, scenario.init_from, checksums::verified_if_present),
     scenario.init_from, result.weights, result.buffers);
   return result;
+}
+
+/// Whether there is an image file among the first entries below `folder`.
+bool has_image_files(const std::string& folder) {
+  constexpr int entries_max = 100;
+  auto lower = [](unsigned char c) { return std::tolower(c); };
+  std::error_code failure;
+  std::filesystem::recursive_directory_iterator entry{folder, failure};
+  for (int i = 0;
+       i < entries_max && !failure && entry != std::filesystem::end(entry);
+       ++i, entry.increment(failure))
+    for (std::string_view x : {".jpg", ".jpeg", ".png", ".bmp", ".webp"})
+      if (std::ranges::equal(entry->path().extension().string(), x, {}, lower))
+        return true;
+  return false;
+}
+
+dataset_pair read_scenario_data(const scenario& scenario,
+                                const data_source& source) {
+  if (!scenario.node_path.empty())
+    return load_private_data(scenario.data.factory(),
+                             {scenario.node_path, scenario.nodes,
+                              scenario.node_sizes, scenario.data_schema},
+                             source);
+  try {
+    return scenario.data.factory()->make(source);
+  } catch (const data_error& e) {
+    if (!has_image_files(source.path))
+      throw;
+    throw data_error(fmt::format(
+      "{}; to train on the image files in data.path, write a Python task and "
+      "set task.python",
+      e.what()));
+  }
 }
 
 /// Loads [data] with the preprocessing of the initial weights, if any.
@@ -58,12 +98,7 @@ dataset_pair load_scenario_data(const scenario& scenario,
                        std::move(saved), [&](int64_t size) {
                          return validation_split(scenario, size).train;
                        }};
-    if (scenario.node_path.empty())
-      return scenario.data.factory()->make(source);
-    return load_private_data(scenario.data.factory(),
-                             {scenario.node_path, scenario.nodes,
-                              scenario.node_sizes, scenario.data_schema},
-                             source);
+    return read_scenario_data(scenario, source);
   });
 }
 

@@ -136,4 +136,22 @@ TEST_CASE("a run can start from the final weights of another",
                && contains("unexpected tensors 'fc1.bias', 'fc1.weight'"));
 }
 
+TEST_CASE("errors about image folders and .pt files point to Python tasks",
+          "[custom_model]") {
+  custom_model_sandbox sandbox;
+  fs::create_directories(sandbox / "pets/train/cat");
+  auto error_with = [&](const std::string& setting) {
+    auto run = sandbox.train({"--force", "--set", setting});
+    CHECK(run.code != 0);
+    return run.err;
+  };
+  CHECK_THAT(error_with("data.path=pets"), !contains("Python task"));
+  write_text(sandbox / "pets/train/cat/0.JPEG", "");
+  write_text(sandbox / "net.pt", "PK\3\4");
+  for (auto setting :
+       {"data.path=pets", "data.name=image_folder", "model.name=net.pt",
+        "model.file=net.pt", "model.init_from=net.pt"})
+    CHECK_THAT(error_with(setting), contains("write a Python task"));
+}
+
 } // namespace custom_model_test
