@@ -27,6 +27,8 @@ endif()
 set(CAPS_TEST_PYTHON ${python_prefix}/bin/python3
   CACHE FILEPATH "Python with the test packages of ./bootstrap")
 list(APPEND caps_test_environment CAPS_PYTHON=${CAPS_TEST_PYTHON} PYTHONDONTWRITEBYTECODE=1)
+# No test needs the plugins that pytest would find among the system's packages.
+list(APPEND caps_test_environment PYTEST_DISABLE_PLUGIN_AUTOLOAD=1)
 # The fixture python.pip_install installs the Python package here.
 set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)
 # Disable fsync: test output need not survive a power loss.

@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import csv
+import gc
 import itertools
 import os
 import shutil
@@ -23,6 +24,15 @@ TEST_VARIABLE = "PYTEST_CURRENT_TEST"
 def matrix_cases(n, cases):
     """Returns every n-th of `cases`, or all of them if CAPS_LONG_TESTS is set."""
     return list(cases)[:: 1 if LONG_TESTS else n]
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_collection():
+    """Libraries live until the end, so searching them for garbage only takes time."""
+    gc.disable()
+    yield
+    gc.freeze()
+    gc.enable()
 
 
 def pytest_collection_modifyitems(config, items):

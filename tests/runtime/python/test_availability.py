@@ -187,5 +187,6 @@ def test_errors_have_file_and_line(sandbox, trace, message):
         ("fault=[{node=1, kind='join', at='1s'}]", "already determines when node 1 joins"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_conflicting_keys(sandbox, setting, message):
     assert message in train(sandbox, IDS, setting, code=2)

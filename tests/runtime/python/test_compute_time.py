@@ -112,6 +112,7 @@ def test_measurement_is_recorded(box):
         ("node=[{id=0, memory_bandwidth='1kB/s'}]", "at least 1MB/s"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_keys(box, setting, message):
     assert message in box.train("s", setting, code=2)
 
@@ -142,6 +143,7 @@ SERVER = "protocol.name=sync_sgd"
         ([SERVER, "protocol.compressor=caps", "protocol.detection=random"], 3 + 0.1, NODES + 3),
     ],
 )
+@pytest.mark.matrix(3)
 def test_memory_traffic_takes_time(box, settings, passes_before_sending, passes_after):
     """The run ends when its last update begins."""
     result = run(box, GIVEN, MEMORY, *settings)
@@ -168,6 +170,7 @@ def test_work_during_a_gradient_is_not_free(box):
         ["protocol={name='sparseloco', local_steps=2}", "link.message_loss=0.1"],
     ],
 )
+@pytest.mark.matrix(2)
 def test_queued_messages_are_recorded(box, settings):
     settings = GIVEN, MEMORY, "network.uplink=100Mbit/s", "recording.snapshot_steps=1", *settings
     run(box, *settings)
@@ -292,6 +295,7 @@ def test_compare_measures_each_workload(box):
         (["--figure", "--vary=seed=1,2"], "must list limited bandwidths"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_comparisons(box, flags, message):
     assert message in box.command("compare", "s.toml", "--out=out", *flags, code=2)
     assert not (box.path / "out").exists()

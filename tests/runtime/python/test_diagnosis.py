@@ -37,18 +37,18 @@ PROTOCOLS = {
 CORRUPT = 777
 
 
-def variants(test):
-    """Peers, a server and clients by default. The seed and node count differ in each case."""
+def variants(default):
+    """All cases but one of `default` are long. The seed and node count differ in each case."""
     cases = [
         pytest.param(
             [*settings, f"seed={seed + i}", f"nodes.count={3 + (seed + i) % 4}"],
             id=f"{name}, {seed}",
-            marks=[pytest.mark.long] if seed > 0 or i > 2 else [],
+            marks=[pytest.mark.long] if seed > 0 or name != default else [],
         )
         for seed in (0, 10, 21)
         for i, (name, settings) in enumerate(PROTOCOLS.items())
     ]
-    return pytest.mark.parametrize("settings", cases)(test)
+    return pytest.mark.parametrize("settings", cases)
 
 
 @pytest.fixture(scope="module")
@@ -99,7 +99,7 @@ def byzantine(node, attack="sign_flip", scale=8, at="150ms"):
 # -- planted faults -------------------------------------------------------------------------------
 
 
-@variants
+@variants("peers")
 def test_corrupt_sample(blobs, settings):
     output = train(blobs, *settings, "data.path=huge.npz")
     found = only_finding(blobs, "data")
@@ -115,7 +115,7 @@ def test_corrupt_sample(blobs, settings):
     assert max(batch["samples"], key=lambda x: x["loss"])["sample"] == CORRUPT
 
 
-@variants
+@variants("federated")
 def test_learning_rate(blobs, settings):
     output = train(blobs, *settings, "optimizer.lr=30")
     found = only_finding(blobs, "learning_rate")
@@ -123,7 +123,7 @@ def test_learning_rate(blobs, settings):
     assert found.summary in output
 
 
-@variants
+@variants("server")
 def test_byzantine_node(blobs, settings):
     train(blobs, *settings, byzantine(2))
     found = only_finding(blobs, "byzantine")
@@ -132,7 +132,7 @@ def test_byzantine_node(blobs, settings):
     assert "8 times the norm and cosine similarity -1.00" in found.evidence[1]
 
 
-@variants
+@variants("peers")
 def test_partition(blobs, settings):
     train(blobs, *settings, "fault=[{kind='partition', nodes=[1], at='155ms', duration='2s'}]")
     found = only_finding(blobs, "partition")
@@ -240,6 +240,7 @@ def test_wrong_gradients_of_a_normal_size(blobs):
     ],
     ids=["peers", "noisy", "non-IID clients", "asynchronous", "local steps", "stalled", "short"],
 )
+@pytest.mark.matrix(2)
 def test_healthy_run(blobs, settings):
     assert "debug:" not in train(blobs, *settings)
     assert str(diagnose(blobs)) == "No abnormal event was found."
@@ -292,6 +293,7 @@ def test_blame_recovers_the_mixing_weights(blobs, mix):
 
 
 @pytest.mark.parametrize("name", ["peers", "server", "all-reduce", "federated"])
+@pytest.mark.matrix(3)
 def test_blame_names_the_source_of_the_damage(blobs, name):
     train(blobs, *PROTOCOLS[name], byzantine(2, "scaling", 1e4, "0s"))
     victim = 4 if name in ("server", "federated") else 1

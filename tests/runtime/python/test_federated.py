@@ -545,6 +545,7 @@ def test_training_continues_without_a_crashed_client(tiny, name):
         ([SITES, "fault=[{node=7, at='25ms'}, {node=8, at='25ms'}]"], "has lost its last site"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_fatal_faults_end_the_run(tiny, settings, message):
     assert message in tiny.train("s", *settings, code=5)
 

@@ -182,5 +182,6 @@ def test_groups_of_a_built_in_model(sandbox, optimizer):
         (["protocol.name=async_sgd", "protocol.weighting=count"], "unknown value 'count'"),
     ],
 )
+@pytest.mark.matrix(4)
 def test_bad_settings_are_refused(sandbox, settings, message):
     assert message in sandbox.train("protocols", *settings, code=2)

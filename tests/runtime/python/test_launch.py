@@ -78,6 +78,7 @@ def printed(output):
 
 
 @pytest.mark.parametrize("ranks", [1, 2, 5])
+@pytest.mark.matrix(2)
 def test_every_call_has_the_right_result(box, ranks):
     reordering = "link={latency='5ms', jitter='4ms', duplicate=0.2}"
     output = launch(box, "scripts/collectives.py", f"nodes.count={ranks}", reordering)
@@ -311,5 +312,6 @@ def test_no_process_outlives_a_failed_run(box):
         ("node=[{id=0, peak_tflops=1}]", "node[0].peak_tflops"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_unsupported_keys_are_refused(box, setting, key):
     assert f"{key}: is not supported" in launch_code(box, "", setting, code=2)

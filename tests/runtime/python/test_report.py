@@ -288,6 +288,7 @@ def test_files_are_overwritten_only_with_force(copy):
 
 
 @pytest.mark.parametrize("arguments", ["", "out --png", "out --threads=0", "out --classify=some"])
+@pytest.mark.matrix(2)
 def test_invalid_options(sandbox, arguments):
     assert sandbox.command("report", *arguments.split(), code=2).startswith("error: ")
 
@@ -309,6 +310,7 @@ def test_missing_and_corrupt_runs(copy):
 
 
 @pytest.mark.parametrize("content", ["half", b"no recording", b""])
+@pytest.mark.matrix(3)
 def test_corrupt_recording_removes_only_its_statistics(copy, content):
     file = copy.path / "out/run.caps"
     file.write_bytes(

@@ -26,6 +26,7 @@ def server_weights(sandbox, out):
         "name='streaming_diloco', servers=3, local_steps=3",
     ],
 )
+@pytest.mark.matrix(3)
 def test_message_loss_changes_only_the_time(sandbox, protocol):
     settings = [*SHORT, f"protocol={{{protocol}}}"]
     sandbox.train("tiny", *settings, out="lossless")
@@ -43,6 +44,7 @@ def test_message_loss_changes_only_the_time(sandbox, protocol):
         "name='sync_sgd', backup_workers=2",
     ],
 )
+@pytest.mark.matrix(2)
 def test_message_loss_loses_no_worker_and_no_update(sandbox, protocol):
     sandbox.train("tiny", *SHORT, f"protocol={{{protocol}}}", "link.message_loss=0.2")
     assert summary(sandbox)["status"] == "ok"

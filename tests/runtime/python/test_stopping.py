@@ -63,7 +63,10 @@ def command(*arguments):
 
 @pytest.mark.parametrize(
     "protocol",
-    [pytest.param(x, marks=[pytest.mark.long] * (i > 3)) for i, x in enumerate(PROTOCOLS)],
+    [
+        pytest.param(x, marks=[pytest.mark.long] * (i not in (0, 2)))
+        for i, x in enumerate(PROTOCOLS)
+    ],
 )
 def test_a_stopped_run_is_the_beginning_of_the_full_run(protocol):
     settings = {"protocol.name": protocol, **PROTOCOLS[protocol], **UNEVEN}
@@ -172,6 +175,7 @@ def test_a_search_keeps_trials_that_stopped_early():
         ({**THIRD, "stopping.metric": "f1"}, "no metric 'f1'; choose one of: loss, acc"),
     ],
 )
+@pytest.mark.matrix(2)
 def test_invalid_rules_are_refused(settings, message):
     with pytest.raises(caps.RunError, match=message) as error:
         train(settings)

@@ -170,6 +170,7 @@ NUMEL = SIDE * SIDE + SIDE
         ("name='demo', top_k=8", SIDE * SIDE / 2500 * 8 * (2 + 1.5) + SIDE / 50 * 8 * (2 + 0.75)),
     ],
 )
+@pytest.mark.matrix(2)
 def test_message_size(box, protocol, message_bytes):
     run(box, HUGE, "training.steps=2", f"protocol={{{protocol}}}", "communication.timeout='600min'")
     largest = max(size or 0 for (size,) in events(box, "out", "bytes"))

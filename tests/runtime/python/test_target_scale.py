@@ -62,6 +62,7 @@ def check(box, *settings, file="s.toml"):
         ["node=[{id=1, memory_bandwidth='1MB/s'}]"],
     ],
 )
+@pytest.mark.matrix(3)
 def test_default_timeout_outlasts_every_wait(box, settings):
     patient = run(box, *settings, "communication.timeout=1000h")
     # Probes add a little traffic.
@@ -105,6 +106,7 @@ def test_long_transfer_has_the_rate_of_short_ones(box, loss):
         ["target.parameters=1e13", "network.uplink=10kbit/s"],
     ],
 )
+@pytest.mark.matrix(2)
 def test_clock_does_not_overflow(box, settings):
     output = box.train("s", *settings, "communication.timeout=262800h", code=2)
     assert "the simulated time exceeds 30 years" in output

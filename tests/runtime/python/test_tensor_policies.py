@@ -182,6 +182,7 @@ def test_the_narrower_pattern_wins(box):
         ("'*'='personal'", "leaves no shared parameter"),
     ],
 )
+@pytest.mark.matrix(3)
 def test_invalid_patterns(box, table, message):
     assert message in box.command("check", "mlp.toml", f"--set=model.tensors={{{table}}}", code=2)
 
