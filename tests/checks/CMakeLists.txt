@@ -10,6 +10,11 @@ add_test(NAME checks.layer_violations COMMAND
   -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/violations
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test.cmake)
 
+# The driver of ./bootstrap test-all.
+add_test(NAME checks.run_all COMMAND
+  ${CAPS_TEST_PYTHON} -B -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_run_all.py)
+set_tests_properties(checks.run_all PROPERTIES TIMEOUT 300 LABELS checks)
+
 # Versions of clang-format disagree, so python.venv installs a pinned one.
 add_test(NAME checks.format COMMAND find messages models actors runtime scenarios tests
   -name *.[ch]pp -exec ${caps_test_venv}/bin/clang-format --dry-run --Werror {} +
