@@ -15,6 +15,13 @@ function(caps_set_test_environment)
     ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_prepend:${caps_test_libraries})
 endfunction()
 
+# caps_test_without_shortcuts(name...): runs these tests as users run the
+# program, with the real libraries and with fsync.
+function(caps_test_without_shortcuts)
+  set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    LD_LIBRARY_PATH=reset: LD_PRELOAD=unset:)
+endfunction()
+
 # caps_test(PROGRAM name FILE file.cpp [LABELS ...] [TIMEOUT seconds])
 #
 # Adds a file to a test program and registers it as one ctest entry. The entry

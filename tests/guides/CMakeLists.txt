@@ -64,6 +64,10 @@ set_tests_properties(${guide_tests} PROPERTIES
   TIMEOUT 1800 COST 600 LABELS guides)
 caps_set_test_environment(${guide_tests})
 
+if(TEST guides.getting_started)
+  caps_test_without_shortcuts(guides.getting_started)
+endif()
+
 if(TEST guides.python)
   set_tests_properties(guides.python guides.python_replay
     PROPERTIES FIXTURES_REQUIRED python.pip_install)

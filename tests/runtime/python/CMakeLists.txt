@@ -127,6 +127,28 @@ foreach(class DSGD FedProx)
     ${program} chaos ${examples}/${name}.toml --runs 10)
 endforeach()
 
+caps_test_without_shortcuts(python.checkpoints)
+
+# A task, a recipe and a launched script on the PyTorch of environment.yml. A
+# conda-forge build runs all tests on it.
+if(NOT CAPS_CONDA_PREFIX AND NOT CAPS_SANITIZE)
+  caps_python_test(current_pytorch COMMAND bash ${here}/with_current_pytorch.sh
+    ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch -m pytest
+    ${here}/test_task_semantics.py::test_ten_steps_match_a_pytorch_loop
+    ${here}/test_task_optimizers.py::test_groups_and_a_scheduler_match_ddp
+    ${here}/test_data_loading.py::test_one_node_equals_a_data_loader_loop
+    ${here}/test_launch.py::test_every_call_has_the_right_result
+    ${here}/test_launch.py::test_replay_and_fork_repeat_the_run)
+  set_tests_properties(python.current_pytorch PROPERTIES SKIP_RETURN_CODE 77
+    ENVIRONMENT_MODIFICATION CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+  caps_test_without_shortcuts(python.current_pytorch)
+  caps_test_timeout(python.current_pytorch 1800)
+  # ctest hides the output of skipped tests, so print the reason after its summary.
+  set(note conda-pytorch.skipped)
+  file(WRITE ${PROJECT_BINARY_DIR}/CTestCustom.cmake
+    "set(CTEST_CUSTOM_POST_TEST [[sh -c 'test ! -e ${note} || (cat ${note} && rm ${note})']])\n")
+endif()
+
 if(NOT CAPS_SANITIZE)
   add_subdirectory(third_party)
 endif()
