@@ -21,23 +21,19 @@ error refused(const char* description, const std::filesystem::path& path) {
                            std::strerror(errno)));
 }
 
-/// Calls `sync` on a directory. `fsync` makes its entries durable.
-void sync_directory(const std::filesystem::path& folder, int (*sync)(int)) {
+/// Makes the entries of a directory durable.
+void sync_directory(const std::filesystem::path& folder) {
   auto path = folder.empty() ? std::filesystem::path{"."} : folder;
   auto descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0)
     throw refused("open", path);
-  auto failed = sync(descriptor) != 0;
+  auto failed = ::fsync(descriptor) != 0;
   ::close(descriptor);
   if (failed)
     throw refused("sync", path);
 }
 
 } // namespace
-
-void sync_file_system(const std::filesystem::path& folder) {
-  sync_directory(folder, ::syncfs);
-}
 
 atomic_file::atomic_file(std::filesystem::path path)
   : path_(std::move(path)), temporary_(path_) {
@@ -72,7 +68,7 @@ void atomic_file::commit(fsync_mode sync_mode) {
     throw refused("rename", temporary_);
   committed_ = true;
   if (sync_mode == fsync_mode::now)
-    sync_directory(path_.parent_path(), ::fsync);
+    sync_directory(path_.parent_path());
 }
 
 void atomic_file::close() noexcept {

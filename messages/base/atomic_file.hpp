@@ -12,10 +12,6 @@ namespace caps {
 /// `sync_file_system`.
 enum class fsync_mode : uint8_t { now, later };
 
-/// Flushes the file system that contains `folder` to disk.
-/// @throws error on failure
-void sync_file_system(const std::filesystem::path& folder);
-
 /// Writes a file atomically: data goes to a temporary file in the same
 /// directory, which is synced and renamed. A crash or full disk leaves the
 /// previous contents intact. With `fsync_mode::later`, a power failure before

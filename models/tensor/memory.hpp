@@ -5,9 +5,13 @@
 
 namespace caps {
 
+/// Declares the limit of the enclosing container or job. Call this at the start
+/// of `main`.
+void set_external_memory_limit(uint64_t bytes);
+
 /// Returns the memory limit in bytes of this process, or of that many processes
-/// like it together: the minimum of physical memory, `RLIMIT_AS` and the cgroup
-/// limit.
+/// like it together: the minimum of physical memory, `RLIMIT_AS` and the
+/// external limit.
 uint64_t memory_limit_bytes(uint64_t processes = 1);
 
 /// Refuses a size from a scenario before it is allocated.

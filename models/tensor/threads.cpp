@@ -3,12 +3,9 @@
 #include <ATen/Parallel.h>
 
 #include <dlfcn.h>
-#include <sched.h>
 
-#include <algorithm>
 #include <atomic>
 #include <mutex>
-#include <thread>
 #include <utility>
 
 namespace caps {
@@ -18,13 +15,6 @@ namespace {
 std::atomic<int> thread_count = 1;
 
 } // namespace
-
-size_t available_cores() {
-  cpu_set_t allowed;
-  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
-    return static_cast<size_t>(CPU_COUNT(&allowed));
-  return std::max(1u, std::thread::hardware_concurrency());
-}
 
 int intra_op_threads() {
   return thread_count;
@@ -51,15 +41,6 @@ void init_math_threads() {
     return;
   if (auto set = dlsym(RTLD_DEFAULT, "openblas_set_num_threads"))
     reinterpret_cast<void (*)(int)>(set)(count);
-}
-
-void use_batch_scheduling() {
-#ifdef SCHED_BATCH
-  sched_param none{};
-  // Keep a policy that the user has chosen, for example with chrt.
-  if (sched_getscheduler(0) == SCHED_OTHER)
-    sched_setscheduler(0, SCHED_BATCH, &none); // best effort
-#endif
 }
 
 } // namespace caps

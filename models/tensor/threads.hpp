@@ -1,12 +1,6 @@
 #pragma once
 
-#include <cstddef>
-
 namespace caps {
-
-/// The number of cores that this process may use, which `taskset` and batch
-/// schedulers restrict. At least 1.
-size_t available_cores();
 
 /// The largest supported number of intra-op threads.
 constexpr int intra_op_threads_max = 128;
@@ -23,10 +17,5 @@ void set_intra_op_threads(int count);
 /// Applies `intra_op_threads` to the calling thread. Call this at the start of
 /// `main` and of every compute thread, because OpenMP's setting is per thread.
 void init_math_threads();
-
-/// Requests `SCHED_BATCH` for this thread and the threads it starts, which
-/// reduces preemption. Processes that share two cores gain 5% throughput. Does
-/// nothing where unsupported.
-void use_batch_scheduling();
 
 } // namespace caps

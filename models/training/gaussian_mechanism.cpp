@@ -3,31 +3,24 @@
 #include "messages/base/errors.hpp"
 
 #include <ATen/ops/zeros.h>
+#include <openssl/rand.h>
 
-#include <cerrno>
 #include <cmath>
-#include <cstring>
 #include <numbers>
 #include <span>
 #include <string>
 #include <utility>
 
-#include <sys/random.h>
-
 namespace caps {
 
 namespace {
 
-std::vector<uint64_t> read_system_generator() {
+std::vector<uint64_t> draw_secure_bits() {
   std::vector<uint64_t> result(512);
-  for (auto rest = std::as_writable_bytes(std::span{result}); !rest.empty();) {
-    auto count = ::getrandom(rest.data(), rest.size(), 0);
-    if (count >= 0)
-      rest = rest.subspan(static_cast<size_t>(count));
-    else if (errno != EINTR)
-      throw error(std::string{"cannot draw private noise: getrandom: "}
-                  + std::strerror(errno));
-  }
+  if (RAND_priv_bytes(reinterpret_cast<unsigned char*>(result.data()),
+                      static_cast<int>(std::span{result}.size_bytes()))
+      != 1)
+    throw error("cannot draw private noise: OpenSSL has no source of entropy");
   return result;
 }
 
@@ -37,7 +30,7 @@ uint64_t private_random::next() {
   if (seeded_)
     return seeded_->next();
   if (unused_bits_.empty())
-    unused_bits_ = read_system_generator();
+    unused_bits_ = draw_secure_bits();
   auto result = unused_bits_.back();
   unused_bits_.pop_back();
   return result;

@@ -17,7 +17,7 @@ namespace caps {
 /// The randomness on which a privacy guarantee rests.
 class private_random {
 public:
-  /// Draws from the operating system's generator, so nobody can repeat the
+  /// Draws from OpenSSL's secure generator, so nobody can repeat the
   /// values. All functions then throw `error` if it fails.
   private_random() = default;
 

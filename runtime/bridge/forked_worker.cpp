@@ -32,14 +32,15 @@ constexpr auto fork_server_bootstrap
   = "import sys; sys.path[:] = filter(None, sys.path); "
     "import os; os.environ.pop('PYTHONSAFEPATH', None); "
     "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
-    "package.__path__ = ['/proc/self/fd/' + sys.argv[1]]; "
+    "package.__path__ = ['{}/' + sys.argv[1]]; "
     "from _caps_runtime._worker.fork_server import main; "
     "main(*map(int, sys.argv[1:]))";
 
 constexpr std::chrono::seconds termination_grace{2};
 
 std::vector<std::string> fork_server_command() {
-  return {python_interpreter(), "-u", "-c", fork_server_bootstrap};
+  return {python_interpreter(), "-u", "-c",
+          fmt::format(fork_server_bootstrap, descriptor_directory)};
 }
 
 std::vector<std::string> fork_server_environment() {
@@ -149,7 +150,7 @@ bool forked_worker::request(const python_fork_server& server,
     auto [watched, held] = make_pipe("connect to a Python worker");
     reports_ = std::move(here);
     lifeline_ = std::move(held);
-    unique_fd directory{::open("/proc/self/cwd", O_PATH | O_CLOEXEC)};
+    auto directory = open_working_directory();
     // In the order of `ForkRequest`.
     if (!send_fds(server.socket, fmt::format("{} {}", ::getpid(), options.role),
                   {make_archive_file().get(), make_launch_file().get(),

@@ -27,6 +27,7 @@
 #include "runtime/engine/target_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-# Signals, resource limits and subprocesses.
+# Signals, resource limits, subprocesses, and all calls that only Linux has.
 caps_library(os OPTIMIZE -Og
   LINK caps::models CAF::core Boost::headers spdlog::spdlog
     tomlplusplus::tomlplusplus Threads::Threads)
@@ -23,6 +23,8 @@ caps_sources(os GROUP os
   standard_streams.cpp
   subprocess.cpp
   suspend_forwarder.cpp
+  tcp_status.cpp
+  this_process.cpp
   version.cpp)
 
 target_compile_definitions(caps_os PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "models/tensor/threads.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <cstddef>
 #include <filesystem>

@@ -3,6 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/os/subprocess.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <ATen/Version.h>
 
@@ -129,7 +130,7 @@ void reexecute() {
   auto arguments = own_arguments();
   if (arguments.empty())
     return;
-  execv("/proc/self/exe", argument_vector(arguments).data());
+  execv(own_executable, argument_vector(arguments).data());
 }
 
 void export_kernels(const cpu_kernels& kernels) {

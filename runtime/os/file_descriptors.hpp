@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -41,6 +43,12 @@ private:
 unique_fd make_memory_file(const std::string& name,
                            std::string_view content = {});
 
+/// Like `make_memory_file`, for a file of zeros that no process can resize.
+unique_fd make_sealed_memory_file(const std::string& name, size_t bytes);
+
+/// Returns the size of a sealed memory file, or 0 if `file` can be resized.
+size_t sealed_size(const unique_fd& file);
+
 /// Two connected Unix sockets that are closed on `exec`.
 struct unix_socket_pair {
   unique_fd local;
@@ -60,5 +68,21 @@ struct pipe_ends {
 
 /// Throws like `make_socket_pair`.
 pipe_ends make_pipe(std::string_view purpose);
+
+/// The directory in which a process can open its descriptors by number.
+constexpr auto descriptor_directory = "/proc/self/fd";
+
+/// Returns the number up to which a new child must close descriptors in order
+/// to inherit none. `close_range` would need Linux 5.9, and many seccomp
+/// profiles forbid it.
+int descriptor_bound();
+
+/// Opens the working directory for `fchdir`, even if it is unreadable or has
+/// been deleted.
+unique_fd open_working_directory();
+
+/// Flushes the file system that contains `folder` to disk.
+/// @throws error on failure
+void sync_file_system(const std::filesystem::path& folder);
 
 } // namespace caps

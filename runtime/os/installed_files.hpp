@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/os/this_process.hpp"
+
 #include <filesystem>
 
 namespace caps {
@@ -7,7 +9,7 @@ namespace caps {
 /// Returns the file of this program; empty if /proc is unavailable.
 inline std::filesystem::path executable_path() {
   std::error_code unknown;
-  return std::filesystem::read_symlink("/proc/self/exe", unknown);
+  return std::filesystem::read_symlink(own_executable, unknown);
 }
 
 /// Returns where the installation or wheel of this program keeps `path` of the

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/tensor/threads.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
@@ -71,7 +72,7 @@ private:
 /// Counts the open descriptors; assumes three if /proc is unavailable.
 size_t open_files() {
   std::error_code problem;
-  std::filesystem::directory_iterator all{"/proc/self/fd", problem};
+  std::filesystem::directory_iterator all{descriptor_directory, problem};
   auto found = std::distance(begin(all), end(all));
   return problem ? 3 : static_cast<size_t>(found);
 }

@@ -58,7 +58,8 @@ pid_t spawn_program(const std::vector<std::string>& arguments,
     posix_spawn_file_actions_adddup2(&files, file, target++);
   for (int i = 0; i < count; ++i)
     posix_spawn_file_actions_adddup2(&files, unused + i, i);
-  posix_spawn_file_actions_addclosefrom_np(&files, count);
+  for (auto file = count, end = descriptor_bound() + count; file < end; ++file)
+    posix_spawn_file_actions_addclose(&files, file);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);

@@ -4,6 +4,7 @@
 #include "runtime/cluster/election/leader_election.hpp"
 #include "runtime/cluster/election/run_commit.hpp"
 #include "runtime/engine/privacy_plan.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/store/recording_level.hpp"

@@ -4,6 +4,7 @@
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/python_fork_server.hpp"
 #include "runtime/os/subprocess.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
 
@@ -13,8 +14,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <linux/close_range.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,17 +22,16 @@ namespace caps {
 
 namespace {
 
-constexpr auto self_path = "/proc/self/exe";
 constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
 
 /// Runs between `fork` and `exec`, so it must not allocate.
 [[noreturn]] void exec_child(char* const* arguments, char* const* environment,
                              pid_t parent, int input, int output,
-                             const std::vector<int>& files) {
+                             const std::vector<int>& files, int bound) {
   // Ctrl-C must reach only the launcher, which then stops its children.
   setpgid(0, 0);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) // the parent died before `prctl`
+  die_with_parent();
+  if (getppid() != parent) // the parent has already died
     _exit(static_cast<int>(exit_code::lost));
   dup2(input, STDIN_FILENO);
   if (output >= 0) {
@@ -41,10 +39,11 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
     dup2(output, STDERR_FILENO);
   }
   // Do not leak other descriptors, such as the listening sockets of libraries.
-  close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  for (auto file = STDERR_FILENO + 1; file < bound; ++file)
+    fcntl(file, F_SETFD, FD_CLOEXEC);
   for (auto file : files)
     fcntl(file, F_SETFD, 0);
-  execve(self_path, arguments, environment);
+  execve(own_executable, arguments, environment);
   _exit(static_cast<int>(exit_code::failure));
 }
 
@@ -67,10 +66,11 @@ child_process::child_process(const std::vector<std::string>& arguments,
   auto environment = environment_with(variables);
   auto [here, there] = make_socket_pair(SOCK_STREAM, "start a process");
   auto parent = getpid();
+  auto bound = descriptor_bound();
   pid_ = fork();
   if (pid_ == 0)
     exec_child(raw.data(), environment.data(), parent, there.get(), output,
-               inherited);
+               inherited, bound);
   if (pid_ < 0)
     fail_to_start();
   there = {};

@@ -3,6 +3,7 @@
 #include "runtime/os/fd_passing.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/program_exit.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -16,7 +17,6 @@
 #include <vector>
 
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -63,7 +63,7 @@ void await_parent(pid_t parent, pid_t between) {
                                      pid_t between,
                                      const fork_server::task& task) {
   ::setpgid(0, 0);
-  ::prctl(PR_SET_NAME, "caps_runtime");
+  set_process_name("caps_runtime");
   exit_immediately(run_guarded_main([&] {
     auto fork_request = nlohmann::json::parse(x.text);
     std::map<int, int> now;
@@ -76,7 +76,7 @@ void await_parent(pid_t parent, pid_t between) {
     ::dup2(x.files.at(1), STDIN_FILENO);
     ::close(x.files.at(1));
     await_parent(parent, between);
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    die_with_parent();
     await_parent(parent, between);
     return task(
       spec, fork_request.at("threads"),
@@ -89,8 +89,8 @@ void await_parent(pid_t parent, pid_t between) {
 [[noreturn]] void serve(int channel, pid_t parent,
                         const fork_server::task& task) {
   ::setpgid(0, 0);
-  ::prctl(PR_SET_NAME, server_name);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  set_process_name(server_name);
+  die_with_parent();
   if (::getppid() != parent)
     ::_exit(0);
   while (auto x = receive_fds(channel, fork_request_bytes_max,
@@ -121,7 +121,7 @@ void await_parent(pid_t parent, pid_t between) {
 fork_server::fork_server(const task& what) {
   auto [here, there] = make_socket_pair(SOCK_SEQPACKET, "connect to a process");
   channel_ = std::move(here);
-  if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
+  if (!become_subreaper())
     throw_fork_server_error("become a subreaper");
   std::fflush(nullptr); // children must not repeat buffered output
   auto parent = ::getpid();

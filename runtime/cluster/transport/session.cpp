@@ -5,6 +5,7 @@
 #include "runtime/cluster/transport/route_selector.hpp"
 #include "runtime/cluster/transport/session_protocol.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/tcp_status.hpp"
 
 #include <boost/asio/post.hpp>
 

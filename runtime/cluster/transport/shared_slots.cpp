@@ -9,9 +9,7 @@
 #include <cstring>
 #include <utility>
 
-#include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace caps {
@@ -20,42 +18,14 @@ namespace {
 
 constexpr size_t page_bytes = 4096;
 
-constexpr int slot_seals = F_SEAL_SHRINK | F_SEAL_GROW;
-
 size_t whole_pages(size_t bytes) {
   return (bytes + page_bytes - 1) / page_bytes * page_bytes;
-}
-
-[[noreturn]] void fail_to_share(std::string_view description) {
-  throw error(fmt::format("cannot share memory between processes: {}: {}",
-                          description, std::strerror(errno)));
 }
 
 slot_references references_in(const mapped_memory& table, uint32_t slots) {
   // Only lock-free atomics work across processes.
   static_assert(std::atomic<uint32_t>::is_always_lock_free);
   return {reinterpret_cast<std::atomic<uint32_t>*>(table.data()), slots};
-}
-
-unique_fd make_sealed_memory(size_t bytes) {
-  unique_fd file{
-    memfd_create("caps payloads", MFD_CLOEXEC | MFD_ALLOW_SEALING)};
-  if (!file)
-    fail_to_share("memfd_create");
-  if (ftruncate(file.get(), static_cast<off_t>(bytes)) != 0
-      || fcntl(file.get(), F_ADD_SEALS, slot_seals) != 0)
-    fail_to_share("memfd");
-  return file;
-}
-
-/// Returns 0 if the file can be resized.
-size_t sealed_size(const unique_fd& file) {
-  struct stat status{};
-  auto seals = fcntl(file.get(), F_GET_SEALS);
-  auto is_sealed = seals >= 0 && (seals & slot_seals) == slot_seals;
-  return is_sealed && fstat(file.get(), &status) == 0
-           ? static_cast<size_t>(status.st_size)
-           : 0;
 }
 
 /// Returns the shape of the pool in `slot_writer::files`.
@@ -101,7 +71,8 @@ mapped_memory::mapped_memory(int file, size_t bytes, bool writable)
   auto protection = writable ? PROT_READ | PROT_WRITE : PROT_READ;
   auto address = mmap(nullptr, bytes, protection, MAP_SHARED, file, 0);
   if (address == MAP_FAILED)
-    fail_to_share("mmap");
+    throw error(fmt::format("cannot share memory between processes: mmap: {}",
+                            std::strerror(errno)));
   data_ = static_cast<std::byte*>(address);
 }
 
@@ -120,7 +91,8 @@ size_t slot_shape::table_bytes() const noexcept {
 // -- the pool -----------------------------------------------------------------
 
 slot_pool::slot_pool(const slot_shape& shape)
-  : shape_(shape), file_(make_sealed_memory(shape.pool_bytes())),
+  : shape_(shape),
+    file_(make_sealed_memory_file("caps payloads", shape.pool_bytes())),
     memory_(file_.get(), shape.pool_bytes(), true) {}
 
 std::byte* slot_pool::data(uint32_t slot) const noexcept {
@@ -206,7 +178,8 @@ bool slot_pool::is_free(uint32_t slot) const {
 
 slot_writer::slot_writer(std::shared_ptr<slot_pool> pool, uint32_t quota)
   : pool_(std::move(pool)), quota_(quota),
-    file_(make_sealed_memory(pool_->shape().table_bytes())),
+    file_(
+      make_sealed_memory_file("caps payloads", pool_->shape().table_bytes())),
     table_(file_.get(), pool_->shape().table_bytes(), true),
     references_(references_in(table_, pool_->shape().count)) {
   pool_->add_receiver(references_);

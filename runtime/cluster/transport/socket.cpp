@@ -10,7 +10,6 @@
 #include <charconv>
 
 #include <fcntl.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 namespace caps {
@@ -154,15 +153,6 @@ bool wait_for_socket(int socket, bool to_write, clock::time_point deadline) {
   io.run_until(deadline);
   io.poll(); // checks once even if the deadline has passed
   return ready;
-}
-
-tcp_status tcp_status_of(int socket) {
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size);
-  return {std::chrono::milliseconds{info.tcpi_last_data_recv},
-          info.tcpi_total_retrans, info.tcpi_backoff,
-          info.tcpi_state == TCP_CLOSE_WAIT};
 }
 
 void reset_on_close(int socket) {

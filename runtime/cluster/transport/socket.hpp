@@ -62,20 +62,6 @@ int connect_to(const endpoint& address,
 bool wait_for_socket(int socket, bool to_write,
                      std::chrono::steady_clock::time_point deadline);
 
-/// The kernel's view of a TCP connection.
-struct tcp_status {
-  /// Time since data last arrived.
-  std::chrono::milliseconds silent_for{0};
-  /// Number of retransmitted segments.
-  uint64_t retransmissions = 0;
-  /// Number of consecutive retransmission timeouts; each doubles the next.
-  int backoff = 0;
-  /// Whether the peer has closed its end in an orderly way (FIN).
-  bool peer_closed = false;
-};
-
-tcp_status tcp_status_of(int socket);
-
 /// Makes closing the socket reset its connection (RST).
 void reset_on_close(int socket);
 

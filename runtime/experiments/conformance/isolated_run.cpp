@@ -2,6 +2,7 @@
 
 #include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/this_process.hpp"
 
 #include <fmt/format.h>
 
@@ -13,7 +14,6 @@
 #include <thread>
 
 #include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,7 +34,7 @@ void redirect(int opened, int to) {
                                       const std::filesystem::path& messages) {
   // A separate process group lets a timeout kill all descendants.
   setpgid(0, 0);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  die_with_parent();
   redirect(open("/dev/null", O_WRONLY), STDOUT_FILENO);
   redirect(create_file(messages), STDERR_FILENO);
   auto code = exit_code::failure;

@@ -5,6 +5,7 @@
 #include "runtime/engine/plan.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/this_process.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recording_level.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"

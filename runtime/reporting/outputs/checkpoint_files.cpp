@@ -3,6 +3,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/options.hpp"
 #include "models/io/safetensors.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 
 #include <fmt/chrono.h>

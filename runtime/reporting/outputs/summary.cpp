@@ -2,6 +2,7 @@
 
 #include "actors/node/node_context.hpp"
 #include "runtime/os/cpu_kernels.hpp"
+#include "runtime/os/this_process.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
@@ -10,15 +11,10 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
-#include <iterator>
-#include <sstream>
 
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
-#include <time.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -298,22 +294,6 @@ void summary::write(const std::string& text) {
   json_ = text + "\n";
   if (!file_.empty())
     write_file(file_, json_);
-}
-
-double process_age_seconds() {
-  constexpr int start_field = 22; // proc(5); 3 is the first after the name
-  std::ifstream in{"/proc/self/stat"};
-  std::string text{std::istreambuf_iterator<char>{in}, {}};
-  std::istringstream fields{text.substr(text.rfind(')') + 1)};
-  std::string field;
-  for (int i = 3; i <= start_field; ++i)
-    fields >> field;
-  auto ticks = std::strtod(field.c_str(), nullptr);
-  timespec now{};
-  clock_gettime(CLOCK_BOOTTIME, &now);
-  return static_cast<double>(now.tv_sec)
-         + static_cast<double>(now.tv_nsec) * 1e-9
-         - ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
 } // namespace caps

@@ -91,7 +91,4 @@ private:
   const privacy_report* privacy_ = nullptr;
 };
 
-/// Seconds since process start, including library loading, at 10 ms resolution.
-double process_age_seconds();
-
 } // namespace caps

@@ -1,0 +1,18 @@
+#include "runtime/os/tcp_status.hpp"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+namespace caps {
+
+tcp_status tcp_status_of(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return {std::chrono::milliseconds{info.tcpi_last_data_recv},
+          info.tcpi_total_retrans, info.tcpi_backoff,
+          info.tcpi_state == TCP_CLOSE_WAIT};
+}
+
+} // namespace caps

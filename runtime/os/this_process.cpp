@@ -1,0 +1,101 @@
+#include "runtime/os/this_process.hpp"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <limits>
+#include <sstream>
+#include <string>
+#include <thread>
+
+#include <sched.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto no_memory_limit = std::numeric_limits<uint64_t>::max();
+
+/// Returns the lowest limit of a cgroup and its ancestors.
+uint64_t limit_of_cgroup(const fs::path& root, fs::path group,
+                         const char* file) {
+  auto result = no_memory_limit;
+  for (;; group = group.parent_path()) {
+    // Parsing fails for "max", which means unlimited.
+    std::ifstream in{root / group.relative_path() / file};
+    if (uint64_t bytes = 0; in >> bytes)
+      result = std::min(result, bytes);
+    if (!group.has_relative_path())
+      return result;
+  }
+}
+
+} // namespace
+
+void set_process_name(const char* name) noexcept {
+  ::prctl(PR_SET_NAME, name);
+}
+
+void die_with_parent() noexcept {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+}
+
+bool become_subreaper() noexcept {
+  return ::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
+}
+
+uint64_t cgroup_memory_limit() {
+  auto result = no_memory_limit;
+  std::ifstream groups{"/proc/self/cgroup"};
+  for (std::string id, controller, group;
+       std::getline(groups, id, ':') && std::getline(groups, controller, ':')
+       && std::getline(groups, group);) {
+    if (controller.empty()) // cgroup v2
+      result = std::min(result,
+                        limit_of_cgroup("/sys/fs/cgroup", group, "memory.max"));
+    else if (controller == "memory")
+      result = std::min(result, limit_of_cgroup("/sys/fs/cgroup/memory", group,
+                                                "memory.limit_in_bytes"));
+  }
+  return result;
+}
+
+size_t available_cores() {
+  cpu_set_t allowed;
+  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
+    return static_cast<size_t>(CPU_COUNT(&allowed));
+  return std::max(1u, std::thread::hardware_concurrency());
+}
+
+void use_batch_scheduling() {
+  sched_param none{};
+  // Keep a policy that the user has chosen, for example with chrt.
+  if (sched_getscheduler(0) == SCHED_OTHER)
+    sched_setscheduler(0, SCHED_BATCH, &none); // best effort
+}
+
+double process_age_seconds() {
+  constexpr int start_field = 22; // proc(5); 3 is the first after the name
+  std::ifstream in{"/proc/self/stat"};
+  std::string text{std::istreambuf_iterator<char>{in}, {}};
+  std::istringstream fields{text.substr(text.rfind(')') + 1)};
+  std::string field;
+  for (int i = 3; i <= start_field; ++i)
+    fields >> field;
+  auto ticks = std::strtod(field.c_str(), nullptr);
+  timespec now{};
+  clock_gettime(CLOCK_BOOTTIME, &now);
+  return static_cast<double>(now.tv_sec)
+         + static_cast<double>(now.tv_nsec) * 1e-9
+         - ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
+}
+
+} // namespace caps

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+/// Attributes of the calling process for which POSIX has no interface.
+namespace caps {
+
+/// Names this program even after its file has been replaced or deleted.
+constexpr auto own_executable = "/proc/self/exe";
+
+/// Sets the name that `ps` shows.
+void set_process_name(const char* name) noexcept;
+
+/// Makes the kernel kill this process when the thread that forked it exits.
+/// Safe between `fork` and `exec`.
+void die_with_parent() noexcept;
+
+/// Makes this process the parent of its orphaned descendants. Returns false and
+/// sets `errno` on failure.
+bool become_subreaper() noexcept;
+
+/// Returns the limit in bytes that a container, Slurm or systemd has set, or
+/// the largest value.
+uint64_t cgroup_memory_limit();
+
+/// The number of cores that this process may use, which `taskset` and batch
+/// schedulers restrict. At least 1.
+size_t available_cores();
+
+/// Requests `SCHED_BATCH` for this thread and the threads it starts, which
+/// reduces preemption. Processes that share two cores gain 5% throughput. Does
+/// nothing where unsupported.
+void use_batch_scheduling();
+
+/// Seconds since process start, including library loading, at 10 ms resolution.
+double process_age_seconds();
+
+} // namespace caps
