@@ -39,6 +39,12 @@ instruction_set best_instruction_set() noexcept;
   "avx512f,avx512vl,avx512dq,avx512bw,prefer-vector-width=512"
 #endif
 
+/// Not inlined, so that it is compiled once instead of at every call.
+template <class F>
+[[gnu::flatten, gnu::noinline]] auto with_base_instructions(F f) {
+  return f();
+}
+
 #ifdef __x86_64__
 template <class F>
 [[gnu::flatten, gnu::target("avx2")]] auto with_avx2(F f) {
@@ -64,7 +70,7 @@ auto with_best_instructions(F f) {
       break;
   }
 #endif
-  return f();
+  return with_base_instructions(f);
 }
 
 /// Loops peel iterations up to a multiple of this offset. Flat vectors are
