@@ -20,27 +20,21 @@ caps_sources(actors GROUP core
   protocols/core/role.cpp
   protocols/core/state_list.cpp
   protocols/core/state_table.cpp
-  protocols/core/update_codec.cpp)
-
-caps_sources(actors GROUP protocols
+  protocols/core/update_codec.cpp
   protocols/built_in_protocols.cpp)
 
-caps_sources(actors GROUP neighbors
+caps_sources(actors GROUP decentralized
   protocols/groups/neighbors/mixing.cpp
   protocols/groups/neighbors/neighbor_group.cpp
   protocols/groups/neighbors/neighbor_settings.cpp
   protocols/groups/neighbors/replica_codec.cpp
   protocols/groups/neighbors/silence_detector.cpp
-  protocols/groups/neighbors/stall_detector.cpp)
-
-caps_sources(actors GROUP gossip
+  protocols/groups/neighbors/stall_detector.cpp
   protocols/gossip/choco.cpp
   protocols/gossip/gossip.cpp
   protocols/gossip/push_sum.cpp
   protocols/gossip/push_sum_account.cpp
-  protocols/gossip/sparta.cpp)
-
-caps_sources(actors GROUP algorithms
+  protocols/gossip/sparta.cpp
   protocols/gossip/d_squared.cpp
   protocols/gossip/dsgd.cpp
   protocols/gossip/gradient_tracking.cpp
@@ -53,14 +47,12 @@ caps_sources(actors GROUP algorithms
   protocols/primal_dual/pdmm_sgd.cpp
   protocols/primal_dual/primal_dual_algorithm.cpp)
 
-caps_sources(actors GROUP clients
+caps_sources(actors GROUP federated
   protocols/groups/clients/client_group.cpp
   protocols/groups/clients/client_model.cpp
   protocols/groups/clients/federated_factory.cpp
   protocols/groups/clients/federated_options.cpp
-  protocols/groups/clients/round_fields.cpp)
-
-caps_sources(actors GROUP federated
+  protocols/groups/clients/round_fields.cpp
   protocols/federated/fedavg.cpp
   protocols/federated/fedbuff.cpp
   protocols/federated/fedprox.cpp
@@ -71,7 +63,7 @@ caps_sources(actors GROUP federated
   protocols/presets/federated_roles.cpp
   protocols/presets/private_rounds.cpp)
 
-caps_sources(actors GROUP ring
+caps_sources(actors GROUP collectives
   protocols/groups/ring/bucketed_allreduce.cpp
   protocols/groups/ring/chunk_codec.cpp
   protocols/groups/ring/ring_allreduce.cpp
@@ -80,24 +72,24 @@ caps_sources(actors GROUP ring
   protocols/groups/ring/ring_options.cpp
   protocols/groups/ring/ring_reducer.cpp
   protocols/groups/ring/ring_replica.cpp
-  protocols/groups/ring/ring_roster.cpp)
-
-caps_sources(actors GROUP rounds
+  protocols/groups/ring/ring_roster.cpp
   protocols/gossip/ad_psgd.cpp
   protocols/gossip/allreduce_sgd.cpp
   protocols/local_update/diloco.cpp
   protocols/local_update/local_rounds.cpp
   protocols/local_update/local_sgd.cpp
   protocols/local_update/round_peer.cpp
-  protocols/local_update/slowmo.cpp)
+  protocols/local_update/slowmo.cpp
+  protocols/local_update/noloco.cpp
+  protocols/sparse/demo.cpp
+  protocols/sparse/sparse_updates.cpp
+  protocols/sparse/sparseloco.cpp)
 
 caps_sources(actors GROUP servers
   protocols/groups/servers/parameter_server_options.cpp
   protocols/groups/servers/server_group.cpp
   protocols/groups/servers/shard_codec.cpp
-  protocols/groups/servers/worker_group.cpp)
-
-caps_sources(actors GROUP server_protocols
+  protocols/groups/servers/worker_group.cpp
   protocols/local_update/async_diloco.cpp
   protocols/local_update/easgd.cpp
   protocols/local_update/streaming_diloco.cpp
@@ -106,7 +98,7 @@ caps_sources(actors GROUP server_protocols
   protocols/server/sync_sgd.cpp
   protocols/server/synchronous_roles.cpp)
 
-caps_sources(actors GROUP network
+caps_sources(actors GROUP coordination
   network/bandwidth.cpp
   network/burst_scheduler.cpp
   network/flow_model.cpp
@@ -114,13 +106,18 @@ caps_sources(actors GROUP network
   network/network_model.cpp
   network/network_port.cpp
   network/network_topology.cpp
-  network/tcp_model.cpp)
-
-caps_sources(actors GROUP low_communication
-  protocols/local_update/noloco.cpp
-  protocols/sparse/demo.cpp
-  protocols/sparse/sparse_updates.cpp
-  protocols/sparse/sparseloco.cpp)
+  network/tcp_model.cpp
+  coordination/coordinator.cpp
+  coordination/host.cpp
+  coordination/hub.cpp
+  evaluation/evaluator.cpp
+  evaluation/stopping_options.cpp
+  evaluation/stopping_rule.cpp
+  membership/fault_schedule.cpp
+  membership/membership.cpp
+  membership/membership_record.cpp
+  membership/partition_set.cpp
+  membership/view_graph.cpp)
 
 caps_sources(actors GROUP node
   clock/virtual_clock.cpp
@@ -169,16 +166,3 @@ caps_sources(actors GROUP node
   observation/metric_columns.cpp
   observation/metric_set.cpp
   observation/row_state.cpp)
-
-caps_sources(actors GROUP coordination
-  coordination/coordinator.cpp
-  coordination/host.cpp
-  coordination/hub.cpp
-  evaluation/evaluator.cpp
-  evaluation/stopping_options.cpp
-  evaluation/stopping_rule.cpp
-  membership/fault_schedule.cpp
-  membership/membership.cpp
-  membership/membership_record.cpp
-  membership/partition_set.cpp
-  membership/view_graph.cpp)

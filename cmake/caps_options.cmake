@@ -17,6 +17,9 @@ target_compile_options(caps_options INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # false positives in std::string
 # Lets GCC inline functions with external linkage in position-independent code.
 target_compile_options(caps_options INTERFACE -fno-semantic-interposition)
+# GCC's garbage collector otherwise takes a tenth of the build time.
+target_compile_options(caps_options INTERFACE
+  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 if(CAPS_WERROR)
   target_compile_options(caps_options INTERFACE -Werror -Wno-error=deprecated-declarations)
 endif()
@@ -96,7 +99,8 @@ function(caps_library name)
 endfunction()
 
 # caps_sources(library GROUP name source...): adds sources that a unity build
-# compiles as one unit. Adding a file leaves the other groups cached.
+# compiles as one unit. Adding a file leaves the other groups cached. Each unit
+# spends about ten seconds on common headers, so avoid small groups.
 function(caps_sources library)
   cmake_parse_arguments(ARG "" "GROUP" "" ${ARGN})
   target_sources(caps_${library} PRIVATE ${ARG_UNPARSED_ARGUMENTS})

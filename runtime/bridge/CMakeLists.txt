@@ -10,17 +10,13 @@ caps_sources(bridge GROUP protocols
   python_federated.cpp
   python_peer.cpp
   python_protocol.cpp
-  shared_arena.cpp)
-
-caps_sources(bridge GROUP roles
+  shared_arena.cpp
   python_client_roles.cpp
   python_peer_roles.cpp
   python_role.cpp
   python_server_roles.cpp
   role_class.cpp
-  role_operations.cpp)
-
-caps_sources(bridge GROUP programs
+  role_operations.cpp
   flower_roles.cpp
   program_factory.cpp
   program_role.cpp

@@ -21,17 +21,13 @@ caps_sources(cluster GROUP connections
   transport/session_table.cpp
   transport/socket.cpp
   transport/tls_context.cpp
-  transport/tls_stream.cpp)
-
-caps_sources(cluster GROUP election
+  transport/tls_stream.cpp
   election/etcd_client.cpp
   election/etcd_lease.cpp
   election/etcd_url.cpp
   election/leader_election.cpp
   election/leader_watch.cpp
-  election/run_commit.cpp)
-
-caps_sources(cluster GROUP transport
+  election/run_commit.cpp
   transport/data_plane.cpp
   transport/link_meter.cpp
   transport/message_trace.cpp
@@ -52,9 +48,7 @@ caps_sources(cluster GROUP agents
   control/launch_spec.cpp
   control/pinned_files.cpp
   control/shard_transfer.cpp
-  control/worker_launcher.cpp)
-
-caps_sources(cluster GROUP network
+  control/worker_launcher.cpp
   control/remote_network.cpp)
 
 caps_sources(cluster GROUP control

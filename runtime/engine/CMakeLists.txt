@@ -18,6 +18,7 @@ caps_sources(engine GROUP engine
   optimizer_plan.cpp
   metric_probe.cpp
   node_data.cpp
+  network_matrix.cpp
   observation_log.cpp
   parameter_shards.cpp
   plan.cpp
@@ -34,15 +35,10 @@ caps_sources(engine GROUP engine
   stall_notice.cpp
   step_probe.cpp
   virtual_compute.cpp
-  virtual_run.cpp)
-
-caps_sources(engine GROUP privacy
+  virtual_run.cpp
   accountant.cpp
   privacy_ledgers.cpp
-  privacy_plan.cpp)
-
-caps_sources(engine GROUP network
-  network_matrix.cpp
+  privacy_plan.cpp
   network_plan.cpp
   ring_plan.cpp
   target_plan.cpp

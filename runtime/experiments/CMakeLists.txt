@@ -3,18 +3,11 @@
 caps_library(experiments OPTIMIZE -Og PRECOMPILE
   LINK caps::run)
 
-caps_sources(experiments GROUP calibration
+caps_sources(experiments GROUP experiments
   calibration/calibrate_run.cpp
   calibration/calibration.cpp
   calibration/compute_fit.cpp
-  calibration/recorded_traffic.cpp)
-
-caps_sources(experiments GROUP network_fit
-  calibration/nelder_mead.cpp
-  calibration/network_fit.cpp
-  calibration/traffic_replay.cpp)
-
-caps_sources(experiments GROUP experiments
+  calibration/recorded_traffic.cpp
   chaos/chaos.cpp
   chaos/fault_sampler.cpp
   chaos/invariant_checks.cpp
@@ -22,15 +15,16 @@ caps_sources(experiments GROUP experiments
   conformance/fingerprint.cpp
   conformance/isolated_run.cpp
   conformance/least_squares_problem.cpp
-  conformance/option_checks.cpp)
-
-caps_sources(experiments GROUP scaffold
+  conformance/option_checks.cpp
   scaffold/copy_examples.cpp
   scaffold/new_protocol.cpp
-  scaffold/templates.cpp)
-
-caps_sources(experiments GROUP download
+  scaffold/templates.cpp
   download/download_dataset.cpp)
+
+caps_sources(experiments GROUP network_fit
+  calibration/nelder_mead.cpp
+  calibration/network_fit.cpp
+  calibration/traffic_replay.cpp)
 target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
 caps_sources(experiments GROUP analysis

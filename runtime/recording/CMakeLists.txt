@@ -28,9 +28,7 @@ caps_sources(recording GROUP store
   store/run_snapshot_io.cpp
   store/snapshot_encoder.cpp
   store/verify.cpp
-  store/write_ahead_log.cpp)
-
-caps_sources(recording GROUP timings
+  store/write_ahead_log.cpp
   replay/calibrated_plan.cpp
   replay/run_timings.cpp)
 
@@ -58,7 +56,7 @@ caps_sources(recording GROUP replay
   replay/resimulation.cpp
   replay/run_extension.cpp)
 
-caps_sources(recording GROUP diagnosis
+caps_sources(recording GROUP debugger
   debugger/attribution.cpp
   debugger/diagnosis/buffer_anomaly.cpp
   debugger/diagnosis/diagnosis.cpp
@@ -66,9 +64,7 @@ caps_sources(recording GROUP diagnosis
   debugger/diagnosis/finding.cpp
   debugger/diagnosis/gradient_history.cpp
   debugger/diagnosis/incidents.cpp
-  debugger/diagnosis/training_causes.cpp)
-
-caps_sources(recording GROUP debugger
+  debugger/diagnosis/training_causes.cpp
   debugger/commands/breakpoints.cpp
   debugger/commands/commands.cpp
   debugger/commands/events.cpp

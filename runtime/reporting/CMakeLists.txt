@@ -29,14 +29,12 @@ caps_sources(reporting GROUP outputs
   tensorboard/tensorboard_observer.cpp
   tensorboard/tensorboard_session.cpp)
 
-caps_sources(reporting GROUP timing
+caps_sources(reporting GROUP report
   timing/event_index.cpp
   timing/link_load.cpp
   timing/node_time.cpp
   timing/recorded_network.cpp
-  timing/time_breakdown.cpp)
-
-caps_sources(reporting GROUP report
+  timing/time_breakdown.cpp
   landscape/export_landscape.cpp
   landscape/grid_file.cpp
   landscape/landscape.cpp

@@ -14,10 +14,7 @@ caps_sources(run GROUP run
   launch_program.cpp
   run_scenario.cpp
   shard_merging.cpp
-  validate_scenario.cpp)
-
-caps_sources(run GROUP estimate resource_estimate.cpp)
-
-caps_sources(run GROUP failover
+  validate_scenario.cpp
+  resource_estimate.cpp
   elected_run.cpp
   term_directory.cpp)

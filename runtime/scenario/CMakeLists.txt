@@ -18,9 +18,7 @@ caps_sources(scenario GROUP scenario
   topology/built_in_topologies.cpp
   topology/graph.cpp
   topology/random_topologies.cpp
-  writer.cpp)
-
-caps_sources(scenario GROUP files
+  writer.cpp
   availability_trace.cpp
   parameter_roles.cpp
   source_files.cpp

@@ -47,13 +47,13 @@ bool is_run_name(const std::string& text) {
 }
 
 std::chrono::seconds parse_ttl(const std::string& text) {
-  int seconds = 0;
+  int ttl = 0;
   auto end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, seconds).ptr != end
-      || seconds < ttl_seconds_min)
+  if (std::from_chars(text.data(), end, ttl).ptr != end
+      || ttl < ttl_seconds_min)
     reject_url(fmt::format("ttl={}: expected an integer of at least {} seconds",
                            text, ttl_seconds_min));
-  return std::chrono::seconds{seconds};
+  return std::chrono::seconds{ttl};
 }
 
 void set_parameter(etcd_url& url, const std::string& parameter) {
