@@ -431,7 +431,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                    "data.client_id assigns the samples to the nodes");
   warn_ineffective("data.path", !x.data.factory()->reads_files(),
                    "the dataset is synthetic");
-  if (plan.data.test)
+  auto scores_holdout = plan.result.are_personal && x.client_holdout > 0;
+  if (plan.data.test && !scores_holdout)
     warn_ineffective(
       "evaluation.test_samples", x.test_samples >= plan.data.test->size(),
       fmt::format("there are {} test samples", plan.data.test->size()));

@@ -11,8 +11,8 @@ namespace caps {
 namespace {
 
 /// Applies `evaluation.test_samples` to one test set.
-void limit_test_samples(const scenario& scenario, sample_set& samples) {
-  auto& indices = samples.indices;
+void limit_test_samples(const scenario& scenario,
+                        std::vector<int64_t>& indices) {
   auto requested = static_cast<size_t>(scenario.test_samples);
   if (requested == 0 || requested >= indices.size())
     return;
@@ -88,6 +88,18 @@ void warn_of_missing_samples(run_plan& plan) {
       "them on their own test samples");
 }
 
+void warn_of_partial_checkpoints(run_plan& plan,
+                                 const federated_rounds& rounds) {
+  const auto& x = plan.scenario;
+  auto clients
+    = std::min(rounds.concurrency_of(x.nodes), rounds.uploads_of(x.nodes));
+  if (clients < x.nodes
+      && (x.checkpoint_every > 0 || x.checkpoint_every_steps > 0))
+    plan.warn_of_scenario(
+      "a round's checkpoint has only the personal models of the clients that "
+      "trained in it; the final weights and checkpoint.best cover all rounds");
+}
+
 } // namespace
 
 void plan_result(run_plan& plan) {
@@ -102,14 +114,19 @@ void plan_result(run_plan& plan) {
   }
   result.validation.common = {plan.data.train, plan.validation_samples};
   result.test.common = all_samples_of(plan.data.test);
-  limit_test_samples(plan.scenario, result.test.common);
+  limit_test_samples(plan.scenario, result.test.common.indices);
   if (!result.are_personal)
     return;
   result.validation.own = own_validation_sets(plan);
   result.test.own = own_test_sets(plan);
   for (auto& samples : result.test.own)
-    limit_test_samples(plan.scenario, samples);
+    limit_test_samples(plan.scenario, samples.indices);
+  // The per-client metrics describe the same scores as the final mean.
+  for (auto& indices : plan.client_tests.samples)
+    limit_test_samples(plan.scenario, indices);
   warn_of_missing_samples(plan);
+  if (rounds)
+    warn_of_partial_checkpoints(plan, *rounds);
 }
 
 } // namespace caps

@@ -136,6 +136,22 @@ def test_evaluate_and_the_report_use_each_clients_samples(box):
     assert "all personal models" in (box.path / "out/report.html").read_text()
 
 
+def test_per_client_metrics_use_the_samples_of_the_final_mean(box):
+    box.train(
+        "built_in", *DITTO, "evaluation={per_client=true, client_holdout=0.2, test_samples=5}"
+    )
+    summary = caps.load(box.path / "out").summary
+    assert summary["clients"]["test_loss"]["mean"] == approx(summary["mean_test_loss"])
+
+
+@pytest.mark.parametrize("clients", [2, NODES])
+def test_checkpoints_of_only_some_clients_are_warned_of(box, clients):
+    output = box.train(
+        "built_in", *DITTO, "checkpoint.every=4", f"protocol.clients_per_round={clients}"
+    )
+    assert ("a round's checkpoint has only" in output) == (clients < NODES)
+
+
 def test_personal_models_are_validated_on_their_own_data(box):
     box.train("s", *DITTO, "data.validation=18")
     files = [f"out/{node}.safetensors" for node in range(NODES)]
