@@ -28,7 +28,7 @@ constexpr double consensus_growth_max = 5;
 constexpr double consensus_fraction_max = 0.1;
 
 /// A run can end before an exploding loss overflows. This bound is relative to
-/// the first test loss, or to 1 if that is smaller.
+/// a node's first test loss, or to 1 if that is smaller.
 constexpr double loss_growth_max = 1000;
 
 } // namespace
@@ -72,12 +72,17 @@ std::optional<std::string> status_tracker::consensus_warning() const {
 }
 
 std::optional<std::string> status_tracker::loss_warning() const {
-  if (!first_loss_ || !divergence_.empty()
-      || last_loss_ <= loss_growth_max * std::max(1.0, std::abs(*first_loss_)))
+  if (!divergence_.empty())
     return std::nullopt;
-  return fmt::format("the test loss grew from {:.4g} to {:.4g}: training is "
-                     "diverging",
-                     *first_loss_, last_loss_);
+  auto excluded = excluded_nodes();
+  for (const auto& [node, losses] : test_losses_)
+    if (auto [first, last] = losses;
+        last > loss_growth_max * std::max(1.0, std::abs(first))
+        && !std::ranges::binary_search(excluded, node))
+      return fmt::format("the test loss grew from {:.4g} to {:.4g} on node {}: "
+                         "training is diverging",
+                         first, last, node);
+  return std::nullopt;
 }
 
 std::vector<node_id> status_tracker::excluded_nodes() const {
@@ -171,8 +176,9 @@ void status_tracker::check_row(const metrics_row& row) {
                               "step {}",
                               to_text(*loss), row.step);
   if (auto loss = row.test.get(loss_metric)) {
-    first_loss_ = first_loss_.value_or(*loss);
-    last_loss_ = *loss;
+    auto& [first, last]
+      = test_losses_.try_emplace(row.node, *loss, *loss).first->second;
+    last = *loss;
   }
   consensus_distance_ = row.consensus_distance.value_or(consensus_distance_);
 }

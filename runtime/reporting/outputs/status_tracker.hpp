@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -50,9 +51,9 @@ private:
   std::function<double()> initial_norm_;
   /// Describes the first non-finite evaluation loss; empty if there was none.
   std::string divergence_;
-  /// The first and the latest test loss of any node.
-  std::optional<double> first_loss_;
-  double last_loss_ = 0;
+  /// The first and the latest test loss of each node. Those of different nodes
+  /// may come from different samples.
+  std::map<node_id, std::pair<double, double>> test_losses_;
   /// The latest measurement.
   double consensus_distance_ = 0;
   /// The largest L2 norm among the final weights of the nodes.

@@ -152,6 +152,13 @@ def test_checkpoints_of_only_some_clients_are_warned_of(box, clients):
     assert ("a round's checkpoint has only" in output) == (clients < NODES)
 
 
+def test_unequal_losses_of_clients_are_no_divergence(box):
+    box.train("s", *DITTO, "task.python=personal.py:unequal_scales")
+    summary = caps.load(box.path / "out").summary
+    assert summary["nodes"][2]["test_loss"] > 1e4 * summary["nodes"][0]["test_loss"]
+    assert summary["status"] == "ok"
+
+
 def test_personal_models_are_validated_on_their_own_data(box):
     box.train("s", *DITTO, "data.validation=18")
     files = [f"out/{node}.safetensors" for node in range(NODES)]

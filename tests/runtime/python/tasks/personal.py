@@ -30,6 +30,14 @@ def disagreeing():
     return caps.Task(classifier(), shard, shard)
 
 
+def unequal_scales():
+    def test(node):
+        x, y = shard(node).tensors
+        return TensorDataset(x * 1e4**node, 1 - y)
+
+    return caps.Task(nn.Linear(3, 2).double(), shard, test)
+
+
 class Annealed(nn.Linear):
     """Its temperature is not in the state dictionary."""
 
