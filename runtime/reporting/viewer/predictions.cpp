@@ -159,38 +159,39 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
   if (found != subjects_.end())
     return found->second;
   auto plan = plan_without_events_of(file, registry_);
-  auto test = plan.result.test.common;
-  if (test.data == nullptr || test.indices.empty())
-    throw input_error("this run has no test samples");
-  auto count = std::min(samples_shown, test.indices.size());
   auto type = c10::typeMetaToScalarType(plan.training.options.dtype());
   return subjects_[file.path().string()]
-         = {plan.model, test.data->shape(),
-            test.data->gather(std::span{test.indices}.first(count), type), type,
-            plan.data.transform};
+         = {plan.model, plan.result.test, type, plan.data.transform};
 }
 
 json predictions::of(recording_file& file, const node_state& weights,
                      const node_state* buffers) {
   at::NoGradGuard no_grad;
   const auto& x = subject_of(file);
+  const auto& test = x.test.of(static_cast<node_id>(weights.node));
+  if (test.indices.empty())
+    throw input_error(fmt::format("node {} has no test samples", weights.node));
+  auto count = std::min(samples_shown, test.indices.size());
+  auto samples
+    = test.data->gather(std::span{test.indices}.first(count), x.dtype);
+  auto shape = test.data->shape();
   const auto& layout = x.model->layout();
   auto type = x.dtype;
   auto own = flat(weights, layout.numel(), type);
   auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
                                   : at::empty({0}, type);
-  auto output = x.model->predict(own, state, x.samples).output;
-  auto all = x.samples.is_text()
-               ? next_token_samples(x.samples, output,
+  auto output = x.model->predict(own, state, samples).output;
+  auto all = samples.is_text()
+               ? next_token_samples(samples, output,
                                     x.transform ? x.transform->vocabulary
                                                 : token_vocabulary{})
-               : predicted_samples(x.samples, output, x.shape);
+               : predicted_samples(samples, output, shape);
   return {{"event", weights.sequence},
           {"exact", weights.exact},
-          {"shape", x.shape.sample},
+          {"shape", shape.sample},
           {"samples", std::move(all)},
           {"maps", first_layer_feature_maps(*x.model, own,
-                                            x.samples.input.narrow(0, 0, 1))}};
+                                            samples.input.narrow(0, 0, 1))}};
 }
 
 } // namespace caps

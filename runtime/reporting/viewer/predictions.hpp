@@ -22,20 +22,19 @@ class predictions {
 public:
   explicit predictions(const components& registry) : registry_(registry) {}
 
-  /// Evaluates the first test samples of a recorded run. See
+  /// Evaluates the first test samples on which the node is scored. See
   /// ui/src/api.ts for the fields.
   /// @param buffers may be null
-  /// @throws input_error if the node holds only a shard of the model, or the
-  ///   run has no test samples
+  /// @throws input_error if the node holds only a shard of the model, or has
+  ///   no test samples
   nlohmann::ordered_json of(recording_file& file, const node_state& weights,
                             const node_state* buffers);
 
 private:
-  /// A recording's model and the batch to evaluate.
+  /// A recording's model and test samples.
   struct subject {
     std::shared_ptr<const task> model;
-    data_shape shape;
-    batch samples;
+    scoring_samples test;
     at::ScalarType dtype;
     std::shared_ptr<const preprocessing> transform;
   };

@@ -4,6 +4,7 @@ import json
 import re
 from pathlib import Path
 from statistics import mean
+from urllib.request import Request, urlopen
 
 import pytest
 from pytest import approx
@@ -157,6 +158,22 @@ def test_unequal_losses_of_clients_are_no_divergence(box):
     summary = caps.load(box.path / "out").summary
     assert summary["nodes"][2]["test_loss"] > 1e4 * summary["nodes"][0]["test_loss"]
     assert summary["status"] == "ok"
+
+
+def test_the_viewer_predicts_each_nodes_own_samples(box):
+    settings = "training.steps=2", "model.tensors={'*bias'='personal'}"
+    partition = "partition={kind='class_windows', classes_per_node=3, shift=3}"
+    box.train("built_in", *settings, partition, "evaluation={per_client=true, client_holdout=0.2}")
+    with caps.load(box.path / "out", trust=True).view() as viewer:
+        address, token = viewer.url.split("/?token=")
+
+        def targets(node):
+            body = json.dumps({"node": node, "event": 10}).encode()
+            headers = {"Authorization": f"Bearer {token}"}
+            with urlopen(Request(f"{address}/api/1/predictions", body, headers)) as reply:
+                return {x["target"] for x in json.load(reply)["samples"]}
+
+        assert not targets(0) & targets(1)
 
 
 def test_personal_models_are_validated_on_their_own_data(box):
