@@ -1,16 +1,31 @@
 #include "runtime/reporting/report/classified_models.hpp"
 
+#include "messages/base/errors.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/training/classification.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 namespace caps {
 
 namespace {
+
+/// Bounds the confusion matrices of a report to 400 MB.
+constexpr int64_t confusion_cells_max = 50'000'000;
+
+void check_confusion_size(int64_t classes, int64_t matrices) {
+  if (classes > confusion_cells_max / matrices / classes)
+    throw input_error(fmt::format(
+      "the confusion matrices would have {0} x {1} x {1} cells, but the limit "
+      "is {2}",
+      matrices, classes, confusion_cells_max));
+}
 
 /// Returns the confusion matrix of each model on its test samples.
 std::vector<confusion_matrix>
@@ -22,17 +37,16 @@ count_predictions(const run_plan& plan, const std::vector<final_model>& models,
     for (auto chunk : evaluation_chunks(test.of(models[i].node).indices,
                                         plan.scenario.evaluation_batch_size))
       jobs.emplace_back(i, chunk);
-  std::vector<confusion_matrix> parts(jobs.size(), none);
+  std::vector<confusion_matrix> result(models.size(), none);
+  std::mutex counting;
   run_jobs(jobs.size(), threads, nullptr, [&](size_t i) {
     const auto& model = models[jobs[i].first];
     auto chunk = test.of(model.node)
                    .data->gather(jobs[i].second, model.weights.scalar_type());
-    parts[i]
-      = confusion_of(plan.model->predict(model.weights, model.buffers, chunk));
+    auto predicted = plan.model->predict(model.weights, model.buffers, chunk);
+    std::lock_guard lock{counting};
+    result[jobs[i].first] += confusion_of(predicted);
   });
-  std::vector<confusion_matrix> result(models.size(), none);
-  for (size_t i = 0; i < jobs.size(); ++i)
-    result[jobs[i].first] += parts[i];
   return result;
 }
 
@@ -46,23 +60,27 @@ std::vector<classified_model> classify(const run_plan& plan,
   if (samples.indices.empty() || samples.data->shape().classes == 0)
     return {};
   std::vector<classified_model> result;
-  confusion_matrix none{samples.data->shape().classes};
   auto are_personal = plan.result.are_personal;
+  auto mean = are_personal ? std::nullopt : mean_model(plan, run, models);
+  auto counts_nodes = options.nodes || !mean;
+  auto classes = samples.data->shape().classes;
+  check_confusion_size(classes, 1 + (counts_nodes ? std::ssize(models) : 0));
+  confusion_matrix none{classes};
   if (are_personal)
     result.push_back({std::nullopt, "all personal models", none});
-  else if (auto mean = mean_model(plan, run, models))
+  else if (mean)
     result.push_back(
       {std::nullopt, "mean of all parameters",
        count_predictions(plan, {*mean}, none, options.threads).front()});
   auto lists_nodes = options.nodes || result.empty();
-  if (lists_nodes || are_personal) {
+  if (counts_nodes) {
     auto counts = count_predictions(plan, models, none, options.threads);
     for (size_t i = 0; i < models.size(); ++i) {
       auto node = models[i].node;
       if (are_personal && !std::ranges::binary_search(run.excluded_nodes, node))
         result.front().counts += counts[i];
       if (lists_nodes && !plan.result.test.of(node).indices.empty())
-        result.push_back({node, name_of(run, node), counts[i]});
+        result.push_back({node, name_of(run, node), std::move(counts[i])});
     }
   }
   if (plan.data.transform != nullptr)
