@@ -132,6 +132,26 @@ void plan_metrics(run_plan& plan, const metric_directions& of_task,
   require_direction("stopping", stopping_of(plan).objective(available));
 }
 
+std::string describe_directions(const run_plan& plan) {
+  auto line = [](const char* table, const metric_objective& metric) {
+    if (metric.higher_is_better
+        == metric_selection{}.objective(metric.name).higher_is_better)
+      return std::string{};
+    auto is_max = metric.higher_is_better.value();
+    return fmt::format(
+      "{0}: {1} {2} is better ({0}.mode = \"{3}\" reverses this)\n", table,
+      is_max ? "higher" : "lower", metric.name, is_max ? "min" : "max");
+  };
+  auto available = declared_metrics(plan);
+  auto primary = plan.metrics.primary(available);
+  auto monitored = stopping_of(plan).objective(available);
+  auto result = line("evaluation", primary);
+  if (monitored.name != primary.name
+      || monitored.higher_is_better != primary.higher_is_better)
+    result += line("stopping", monitored);
+  return result;
+}
+
 void check_selected_metrics(const run_plan& plan) {
   check_reported(plan, "evaluation.metric",
                  plan.metrics.primary(declared_metrics(plan)).name);

@@ -30,6 +30,10 @@ metric_selection select_metrics(const scenario& scenario,
 void plan_metrics(run_plan& plan, const metric_directions& of_task,
                   const source_map& locations);
 
+/// Returns a line with the direction of `evaluation.metric`, and one for
+/// `stopping.metric` if it differs. Omits the directions that are built in.
+std::string describe_directions(const run_plan& plan);
+
 /// @throws input_error if the run will not report `evaluation.metric` or
 ///   `stopping.metric`
 void check_selected_metrics(const run_plan& plan);

@@ -511,6 +511,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
       terminal.attach(*privacy);
     terminal.attach(memory);
     terminal.print_header(out);
+    terminal.print(describe_directions(plan));
   }
   run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};
   // The head of a multi-process run has no nodes, but its coordinator and

@@ -75,6 +75,14 @@ def test_a_selected_metric_needs_a_direction(sandbox, table):
     assert f'add {table}.mode = "min" or' in sandbox.train("custom_metrics", *settings, code=2)
 
 
+def test_directions_are_printed_and_can_be_overridden(sandbox):
+    primary = "evaluation={metric='count_0', mode='max'}"  # the task declares the opposite
+    output = sandbox.train("whole_set", primary, "stopping={metric='count_1', patience=1}")
+    assert caps.load(sandbox.path / "out").summary["higher_is_better"]["count_0"]
+    assert "evaluation: higher count_0 is better" in output
+    assert 'lower count_1 is better (stopping.mode = "max" reverses this)' in output
+
+
 def test_a_metric_declares_its_direction(tmp_path):
     def score(targets, predictions):
         return ((targets - predictions) ** 2).mean()
