@@ -105,10 +105,19 @@ def test_a_study_target_is_not_reached_by_one_client(box):
     box.train("built_in", *DITTO, "protocol.clients_per_round=1")
     run = read_metrics(box.path / "out")
     scores = run.values("test_loss").pivot_table("value", "position", "node")
-    best = scores.ffill().mean(axis=1).min()
+    best = scores.ffill().dropna().mean(axis=1).min()
     assert scores.mean(axis=1).min() < best - 1e-6
     assert not cost_of_target(run, best - 1e-6, Objective("loss", minimize=True))
     assert cost_of_target(run, best + 1e-6, Objective("loss", minimize=True))
+
+
+def test_a_study_target_waits_for_all_clients(box):
+    box.train("built_in", *DITTO, "protocol.clients_per_round=1")
+    run = read_metrics(box.path / "out")
+    complete = run.values("test_loss").groupby("node")["position"].min().max()
+    (row,) = (x for x in run.rows if (x["node"], x["position"]) == (SERVER, complete))
+    cost = cost_of_target(run, 99, Objective("loss", minimize=True))
+    assert cost["seconds_to_target"] == row["time"]
 
 
 def test_results_of_only_some_personal_models_are_warned_of(box):

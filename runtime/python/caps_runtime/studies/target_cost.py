@@ -38,11 +38,12 @@ def _values_by_position(run: RunData, metric: str) -> dict[float, float | None]:
     if run.unit != "round" or not scored or any(x["node"] >= run.nodes for x in scored):
         return means
     # A round's mean covers only its clients, but the result is the latest model of every client.
-    latest = {}
+    # Until each has one, NaN neither reaches the target nor starts an interpolation.
+    latest, clients = {}, {x["node"] for x in scored}.difference(run.excluded_nodes)
     for position, rows in run.values(column).query("position > 0").groupby("position"):
         latest = {node: x for node, x in latest.items() if node not in run.excluded_nodes}
         latest.update(zip(rows["node"], rows["value"]))
-        values = np.array([*latest.values()])
+        values = np.array([*latest.values()] if clients <= latest.keys() else [math.nan])
         means[position] = np.exp(np.log(values).mean()) if metric == "perplexity" else values.mean()
     return means
 
