@@ -259,6 +259,47 @@ def test_random_data_of_each_node_gets_no_warning(train):
     assert not warns_of_overlap(train)
 
 
+def own_split(node, part):
+    return data.random_split(range(100 * node, 100 * node + 100), [90, 10])[part]
+
+
+def test_a_node_may_select_from_its_own_data():
+    assert not warns_of_overlap(lambda i: own_split(i, 0), is_private=True)
+    assert not warns_of_overlap(range(-8, 0), test=lambda i: own_split(i, 1))
+
+
+@pytest.mark.parametrize("is_private", [False, True])
+def test_training_and_test_parts_of_different_shuffles_get_a_warning(is_private):
+    settings = {"node_sizes": [90] * 4 if is_private else []}
+    for train in lambda i: own_split(i, 0), lambda i: range(100 * i, 100 * i + 90):
+        client = Client(train, 4, settings, test=lambda i: own_split(i, 1))
+        assert any("Task.test(node)" in x for x in client.description["warnings"])
+
+
+class Drawn:
+    def __init__(self, draw):
+        self.draw = draw
+
+    def __len__(self):
+        return 50
+
+    def __getitem__(self, i):
+        return i + self.draw(i)
+
+
+@pytest.mark.parametrize(
+    "train",
+    [
+        lambda g: Generated(lambda: g(0).random(5000).tolist()),
+        lambda g: Drawn(lambda index: g(index).random()),
+    ],
+)
+def test_the_advice_for_synthetic_samples_ends_the_warning(train):
+    warnings = Client(lambda _: train(lambda _: np.random), 4).description["warnings"]
+    assert any("seed depends on the node" in x for x in warnings)
+    assert not warns_of_overlap(lambda i: train(lambda index: np.random.default_rng([i, index])))
+
+
 def test_workers_must_build_the_same_private_dataset():
     first, second = (Client(unseeded, 1, {"node_sizes": [20]}, test=[0]).worker for _ in range(2))
     origin = {"node": 0, "data_digest": first.load_node({}, 0)[0]["digest"]}

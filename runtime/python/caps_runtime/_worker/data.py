@@ -46,19 +46,26 @@ def open_splits(
     A test stream is read into memory.
     """
     splits, warnings = {}, {"train": [], "test": []}
+    fixed_train = []
     if settings.node_sizes:
         splits["train"] = PrivateSplit(task, settings, device)
     else:
-        splits["train"], warnings["train"] = _open_train(task, settings)
+        parts, first = _parts("train", task.train, settings.nodes)
+        splits["train"], warnings["train"] = _open_train(parts, first, settings)
+        if not is_stream(parts[0]) and not (first and first.is_random):
+            fixed_train = parts[:1]
     if task.test is not None:
         parts, first = _parts("test", task.test, settings.nodes)
         splits["test"] = Split("test", parts, first is not None, settings.nodes)
-        warnings["test"] = first.warnings() if first else []
+        # A random test set may also overlap the node's training set, unless that can be compared.
+        others = fixed_train + parts[1:] if fixed_train else []
+        warnings["test"] = first.warnings(others=others) if first else []
     return splits, warnings
 
 
-def _open_train(task: Task, settings: Settings) -> tuple[Split | StreamSplit, list[str]]:
-    parts, first = _parts("train", task.train, settings.nodes)
+def _open_train(
+    parts: list[Any], first: NodeDataset | None, settings: Settings
+) -> tuple[Split | StreamSplit, list[str]]:
     streams = [is_stream(x) for x in parts]
     if all(streams):
         split = StreamSplit(parts, first is not None, settings)
@@ -257,7 +264,8 @@ class PrivateSplit:
         found = len(dataset) if stream is None else stream.size
         if found != size:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
-        self._warnings[node] = own.warnings(stream) if len(self.node_sizes) > 1 else []
+        sizes = self.node_sizes[:node] + self.node_sizes[node + 1 :]
+        self._warnings[node] = own.warnings(stream, other_sizes=sizes) if sizes else []
         if self.overlap is not None:
             self._warnings[node] = self.overlap.add({node: dataset}, self._warnings[node])
         if stream is None:

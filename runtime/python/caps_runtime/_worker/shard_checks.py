@@ -27,6 +27,10 @@ _ADVICE = (
     "shuffle with a new generator that has the same seed on all nodes, such as "
     "torch.Generator().manual_seed(0)"
 )
+#: No probe can tell generated samples from augmented or shuffled ones.
+_SYNTHETIC_ADVICE = (
+    "If the samples are synthetic, draw them from a new generator whose seed depends on the node"
+)
 
 
 def overlap_warnings(parts: Sequence[Any]) -> list[str]:
@@ -36,8 +40,9 @@ def overlap_warnings(parts: Sequence[Any]) -> list[str]:
     if not _share_samples([_probe(x, len(parts)) for x in parts]):
         return []
     return [
-        "the datasets of Task.train(node) overlap: several nodes train on the same samples. To "
-        f"divide one dataset, pass it as Task.train, or {_ADVICE}"
+        "the datasets of Task.train(node) overlap: given the same random numbers, several nodes "
+        f"read the same samples. To divide one dataset, pass it as Task.train, or {_ADVICE}. "
+        f"{_SYNTHETIC_ADVICE}"
     ]
 
 
@@ -50,13 +55,18 @@ class NodeDataset:
         self._generators = Generators([build], _CPU)
         before = digest(self._generators.state())
         self.value = build()
-        self._is_random = digest(self._generators.state()) != before
+        self.is_random = digest(self._generators.state()) != before
 
-    def warnings(self, stream: Stream | None = None, others: Sequence[Any] = ()) -> list[str]:
+    def warnings(
+        self,
+        stream: Stream | None = None,
+        others: Sequence[Any] = (),
+        other_sizes: Sequence[int] = (),
+    ) -> list[str]:
         """Warns if other random numbers select other samples from the same source.
 
         `stream` reads `value` if that is iterable. `others` are the other nodes' datasets, if
-        known; they may show that the source belongs to this node alone.
+        known. They, or else their sizes, may show that the source belongs to this node alone.
         """
         is_selected = False
         # The task's function need not allow a second call.
@@ -64,19 +74,23 @@ class NodeDataset:
             self._generators.seed(digest("another seed"))
             if stream is not None:
                 is_selected = self._stream_selects(stream, others)
-            elif self._is_random and _are_selections(self.value, second := self._build()):
-                is_selected = not _is_own_source(self.value, second, others)
+            elif self.is_random and _are_selections(self.value, second := self._build()):
+                is_selected = not (
+                    _is_own_source(self.value, second, others)
+                    or _fills_source(self.value, second, other_sizes)
+                )
         warning = (
-            f"Task.{self._name}(node) selects samples with random numbers that differ in each "
-            f"call, so parts of one dataset would overlap and miss samples; {_ADVICE}"
+            f"Task.{self._name}(node) gives other samples for other random numbers, which differ "
+            "in each call. If it selects from a dataset that another node or split also uses, the "
+            f"parts overlap and miss samples; {_ADVICE}. {_SYNTHETIC_ADVICE}"
         )
         return [warning] if is_selected else []
 
     def _stream_selects(self, stream: Stream, others: Sequence[Stream]) -> bool:
         own = stream.prefix()
-        if not (self._is_random or own.draws_at_start or own.draws_later):
+        if not (self.is_random or own.draws_at_start or own.draws_later):
             return False
-        second = Stream(stream.name, self._build() if self._is_random else self.value, 0)
+        second = Stream(stream.name, self._build() if self.is_random else self.value, 0)
         other = second.prefix()
         if set(own.digests) == set(other.digests) or _is_own_source(stream, second, others):
             return False
@@ -87,12 +101,28 @@ class NodeDataset:
 
 
 def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
-    """Whether two selections of a node share samples, but none with the datasets of `others`."""
+    """Whether two selections of a node have one source, which `others` have no samples of."""
     if not (others := others[:_MAX_NODES]):
         return False
+    foreign = {x for other in others for x in _probe(other, len(others))}
     probes = _probe(first), _probe(second)
-    own = {*probes[0], *probes[1]}
-    return _share_samples(probes) and all(own.isdisjoint(_probe(x, len(others))) for x in others)
+    if not all(map(foreign.isdisjoint, probes)):
+        return False
+    # Small selections may have no sample in common.
+    return _share_samples(probes) or (
+        _have_one_source(first, second) and foreign.isdisjoint(_probe(first.dataset))
+    )
+
+
+def _fills_source(first: Any, second: Any, other_sizes: Sequence[int]) -> bool:
+    """Whether a node's selections leave too little of their source for any other node's part."""
+    if not other_sizes or not _have_one_source(first, second):
+        return False
+    return len(first.dataset) - len(first) < min(other_sizes)
+
+
+def _have_one_source(first: Any, second: Any) -> bool:
+    return type(first) is type(second) is Subset and _probe(first.dataset) == _probe(second.dataset)
 
 
 def _are_selections(first: Any, second: Any) -> bool:
