@@ -35,11 +35,9 @@ class ReaderTest(FolderTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.cache = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.reader = subprocess.Popen(
             os.environ["DUMP_DATASET"], text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            env={**os.environ, "XDG_CACHE_HOME": str(cls.cache)})
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     @classmethod
     def tearDownClass(cls):

@@ -160,7 +160,6 @@ def test_a_traceback_during_training_stays_on_the_host(pair):
 @pytest.fixture
 def stranger(sandbox):
     (sandbox.path / "reader.py").write_text(PROTOCOL)
-    (sandbox.path / "net.pt").touch()
     return sandbox
 
 
@@ -169,7 +168,6 @@ def stranger(sandbox):
     [
         (["task.python=reader.py:task"], ["task.python", "the data and the model"]),
         (["task.python=reader:task"], ["task.python", "the data and the model"]),
-        (["model={name='torchscript', file='net.pt'}"], ["model.file", "the data and the model"]),
         (["protocol={python='reader.py:Reader', x=1}"], ["protocol.python", "keys of [protocol]"]),
         (
             [f"plugins.load=['{PLUGIN}']", "protocol.name=typed_dsgd"],

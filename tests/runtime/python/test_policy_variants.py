@@ -133,10 +133,7 @@ def test_the_strings_in_task_options_are_checked(pair):
     assert "task.options.files: ../b leads outside" in output
 
 
-def test_a_torchscript_model_is_code(pair):
-    import torch
-    from torch.jit._script import script
-
-    script(torch.nn.Linear(2, 2)).save(str(pair.host.path / "net.pt"))
-    output = pair.train("model={name='torchscript', file='../host/net.pt'}")
-    assert f"model.file: {pair.host.path}/net.pt is code" in output
+def test_a_readable_task_is_still_code(pair):
+    task = pair.write("host/net.py", (pair.head.path / "quirks.py").read_text())
+    output = pair.train("task.python=../host/net.py:make_task", "data.node_sizes=[]")
+    assert f"task.python: {task}:make_task is code" in output

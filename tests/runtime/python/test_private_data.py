@@ -9,7 +9,6 @@ import signal
 import numpy as np
 import pytest
 import torch
-from PIL import Image
 from safetensors.numpy import save_file
 
 from conftest import Sandbox, reserved_address
@@ -257,11 +256,9 @@ def test_evaluation_on_the_training_data_spans_all_nodes(everything):
 
 
 @pytest.mark.long
-def test_torchscript_finds_its_buffers_without_a_test_set(everything):
-    layers = torch.nn.BatchNorm1d(3), torch.nn.Linear(3, 3)
-    torch.jit.script(torch.nn.Sequential(*layers)).save(str(everything.path / "model.pt"))
+def test_a_schema_gives_the_same_weights_as_its_test_set(everything):
     plan = json.loads(everything.command("check", "files.toml", "--json"))
-    settings = ["model.name=torchscript", "model.file=model.pt"]
+    settings = ["model.name=mlp"]
     everything.train("files", *settings)
     settings += ['data.path=""', f"data.schema='{plan['scenario']['data']['schema']}'"]
     everything.train("files", *settings, out="untested")
@@ -312,17 +309,14 @@ def test_arrays_match_tables(everything, name):
         assert message in everything.train("files", *paths(name, f".{name}"), out="x", code=3)
 
 
-def test_image_folders_share_class_indices(everything):
-    for folder, (x, y) in {
+def test_images_share_class_indices(everything):
+    for name, (x, y) in {
         "test": samples(9, 30, [0, 1, 2]),
         **{f"train-{node}": node_samples(node) for node in range(3)},
     }.items():
-        for index, label in enumerate(y):
-            (everything.path / folder / f"class{label}").mkdir(parents=True, exist_ok=True)
-            image = Image.new("RGB", (2, 2), tuple(int(128 + 10 * v) for v in x[index]))
-            image.save(everything.path / folder / f"class{label}" / f"{index}.png")
-    everything.environment["XDG_CACHE_HOME"] = str(everything.path / "cache")
-    settings = [*paths("image_folder", ""), "data.height=2", "data.width=2"]
+        images = np.tile((128 + 10 * x).astype(np.uint8)[:, :, None, None], (2, 2))
+        write_arrays("npz", everything.path / f"{name}.npz", name.split("-")[0], images, y)
+    settings = paths("npz", ".npz")
     output = everything.command("check", "files.toml", *(f"--set={x}" for x in settings))
     assert "node 1: 12 samples, by class: 0 0 12" in output
     everything.train("files", *settings, "data.flip=true")

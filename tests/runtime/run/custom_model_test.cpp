@@ -101,12 +101,15 @@ TEST_CASE("a recording executes model code only with consent",
   };
   auto refused = fork({});
   CHECK(refused.code == 2);
-  CHECK_THAT(refused.err, contains("net.py would execute its code"));
+  CHECK_THAT(refused.err, contains("net.py:make would execute its code"));
   auto trusted = fork({"--trust"});
   INFO(trusted.err);
   CHECK(trusted.code == 0);
   write_text(sandbox / "net.py", task_code + "make = None\n");
-  auto changed = fork({"--trust"});
+  // The run has kept its own copy of the code.
+  CHECK(fork({"--trust"}).code == 0);
+  fs::copy(sandbox / "out" / "scenario.toml", sandbox / "pinned.toml");
+  auto changed = sandbox.caps({"--scenario", "pinned.toml", "--out", "again"});
   CHECK(changed.code == 2);
   CHECK_THAT(changed.err,
              contains("net.py: content does not match the scenario"));

@@ -129,11 +129,14 @@ class Net(torch.nn.Linear):
             self.b.mul_(1e10)
         return super().forward(x)
 
+def loss(model, batch):
+    return torch.nn.functional.mse_loss(model(batch[0]), batch[1])
+
 def make():
     model = Net(1, 1)
     model.register_buffer("b", torch.ones(1))
     data = torch.utils.data.TensorDataset(torch.rand(8, 1), torch.rand(8, 1))
-    return Task(model, train=data, test=data, loss=torch.nn.MSELoss())
+    return Task(model, train=data, test=data, loss=loss)
 )");
     CHECK(run({"task.python=net.py:make", "training.epochs=9"})["status"]
           == "diverged");

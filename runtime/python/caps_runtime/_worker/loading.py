@@ -32,7 +32,7 @@ class Settings:
     dtype: str
     autocast: str
     init_from: str
-    entry_point: str
+    entry_point: str = ""
     #: Keyword arguments of the entry point, in JSON.
     options: str = "{}"
     #: The number of samples of each node if they are private, else empty.

@@ -54,6 +54,16 @@ class Buffers(nn.Module):
         return x - self.mean + self.late + (x + self.mask).softmax(1)
 
 
+class FrozenBatchNorm(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.register_buffer("mean", torch.zeros(4))
+        self.register_buffer("variance", torch.ones(4))
+
+    def forward(self, x):
+        return nn.functional.batch_norm(x, self.mean, self.variance, training=False)
+
+
 class Quirks(nn.Module):
     def __init__(self, sparse):
         super().__init__()
@@ -71,6 +81,7 @@ class Quirks(nn.Module):
             nn.BatchNorm1d(4, momentum=None),
             nn.BatchNorm1d(4).eval(),
             AlwaysEval(4).eval(),
+            FrozenBatchNorm(),
             nn.utils.weight_norm(nn.Linear(4, 4)),
             nn.utils.spectral_norm(nn.Linear(4, 4)),
             nn.utils.parametrizations.spectral_norm(nn.Linear(4, 4)),
