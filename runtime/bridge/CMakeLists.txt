@@ -40,8 +40,8 @@ set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
 set(worker_files
   __init__.py accumulator.py adapters.py arena.py checkpoint.py compression.py
   data.py declarations.py errors.py evaluation_trial.py
-  fork_request.py fork_server.py generators.py
-  handlers.py hidden_state.py inventory.py loader.py loading.py loss_scaling.py
+  fork_request.py fork_server.py generators.py handlers.py
+  hidden_state.py inventory.py linux.py loader.py loading.py loss_scaling.py
   node_link.py objective.py optimizer_state.py optimizer_trial.py optimizers.py
   overlap.py per_sample.py prefetch.py protocol_worker.py reproducibility.py
   request_loop.py roles.py samplers.py schedulers.py shard_checks.py slots.py

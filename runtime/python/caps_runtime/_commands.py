@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ._errors import InputError, RunError, printable
+from ._worker import linux
 
 #: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
 _COMMANDS = {
@@ -94,12 +95,12 @@ def _check_libraries(command: str) -> None:
 def _import_matplotlib() -> None:
     """Import matplotlib, which would evaluate a `matplotlibrc` in the untrusted directory."""
     logging.getLogger("matplotlib").setLevel(logging.ERROR)  # it warns about its font cache
-    current = os.open(".", os.O_PATH)
+    current = linux.open_working_directory()
     try:
         os.chdir(Path(__file__).parent)
         import_module("matplotlib")
     finally:
-        os.fchdir(current)
+        linux.enter_directory(current)
         os.close(current)
 
 

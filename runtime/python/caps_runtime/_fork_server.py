@@ -12,7 +12,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ._worker import fork_request
+from ._worker import linux
+
+#: Imports `_worker` without its parent package. The arguments are its directory and the socket.
+_STANDBY = (
+    "import sys; sys.path.append(sys.argv[1]); "
+    "from _worker.fork_request import become_server; become_server(int(sys.argv[2]))"
+)
 
 
 class Access(NamedTuple):
@@ -30,14 +36,20 @@ class _Server:
         watched, self._lifeline = os.pipe()
         with theirs, open(watched):
             self.process = subprocess.Popen(
-                [sys.executable, "-I", "-S", fork_request.__file__, str(theirs.fileno())],
+                [
+                    sys.executable,
+                    "-BISc",
+                    _STANDBY,
+                    os.path.dirname(__file__),
+                    str(theirs.fileno()),
+                ],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 pass_fds=[theirs.fileno(), watched],
                 start_new_session=True,  # out of reach of Ctrl-C
             )
-            fork_request.kill_group_on_hangup(watched, self.process.pid)
+            linux.kill_group_on_hangup(watched, self.process.pid)
 
     def close(self) -> None:
         self.socket.close()

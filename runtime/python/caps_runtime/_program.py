@@ -21,6 +21,7 @@ from urllib.parse import unquote, urlparse
 from . import _fork_server
 from ._callbacks import CallbackServer
 from ._errors import RunError, printable
+from ._worker import linux
 
 _BUFFER_SIZE = 1 << 16
 _POLL_SECONDS = 0.05
@@ -74,9 +75,8 @@ def start(
         foreground: Whether it shares the terminal, where it can ask before it executes code.
         pass_fds: Descriptors that it inherits.
     """
-    launcher = ["setpriv", "--pdeathsig", "TERM"] if shutil.which("setpriv") else []
     interpreter = os.environ.get("CAPS_PYTHON") or sys.executable
-    command = [*launcher, find(), *arguments]
+    command = linux.command_tied_to_thread([find(), *arguments])
     with _fork_server.access() as server:
         return subprocess.Popen(
             command,

@@ -1,20 +1,17 @@
 """A program's request for a worker, as runtime/bridge/forked_worker.cpp sends it.
 
-Run as a script with the descriptor of a socket, this module waits for the first request and
-becomes the fork server that it needs. It therefore imports only the standard library.
+`become_server` runs in a bare interpreter, so this module needs only the standard library.
 """
 
 from __future__ import annotations
 
 import array
-import contextlib
-import fcntl
 import os
-import resource
-import signal
 import socket
 import sys
 from typing import NamedTuple, NoReturn
+
+from . import linux
 
 _MAX_TEXT_BYTES = 256
 _MAX_DESCRIPTORS = 16
@@ -100,33 +97,8 @@ class ForkRequest(NamedTuple):
 
     def adopt_files(self) -> None:
         """Takes the client's working directory, and prints to its standard error."""
-        # Entering a directory needs a permission that staying in it does not.
-        if not os.path.samestat(os.stat("/proc/self/cwd"), os.fstat(self.directory_fd)):
-            os.fchdir(self.directory_fd)
+        linux.enter_directory(self.directory_fd)
         redirect_output(self.output_fd)
-
-    def adopt_limits(self) -> None:
-        """Takes the client's umask, limits and scheduling, as far as the system allows."""
-        client = self.client
-        for name, limit in vars(resource).items():
-            if name.startswith("RLIMIT_"):
-                with contextlib.suppress(OSError, ValueError):
-                    resource.setrlimit(limit, resource.prlimit(client, limit))
-        with contextlib.suppress(OSError, KeyError):
-            os.umask(_umask(client))
-        with contextlib.suppress(OSError):
-            os.sched_setaffinity(0, os.sched_getaffinity(client))
-        with contextlib.suppress(OSError):
-            os.sched_setscheduler(0, os.sched_getscheduler(client), os.sched_getparam(client))
-        with contextlib.suppress(OSError):
-            os.setpriority(os.PRIO_PROCESS, 0, os.getpriority(os.PRIO_PROCESS, client))
-
-
-def kill_group_on_hangup(read_end: int, group: int) -> None:
-    """Makes the kernel kill a process group when the write end of a pipe closes."""
-    fcntl.fcntl(read_end, fcntl.F_SETOWN, -group)
-    fcntl.fcntl(read_end, fcntl.F_SETSIG, signal.SIGKILL)
-    fcntl.fcntl(read_end, fcntl.F_SETFL, os.O_ASYNC)
 
 
 def redirect_output(descriptor: int) -> None:
@@ -138,12 +110,8 @@ def _content(descriptor: int) -> bytes:
     return os.pread(descriptor, os.fstat(descriptor).st_size, 0)
 
 
-def _umask(process: int) -> int:
-    with open(f"/proc/{process}/status", "rb") as file:
-        return int(dict(line.split(b":", 1) for line in file)[b"Umask"], 8)
-
-
-if __name__ == "__main__":
-    _requests = socket.socket(fileno=int(sys.argv[1]))
-    if _request := ForkRequest.peek(_requests):
-        _request.exec_server(_requests)
+def become_server(requests_fd: int) -> None:
+    """Waits for the first request, and becomes the fork server that it needs."""
+    requests = socket.socket(fileno=requests_fd)
+    if request := ForkRequest.peek(requests):
+        request.exec_server(requests)

@@ -13,7 +13,6 @@ interpreter or environment, or the installed packages have changed.
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import faulthandler
 import functools
 import gc
@@ -24,11 +23,11 @@ import site
 import socket
 import struct
 import sys
-from pathlib import Path
 from typing import Any, NoReturn
 
+from . import linux
 from .errors import TaskError
-from .fork_request import ForkRequest, Launch, kill_group_on_hangup, redirect_output
+from .fork_request import ForkRequest, Launch, redirect_output
 from .request_loop import answer_requests
 from .wire import Channel
 
@@ -49,10 +48,10 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
         request = _fork_supervisors(requests, launch, libraries)
     _fork_worker(request)
     request.adopt_files()
-    request.adopt_limits()
+    linux.adopt_limits(request.client)
     request.close(keep=(request.socket_fd, request.memory_fd, request.lifeline_fd))
     importlib.invalidate_caches()  # files may have been added since the server's imports
-    _skip_library_destructors()
+    linux.skip_library_destructors()
     answer_requests(
         request.socket_fd, request.role, functools.partial(libraries.make_worker, request)
     )
@@ -163,25 +162,11 @@ def _supervise(worker: int, request: ForkRequest) -> NoReturn:
     try:
         request.close(keep=(request.reports_fd, request.lifeline_fd))
         os.setpgid(worker, worker)
-        kill_group_on_hangup(request.lifeline_fd, worker)
-        _name_after(request.client)
+        linux.kill_group_on_hangup(request.lifeline_fd, worker)
+        # Lets the client find its workers to measure their memory; see os/memory_meter.cpp.
+        linux.set_process_name(f"caps:{request.client}")
         with contextlib.suppress(ConnectionError):
             os.write(request.reports_fd, struct.pack("i", worker))
         os.write(request.reports_fd, struct.pack("i", os.waitpid(worker, 0)[1]))
     finally:
         os._exit(0)
-
-
-def _name_after(client: int) -> None:
-    """Lets the client find its workers to measure their memory; see os/memory_meter.cpp."""
-    with contextlib.suppress(OSError):
-        Path("/proc/self/comm").write_text(f"caps:{client}")
-
-
-def _skip_library_destructors() -> None:
-    """Ends the process once Python, and the libraries that are loaded later, have shut down.
-
-    The static destructors of PyTorch would take 0.3 s. Exit handlers run in reverse order.
-    """
-    libc = ctypes.CDLL(None)
-    libc.on_exit(libc._exit, None)

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-import ctypes
-import fcntl
 import io
 import itertools
 import multiprocessing
@@ -16,7 +14,6 @@ import os
 import pickle
 import queue
 import signal
-import stat
 import sys
 import threading
 import warnings
@@ -26,13 +23,13 @@ from typing import Any, NamedTuple, NoReturn
 
 import torch
 
+from . import linux
 from .errors import TaskError, format_error
 
 #: Limit on the batches in flight, unless one node alone announces more.
 _MAX_PENDING = 64
 #: The batches of a node that has missed this many requests, such as an idle client, make room.
 _IDLE_REQUESTS = 4 * _MAX_PENDING
-_PR_SET_PDEATHSIG = 1
 
 
 class Request(NamedTuple):
@@ -174,11 +171,9 @@ def _serve(
     connection: Connection, read: Callable[[Request], Any], classes: dict[int, type], parent: int
 ) -> NoReturn:
     try:
-        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
-        if os.getppid() != parent:
-            os._exit(0)
+        linux.die_with_parent(parent, signal.SIGKILL)
         torch.set_num_threads(1)  # the parent's thread pool does not exist here
-        _reopen_files()
+        linux.reopen_files()  # the parent's trial steps may have opened the data
         answers: queue.SimpleQueue[bytes] = queue.SimpleQueue()
         threading.Thread(target=_send_all, args=(connection, answers), daemon=True).start()
         while True:
@@ -205,16 +200,3 @@ def _answer(read: Callable[[Request], Any], request: Request, classes: dict[int,
         text = f"Task.prefetch: a batch cannot be pickled ({error}); change it or use prefetch=0"
         return pickle.dumps((text, None))
     return file.getvalue()
-
-
-def _reopen_files() -> None:
-    """Stops sharing read offsets with the parent, whose trial steps may have opened the data."""
-    for name in os.listdir("/proc/self/fd"):
-        with contextlib.suppress(OSError):
-            inherited = int(name)
-            is_read_only = fcntl.fcntl(inherited, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY
-            if is_read_only and stat.S_ISREG(os.fstat(inherited).st_mode):
-                own = os.open(f"/proc/self/fd/{name}", os.O_RDONLY)
-                os.lseek(own, os.lseek(inherited, 0, os.SEEK_CUR), os.SEEK_SET)
-                os.dup2(own, inherited, os.get_inheritable(inherited))
-                os.close(own)

@@ -1,0 +1,113 @@
+"""All calls of the package that only Linux has. Imports only the standard library.
+
+As a script with the arguments PARENT PROGRAM [ARGUMENTS], it implements `command_tied_to_thread`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import fcntl
+import os
+import resource
+import signal
+import stat
+import sys
+
+_PR_SET_PDEATHSIG = 1
+
+
+def die_with_parent(parent: int, by: signal.Signals) -> None:
+    """Requests a signal for when the thread that forked this process ends."""
+    ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(by))
+    if os.getppid() != parent:
+        os._exit(1)
+
+
+def command_tied_to_thread(command: list[str]) -> list[str]:
+    """Wraps a command so that it receives SIGTERM when the thread that starts it ends.
+
+    `preexec_fn` is unsafe with threads, and RHEL 8 has no `setpriv --pdeathsig`.
+    """
+    return [sys.executable, "-I", "-S", __file__, str(os.getpid()), *command]
+
+
+def kill_group_on_hangup(read_end: int, group: int) -> None:
+    """Makes the kernel kill a process group when the write end of a pipe closes."""
+    fcntl.fcntl(read_end, fcntl.F_SETOWN, -group)
+    fcntl.fcntl(read_end, fcntl.F_SETSIG, signal.SIGKILL)
+    fcntl.fcntl(read_end, fcntl.F_SETFL, os.O_ASYNC)
+
+
+def set_process_name(name: str) -> None:
+    with contextlib.suppress(OSError), open("/proc/self/comm", "w") as file:
+        file.write(name)
+
+
+def adopt_limits(process: int) -> None:
+    """Takes another process's umask, limits and scheduling, as far as the system allows."""
+    for name, limit in vars(resource).items():
+        if name.startswith("RLIMIT_"):
+            with contextlib.suppress(OSError, ValueError):
+                resource.setrlimit(limit, resource.prlimit(process, limit))
+    with contextlib.suppress(OSError, KeyError):
+        os.umask(_umask(process))
+    with contextlib.suppress(OSError):
+        os.sched_setaffinity(0, os.sched_getaffinity(process))
+    with contextlib.suppress(OSError):
+        os.sched_setscheduler(0, os.sched_getscheduler(process), os.sched_getparam(process))
+    with contextlib.suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, 0, os.getpriority(os.PRIO_PROCESS, process))
+
+
+def open_working_directory() -> int:
+    """Returns a descriptor for `enter_directory`, even if the directory is unreadable."""
+    return os.open(".", os.O_PATH)
+
+
+def enter_directory(descriptor: int) -> None:
+    # Entering a directory needs a permission that staying in it does not.
+    if not os.path.samestat(os.stat("/proc/self/cwd"), os.fstat(descriptor)):
+        os.fchdir(descriptor)
+
+
+def reopen_files() -> None:
+    """Stops sharing read offsets with the process that forked this one."""
+    for name in os.listdir("/proc/self/fd"):
+        with contextlib.suppress(OSError):
+            inherited = int(name)
+            is_read_only = fcntl.fcntl(inherited, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY
+            if is_read_only and stat.S_ISREG(os.fstat(inherited).st_mode):
+                own = os.open(f"/proc/self/fd/{name}", os.O_RDONLY)
+                os.lseek(own, os.lseek(inherited, 0, os.SEEK_CUR), os.SEEK_SET)
+                os.dup2(own, inherited, os.get_inheritable(inherited))
+                os.close(own)
+
+
+def skip_library_destructors() -> None:
+    """Ends the process once Python, and the libraries that are loaded later, have shut down.
+
+    The static destructors of PyTorch would take 0.3 s. Exit handlers run in reverse order.
+    """
+    libc = ctypes.CDLL(None)
+    libc.on_exit(libc._exit, None)
+
+
+def _umask(process: int) -> int:
+    with open(f"/proc/{process}/status", "rb") as file:
+        return int(dict(line.split(b":", 1) for line in file)[b"Umask"], 8)
+
+
+def _exec_tied(parent: str, *command: str) -> None:
+    # Python ignores these signals, which the program would inherit.
+    for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
+        signal.signal(ignored, signal.SIG_DFL)
+    die_with_parent(int(parent), signal.SIGTERM)
+    try:
+        os.execv(command[0], command)
+    except OSError as error:
+        sys.exit(f"error: cannot start {command[0]}: {error.strerror}")
+
+
+if __name__ == "__main__":
+    _exec_tied(*sys.argv[1:])
