@@ -10,6 +10,7 @@
 #   self-contained.
 # - Code below runtime/ does not sleep, read the wall clock or draw random
 #   numbers that do not derive from the scenario's seed.
+# - Only runtime/os and _worker/linux.py use interfaces that only Linux has.
 cmake_minimum_required(VERSION 3.25)
 
 include(${CMAKE_CURRENT_LIST_DIR}/modules.cmake)
@@ -23,6 +24,23 @@ string(CONCAT nondeterministic
   "sleep_for|sleep_until|usleep|system_clock|steady_clock|"
   "high_resolution_clock|gettimeofday|clock_gettime|std::time\\(|"
   "random_device|std::rand\\(|srand\\(|mt19937|manual_seed\\(")
+
+string(JOIN "|" linux_only
+  "[\"']/(proc|sys|dev/shm)[\"'/]"
+  "<linux/" "<sys/(auxv|mount|random|sendfile|syscall|sysinfo|vfs)" "<malloc\\.h"
+  "[^a-z_](close_range|closefrom|fallocate|getrandom|gettid|mremap)[^a-z_]"
+  "[^a-z_](prctl|prlimit|renameat2|setns|setpriv|statx|syncfs|syscall|unshare)[^a-z_]"
+  "epoll|eventfd|inotify|memfd|pidfd|signalfd|timerfd" "sched_[gs]et" "_np\\("
+  "CLOCK_BOOTTIME|F_SEAL|F_SETSIG|MADV_|POLLRDHUP|SO_PEERCRED|TCP_INFO"
+  "[^A-Z]O_(PATH|TMPFILE)")
+
+function(check_portability file)
+  file(STRINGS ${ROOT}/${file} uses REGEX "${linux_only}")
+  if(uses AND NOT file MATCHES "^runtime/os/|/_worker/linux\\.py$")
+    message(SEND_ERROR "${file} has '${uses}', which needs Linux: move it to "
+      "runtime/os or _worker/linux.py")
+  endif()
+endfunction()
 
 # Sets `out` to the position of the file's module in its layer, or to -1.
 function(module_rank layer file out)
@@ -92,5 +110,11 @@ foreach(layer messages models actors runtime)
     ${ROOT}/${layer}/*.hpp ${ROOT}/${layer}/*.cpp ${ROOT}/${layer}/*.cu)
   foreach(file IN LISTS files)
     check_file(${layer} ${file})
+    check_portability(${file})
   endforeach()
+endforeach()
+
+file(GLOB_RECURSE files RELATIVE ${ROOT} ${ROOT}/runtime/python/caps_runtime/*.py)
+foreach(file IN LISTS files)
+  check_portability(${file})
 endforeach()

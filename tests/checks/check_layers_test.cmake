@@ -25,6 +25,9 @@ file(WRITE ${SCRATCH}/actors/node/node.cpp
   "#include \"actors/node/node.hpp\"\n#include <caf/send.hpp>\n")
 file(WRITE ${SCRATCH}/runtime/engine/run.hpp
   "#include \"actors/node/node.hpp\"\nauto now = steady_clock::now();\n")
+set(package runtime/python/caps_runtime)
+file(WRITE ${SCRATCH}/runtime/os/name.cpp "#include <sys/prctl.h>\n")
+file(WRITE ${SCRATCH}/${package}/_worker/linux.py "os.stat('/proc/self/cwd')\n")
 run_check(0 "a valid tree")
 
 expect_violation(models/nets/up.cpp "#include \"messages/types.hpp\"")
@@ -53,4 +56,9 @@ expect_violation(runtime/recording/store/up.cpp
   "#include \"runtime/cli/options.hpp\"")
 expect_violation(runtime/recording/format/up.cpp
   "#include \"runtime/recording/store/verify.hpp\"")
+expect_violation(runtime/cli/name.cpp "#include <sys/prctl.h>")
+expect_violation(runtime/cli/files.cpp "::close_range(3, last, 0)")
+expect_violation(models/nets/limit.cpp "read(\"/sys/fs/cgroup\")")
+expect_violation(${package}/runs.py "os.stat('/proc/self/cwd')")
+expect_violation(${package}/_worker/data.py "os.sched_getaffinity(0)")
 run_check(0 "the valid tree after removing all violations")
