@@ -29,6 +29,14 @@ set(CAPS_TEST_PYTHON ${python_prefix}/bin/python3
 list(APPEND caps_test_environment CAPS_PYTHON=${CAPS_TEST_PYTHON} PYTHONDONTWRITEBYTECODE=1)
 # No test needs the plugins that pytest would find among the system's packages.
 list(APPEND caps_test_environment PYTEST_DISABLE_PLUGIN_AUTOLOAD=1)
+# ctest hides the output of tests that do not fail. They append the cases that
+# they skip to this file, which is printed after the summary.
+set(caps_skipped_tests CAPS_SKIPPED_TESTS=${PROJECT_BINARY_DIR}/skipped.txt)
+list(APPEND caps_test_environment ${caps_skipped_tests})
+file(WRITE ${PROJECT_BINARY_DIR}/CTestCustom.cmake [=[
+set(CTEST_CUSTOM_PRE_TEST "truncate --size=0 skipped.txt")
+set(CTEST_CUSTOM_POST_TEST [[sh -c 'sort -u skipped.txt | sed "s/^/skipped: /"']])
+]=])
 # The fixture python.pip_install installs the Python package here.
 set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)
 # Disable fsync: test output need not survive a power loss.

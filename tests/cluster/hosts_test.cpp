@@ -4,6 +4,7 @@
 
 #include "runtime/cluster/transport/socket.hpp"
 #include "tests/cluster/support/hosts.hpp"
+#include "tests/support/skip.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -100,7 +101,7 @@ std::vector<std::string> with_private_mount(const host_cluster& hosts,
   here.folder = hosts / "";
   if (process{trial, here}.wait().code == 0)
     return result;
-  WARN("skipped: no permission to create a mount namespace");
+  report_skip("no permission to create a mount namespace");
   return {};
 }
 

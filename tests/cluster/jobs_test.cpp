@@ -5,6 +5,7 @@
 
 #include "runtime/cluster/pki/identity.hpp"
 #include "tests/cluster/support/hosts.hpp"
+#include "tests/support/skip.hpp"
 
 #include <csignal>
 
@@ -138,7 +139,7 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs][long]") {
   auto trial = in_pod;
   trial.push_back("true");
   if (process{trial, here}.wait().code != 0) {
-    WARN("skipped: no permission to create a mount namespace");
+    report_skip("no permission to create a mount namespace");
     return;
   }
   auto start = [&](const std::string& pod, std::vector<std::string> words) {

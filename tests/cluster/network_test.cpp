@@ -4,6 +4,7 @@
 
 #include "tests/cluster/support/hosts.hpp"
 #include "tests/cluster/support/network.hpp"
+#include "tests/support/skip.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -55,8 +56,8 @@ struct four_hosts {
 bool skipped() {
   if (network::allowed())
     return false;
-  WARN("skipped: this needs network namespaces, bridges and tbf (ip and tc, "
-       "as root)");
+  report_skip("this needs network namespaces, bridges and tbf (ip and tc, "
+              "as root)");
   return true;
 }
 
@@ -145,7 +146,7 @@ TEST_CASE("TCP resets do not change the result of a run", "[network]") {
   for (size_t host = 0; host < 4; ++host) {
     REQUIRE(wait_for_log(out, "epoch " + std::to_string(2 * host + 1)));
     if (!hosts.net.reset_connections(host) && host == 0) {
-      WARN("skipped: this kernel does not support ss --kill");
+      report_skip("this kernel does not support ss --kill");
       return;
     }
   }
@@ -190,7 +191,7 @@ TEST_CASE("hosts are started over ssh", "[network]") {
   if (skipped())
     return;
   if (::access(server, X_OK) != 0) {
-    WARN("skipped: sshd not found (Debian: openssh-server)");
+    report_skip("sshd not found (Debian: openssh-server)");
     return;
   }
   network net{2};

@@ -4,6 +4,7 @@
 
 #include "tests/cluster/support/hosts.hpp"
 #include "tests/runtime/support/stored_snapshot.hpp"
+#include "tests/support/skip.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -76,7 +77,7 @@ TEST_CASE("clock offsets between hosts are corrected",
   auto trial = an_hour_ahead;
   trial.push_back("true");
   if (process{trial, {}}.wait().code != 0) {
-    WARN("skipped: no permission to create a time namespace");
+    report_skip("no permission to create a time namespace");
     return;
   }
   hosts.add("b", an_hour_ahead);

@@ -220,7 +220,7 @@ is_run() {
   can_compare=0
   [[ $in_part == "$part" ]] || return 1
   if [[ -n $needs ]] && ! has "$needs"; then
-    note "not run: requires $needs"
+    note "not run: requires $needs" | tee -a "${CAPS_SKIPPED_TESTS:-/dev/null}"
     skipped=$((skipped + 1))
     return 1
   fi

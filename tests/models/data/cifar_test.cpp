@@ -4,6 +4,7 @@
 #include "models/data/image_dataset.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
+#include "tests/support/skip.hpp"
 
 #include <cmath>
 #include <cstdlib>
@@ -135,7 +136,8 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar][long]") {
   const std::string unpack = CAPS_TEST_CIFAR10_UNPACK;
   if (!std::filesystem::exists(cache)) {
     if (!std::filesystem::exists(unpack)) {
-      WARN("there is no copy of CIFAR-10 beside the repository: " + unpack);
+      report_skip("there is no copy of CIFAR-10 beside the repository: "
+                  + unpack);
       return;
     }
     auto part = cache + ".part";
@@ -143,8 +145,8 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar][long]") {
                    + unpack + "' '" + part + "' || /usr/bin/python3 '" + unpack
                    + "' '" + part + "' ) >/dev/null 2>&1";
     if (std::system(command.c_str()) != 0) {
-      WARN("CIFAR-10 was not decoded: apt-get install python3-pil "
-           "python3-numpy");
+      report_skip("CIFAR-10 was not decoded: apt-get install python3-pil "
+                  "python3-numpy");
       return;
     }
     std::filesystem::rename(part, cache);

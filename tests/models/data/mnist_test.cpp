@@ -4,6 +4,7 @@
 #include "models/data/image_dataset.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
+#include "tests/support/skip.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -20,8 +21,8 @@ const std::string system_folder = "/usr/share/datasets/fashion-mnist";
 bool installed() {
   if (std::filesystem::exists(system_folder))
     return true;
-  WARN("Fashion-MNIST is not installed: apt-get install "
-       "dataset-fashion-mnist");
+  report_skip("Fashion-MNIST is not installed: apt-get install "
+              "dataset-fashion-mnist");
   return false;
 }
 

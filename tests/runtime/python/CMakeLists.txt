@@ -143,10 +143,6 @@ if(NOT CAPS_CONDA_PREFIX AND NOT CAPS_SANITIZE)
     ENVIRONMENT_MODIFICATION CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
   caps_test_without_shortcuts(python.current_pytorch)
   caps_test_timeout(python.current_pytorch 1800)
-  # ctest hides the output of skipped tests, so print the reason after its summary.
-  set(note conda-pytorch.skipped)
-  file(WRITE ${PROJECT_BINARY_DIR}/CTestCustom.cmake
-    "set(CTEST_CUSTOM_POST_TEST [[sh -c 'test ! -e ${note} || (cat ${note} && rm ${note})']])\n")
 endif()
 
 if(NOT CAPS_SANITIZE)

@@ -55,6 +55,21 @@ def pytest_pyfunc_call():
     os.environ.pop(TEST_VARIABLE, None)
 
 
+def pytest_runtest_logreport(report):
+    """Lists skipped tests after ctest's summary."""
+    path = os.environ.get("CAPS_SKIPPED_TESTS")
+    if path and report.skipped and not hasattr(report, "wasxfail"):
+        name = Path(report.nodeid.partition("[")[0]).name
+        with open(path, "a") as file:
+            file.write(f"{name}: {report.longrepr[2].removeprefix('Skipped: ')}\n")
+
+
+def needs_debian_package(name, is_installed):
+    """Skips a test whose tool is not in environment.yml. With Debian's packages, it must run."""
+    reason = f"needs Debian's {name} or its equivalent"
+    return pytest.mark.skipif(not is_installed and sys.base_prefix != "/usr", reason=reason)
+
+
 @contextlib.contextmanager
 def reserved_address():
     """Yields a loopback address that a head can listen on, but that no bind to port 0 gets."""

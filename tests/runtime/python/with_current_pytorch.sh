@@ -3,8 +3,7 @@
 #
 #   with_current_pytorch.sh SYSTEM_PYTHON FOLDER [arguments of Python]
 #
-# Exit code 77: they cannot be downloaded; FOLDER.skipped says why. Any other
-# problem is a failure.
+# Exit code 77: they cannot be downloaded. Any other problem is a failure.
 set -euo pipefail
 
 root=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../..
@@ -15,7 +14,8 @@ unavailable='cannot download|Download error|Failed to download|Transfer finalize
 unavailable+='|Subdir .* not loaded|needs Linux on x86_64'
 
 skip() {
-  printf 'skipped: no current PyTorch from conda-forge: %s\n' "$*" | tee "$folder.skipped"
+  echo "python.current_pytorch: no PyTorch from conda-forge: $*" \
+    | tee -a "${CAPS_SKIPPED_TESTS:-/dev/null}"
   exit 77
 }
 

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "tests/runtime/support/program.hpp"
+#include "tests/support/skip.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -91,7 +92,7 @@ TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
   cli_sandbox sandbox{};
   small_disk disk{sandbox / "out", "24k"};
   if (!disk.mounted()) {
-    WARN("skipped: mounting a tmpfs requires root");
+    report_skip("mounting a tmpfs requires root");
     return;
   }
   auto got = sandbox.train({"--set", "training.epochs=60", "--record", "off"});
@@ -115,7 +116,7 @@ TEST_CASE("a disk full from the start is an error", "[failure]") {
   // Enough space for files.txt and scenario.toml.
   small_disk disk{sandbox / "out", "8k"};
   if (!disk.mounted()) {
-    WARN("skipped: mounting a tmpfs requires root");
+    report_skip("mounting a tmpfs requires root");
     return;
   }
   auto got = sandbox.train({"--record", "off"});
@@ -129,7 +130,7 @@ TEST_CASE("a disk without room for the weights is rejected", "[failure]") {
   cli_sandbox sandbox;
   small_disk disk{sandbox / "out", "4k"};
   if (!disk.mounted()) {
-    WARN("skipped: mounting a tmpfs requires root");
+    report_skip("mounting a tmpfs requires root");
     return;
   }
   auto got = sandbox.train({"--record", "off"});

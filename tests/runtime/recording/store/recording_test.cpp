@@ -2,6 +2,7 @@
 
 #include "messages/base/checksums.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
+#include "tests/support/skip.hpp"
 
 #include <fmt/format.h>
 
@@ -183,7 +184,7 @@ TEST_CASE("a full disk ends the recording and leaves room for the results",
   auto disk = folder / "disk";
   std::filesystem::create_directory(disk);
   if (mount("tmpfs", disk.c_str(), "tmpfs", 0, "size=6m") != 0) {
-    WARN("skipped: mounting a tmpfs requires root");
+    report_skip("mounting a tmpfs requires root");
     return;
   }
   auto run = record(disk / "run.caps",

@@ -7,6 +7,7 @@
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 #include "runtime/reporting/metrics/metrics_server.hpp"
 #include "tests/runtime/support/program.hpp"
+#include "tests/support/skip.hpp"
 
 #include <atomic>
 #include <csignal>
@@ -137,7 +138,8 @@ TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
                             "to=\"1\"} 0.1\n"));
   constexpr auto promtool = "/usr/bin/promtool";
   if (::access(promtool, X_OK) != 0) {
-    WARN("not checked with promtool, which is missing (Debian: prometheus)");
+    report_skip(
+      "not checked with promtool, which is missing (Debian: prometheus)");
     return;
   }
   temporary_folder folder;

@@ -18,7 +18,7 @@ script=${1:-page_test.mjs}
 shift || true
 
 skip() {
-  printf 'skipped: %s\n' "$*"
+  echo "web.page: $*" | tee -a "${CAPS_SKIPPED_TESTS:-/dev/null}"
   exit 77
 }
 
