@@ -6,7 +6,8 @@
 #
 # PROGRAM is build/caps_runtime of a build. The commands run in a scratch folder
 # with the entries of the tree (CAPS_GUIDE_TREE, by default this one), PROGRAM's
-# folder as build/ and an empty home.
+# folder as build/ and an empty home. They find the downloaded datasets, and
+# python3 is CAPS_PYTHON if that is set.
 #
 # The language tag of a code block determines how it is treated:
 #
@@ -27,7 +28,7 @@
 #   <!-- guide: file NAME -->        the block is written to this file first
 #   <!-- guide: part of FILE -->     all lines of the block are in this file, in
 #                                    this order
-#   <!-- guide: needs PROGRAM -->    skipped if this program, file or Debian
+#   <!-- guide: needs PROGRAM -->    skipped if this program, file or
 #                                    Python module (python3-torch) is missing
 #   <!-- guide: table -->            the next table is the output of the
 #                                    preceding block; see compare_table.awk
@@ -74,7 +75,14 @@ for entry in "$tree"/*; do
 done
 ln -s "$(dirname "$program")" "$scratch/build"
 cd "$scratch"
+export CAPS_DATA_DIR=${CAPS_DATA_DIR:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/caps/datasets}
 export HOME=$work/home
+if [[ -n ${CAPS_PYTHON:-} ]]; then
+  mkdir "$work/bin"
+  printf '#!/usr/bin/env bash\nexec %q "$@"\n' "$(command -v "$CAPS_PYTHON")" >"$work/bin/python3"
+  chmod +x "$work/bin/python3"
+  PATH=$work/bin:$PATH
+fi
 
 failures=0
 ran=0
@@ -92,7 +100,7 @@ problem() {
 
 has() {
   command -v "$1" >/dev/null || [[ -e $1 ]] \
-    || { [[ $1 == python3-* ]] && /usr/bin/python3 -c "import ${1#*-}"; } 2>/dev/null
+    || { [[ $1 == python3-* ]] && python3 -c "import ${1#*-}"; } 2>/dev/null
 }
 
 # Resets the directives. `tolerance` and `vary` can also precede an output

@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -72,6 +73,7 @@ process::process(const std::vector<std::string>& arguments,
     return;
   }
   setpgid(0, 0);
+  prctl(PR_SET_PDEATHSIG, SIGKILL); // in case the test crashes
   dup2(out_, STDOUT_FILENO);
   dup2(err_, STDERR_FILENO);
   for (auto x : raw_environment)

@@ -55,9 +55,8 @@ etcd_cluster::etcd_cluster() {
   process_options options;
   options.folder = folder_.path();
   for (size_t i = 0; i < etcd_member_count; ++i) {
-    // setpriv kills the member even if the test crashes.
     auto command = fmt::format(
-      "exec setpriv --pdeathsig KILL etcd --name m{0} --initial-cluster {1} "
+      "exec etcd --name m{0} --initial-cluster {1} "
       "--listen-peer-urls http://{2} --initial-advertise-peer-urls http://{2} "
       "--listen-client-urls https://{3} --advertise-client-urls https://{3} "
       "--client-cert-auth --trusted-ca-file ca.pem --cert-file etcd.pem "

@@ -2,9 +2,9 @@
 
 #include "messages/base/errors.hpp"
 #include "models/data/image_dataset.hpp"
+#include "models/data/published_data.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/support/set_options.hpp"
-#include "tests/support/skip.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,13 +18,11 @@ namespace {
 
 const std::string system_folder = "/usr/share/datasets/fashion-mnist";
 
-bool installed() {
-  if (std::filesystem::exists(system_folder))
-    return true;
-  report_skip("Fashion-MNIST is not installed: apt-get install "
-              "dataset-fashion-mnist");
-  return false;
-}
+/// The package or the download that ./bootstrap provides.
+const std::string official_folder
+  = std::filesystem::exists(system_folder)
+      ? system_folder
+      : (caps::data_folder() / "fashion_mnist").string();
 
 caps::dataset_pair load(const std::string& name, const std::string& path = {}) {
   return configured(caps::built_in_datasets(), name)
@@ -109,11 +107,9 @@ TEST_CASE("MNIST on the search path must match the official files", "[mnist]") {
   environment variable{"CAPS_DATA_DIR", folder.path()};
   for (auto name : {"mnist", "fashion_mnist"})
     CHECK(contains(load_error(name), "has shape [6, 4, 5]"));
-  if (!installed())
-    return;
   // Replace the labels, which keeps the size but changes the checksum.
   std::filesystem::remove_all(folder.path() + "/fashion-mnist");
-  std::filesystem::copy(system_folder, folder.path() + "/fashion-mnist");
+  std::filesystem::copy(official_folder, folder.path() + "/fashion-mnist");
   auto labels = bytes(60'000, 1);
   folder.write("fashion-mnist/train-labels-idx1-ubyte.gz",
                gzip(idx({60'000}, labels)));
@@ -122,16 +118,11 @@ TEST_CASE("MNIST on the search path must match the official files", "[mnist]") {
 }
 
 TEST_CASE("Fashion-MNIST is not accepted as MNIST", "[mnist]") {
-  if (!installed())
-    return;
   CHECK(
-    contains(load_error("mnist", system_folder), "belongs to Fashion-MNIST"));
+    contains(load_error("mnist", official_folder), "belongs to Fashion-MNIST"));
 }
 
 TEST_CASE("Fashion-MNIST matches its published statistics", "[mnist]") {
-  if (!installed())
-    return;
-  environment no_folder{"CAPS_DATA_DIR", std::nullopt};
   auto data = load("fashion_mnist");
   CHECK(data.train->size() == 60'000);
   CHECK(data.test->size() == 10'000);
@@ -153,11 +144,9 @@ TEST_CASE("Fashion-MNIST matches its published statistics", "[mnist]") {
 }
 
 TEST_CASE("Fashion-MNIST has the correct orientation", "[mnist]") {
-  if (!installed())
-    return;
   // Trousers (class 1) have a waist above and a gap between the legs below;
   // sneakers (7) stand on the ground, most of them in the lower half.
-  auto data = load("fashion_mnist", system_folder);
+  auto data = load("fashion_mnist", official_folder);
   const auto& x = images(data.train);
   double trousers_gap = 0, trousers_waist = 0, upper = 0, lower = 0;
   for (size_t i = 0; i < x.labels.size(); ++i) {

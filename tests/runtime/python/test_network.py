@@ -8,9 +8,12 @@ import random
 import sqlite3
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
+
+from conftest import needs_debian_package
 
 SCENARIO = """
 nodes.count = 4
@@ -76,6 +79,7 @@ def wire_bytes(message):
     [(1, FULL), (2, "protocol.name=allreduce_sgd"), (3, "protocol.name=async_sgd")],
 )
 @pytest.mark.matrix(3)
+@needs_debian_package("python3-simgrid", find_spec("simgrid"))
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     draw = random.Random(seed)
     nodes = range(6)

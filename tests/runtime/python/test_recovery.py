@@ -3,13 +3,12 @@
 import contextlib
 import json
 import os
-import select
 import signal
 import sqlite3
-import subprocess
 import time
 from pathlib import Path
 
+import psutil
 import pytest
 
 from conftest import matrix_cases
@@ -120,9 +119,18 @@ def wait_for_events(sandbox, run, process=0):
 
 def workers_of(run):
     """Returns the PIDs in the order of their creation, even if they have wrapped around."""
-    found = subprocess.run(["pgrep", "-P", str(run.pid), "caps_runtime"], capture_output=True)
+    processes = psutil.process_iter(["ppid", "name"])
+    found = [x.pid for x in processes if x.info == {"ppid": run.pid, "name": "caps_runtime"}]
     pid_max = int(Path("/proc/sys/kernel/pid_max").read_text())
-    return sorted(map(int, found.stdout.split()), key=lambda x: (x - run.pid) % pid_max)
+    return sorted(found, key=lambda x: (x - run.pid) % pid_max)
+
+
+def has_exited(pid):
+    """The files of a zombie stay open until its other threads have ended."""
+    with contextlib.suppress(psutil.NoSuchProcess):
+        process = psutil.Process(pid)
+        return process.status() == psutil.STATUS_ZOMBIE and process.num_threads() <= 1
+    return True
 
 
 @contextlib.contextmanager
@@ -132,15 +140,12 @@ def running(sandbox, *arguments):
         try:
             yield run
         finally:
-            workers = []
-            for pid in workers_of(run):
-                with contextlib.suppress(ProcessLookupError):
-                    workers.append(os.pidfd_open(pid))
+            workers = workers_of(run)
             run.kill()
             run.communicate()
-            for worker in workers:
-                select.select([worker], [], [], 60)
-                os.close(worker)
+            deadline = time.monotonic() + 60
+            while not all(map(has_exited, workers)) and time.monotonic() < deadline:
+                time.sleep(0.02)
 
 
 def in_processes(settings):

@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -9,6 +10,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from conftest import needs_debian_package
 from test_real_network import FULL, arguments, second_host, weights
 from test_recovery import running, summary
 
@@ -111,6 +113,7 @@ def tcp_bytes_received(root):
     return sum(int(count) for pid, count in counts if pid in pids)
 
 
+@needs_debian_package("iproute2", shutil.which("ss"))
 def test_tensor_crosses_to_a_host_once(box):
     command = arguments(HOSTS, FULL, *SLOW)
     with second_host(box, [1, 2, 3]) as agent, running(box, *command) as run:

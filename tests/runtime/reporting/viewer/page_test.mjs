@@ -9,6 +9,7 @@ import {
   openSync,
   readFileSync,
   writeSync,
+  writeFileSync,
 } from "node:fs";
 import {
   killedRecording,
@@ -427,12 +428,14 @@ await test("inspects a node", async () => {
 });
 
 await longTest("shows next-token predictions", async () => {
-  const tiny = ["training.steps=2", "model.width=8"];
+  const text = Array.from({ length: 9000 }, (_, i) => i).join(" ");
+  const file = `${folder}/numbers.txt`;
+  writeFileSync(file, text);
+  const tiny = ["training.steps=2", "model.width=8", `data.path=${file}`];
   const from = await view([recording("gpt", "diloco_gpt", tiny)]);
   const page = await open("#event=4&node=0", { from });
   await page.click('[role=tab]:text("Predictions")');
   const shown = await page.locator(".samples samp").first().textContent();
-  const text = readFileSync("/usr/share/games/fortunes/cookie", "utf8");
   const start = Math.floor(text.length * 0.9);
   assert.equal(shown.replace("␣", " "), text.slice(start, start + 33));
   await page.screenshot({ path: `${folder}/screenshots/tokens.png` });
