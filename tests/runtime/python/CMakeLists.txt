@@ -49,7 +49,7 @@ set(names
   edge_list
   evaluation stopping
   feature_table
-  fork_server
+  fork_server old_kernel
   kept_sources
   launch
   losses
