@@ -113,7 +113,7 @@ def install_packages(prefix, packages, cache):
         MAMBA_ROOT_PREFIX=str(cache), MAMBA_REGISTER_ENVS="false", XDG_CACHE_HOME=str(cache)
     )
     if "SSL_CERT_FILE" in variables:
-        variables.setdefault("CURL_CA_BUNDLE", variables["SSL_CERT_FILE"])
+        variables.setdefault("MAMBA_SSL_VERIFY", variables["SSL_CERT_FILE"])
     command = [find_micromamba(cache), "create", "--yes", "--no-pin", "--prefix", prefix]
     command += ["--override-channels", "--channel", "conda-forge", *packages]
 
