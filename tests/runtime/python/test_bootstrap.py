@@ -59,13 +59,21 @@ def shell(tmp_path):
     ],
 )
 def test_source_of_dependencies(shell, debian, root, missing, before, expected):
-    system = f"is_debian_12() {{ {debian}; }}; can_be_root() {{ {root}; }}"
+    system = f"is_supported_debian() {{ {debian}; }}; can_be_root() {{ {root}; }}"
     packages = f"missing_packages() {{ echo {missing}; }}"
     assert shell(f"{system}; {packages}; {before}\ndependency_source") == expected
 
 
 def test_unknown_source_is_refused(shell):
     assert "found 'apt'" in shell("CAPS_DEPENDENCIES=apt ./bootstrap run", code=1)
+
+
+@pytest.mark.parametrize(
+    ("cores", "gigabytes", "jobs"), [(2, 24, 3), (128, 8, 4), (128, 512, 16), (4, 1, 1)]
+)
+def test_jobs_fit_the_machine(shell, cores, gigabytes, jobs):
+    machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
+    assert shell(f"{machine}; job_count") == str(jobs)
 
 
 def test_only_other_dependencies_reset_the_build(shell):
