@@ -93,7 +93,7 @@ class EvaluationTrial:
         for batch, count in self._batches(size, seed):
             if count == 0:
                 continue
-            scores = self._objective.evaluation_scores(batch, top=1)
+            scores = self._objective.evaluation_scores(batch)
             for name, mean in {"loss": scores.loss.item(), **scores.metrics}.items():
                 sums[name] += count * mean
                 counts[name] += count

@@ -23,8 +23,6 @@ class Scores:
 
     loss: torch.Tensor
     metrics: dict[str, float] = field(default_factory=dict)
-    #: Correctly classified samples of a built-in dataset.
-    correct: int = 0
 
 
 class Objective:
@@ -76,7 +74,7 @@ class Objective:
 
     def training_scores(self, batch: Any) -> Scores:
         with torch.enable_grad(), self._precision():
-            return self._scores(batch, top=1)
+            return self._scores(batch)
 
     def step_scores(self, batch: Any, optimizers: Any) -> Scores:
         """Takes the task's own training step."""
@@ -91,9 +89,9 @@ class Objective:
         loss = loss if torch.is_tensor(loss) else torch.tensor(loss, dtype=torch.float64)
         return Scores(loss.detach(), checked_metrics(metrics))
 
-    def evaluation_scores(self, batch: Any, top: int) -> Scores:
+    def evaluation_scores(self, batch: Any) -> Scores:
         with self.evaluating():
-            scores = self._scores(batch, top)
+            scores = self._scores(batch)
             if self.batch_metrics is not None:
                 scores.metrics.update(checked_metrics(self.batch_metrics(self.model, batch)))
             return scores
@@ -117,7 +115,7 @@ class Objective:
             return contextlib.nullcontext()
         return torch.autocast(self.device.type, getattr(torch, self._autocast))
 
-    def _scores(self, batch: Any, top: int) -> Scores:
+    def _scores(self, batch: Any) -> Scores:
         result = (self.task.loss or _classification_loss)(self.model, batch)
         loss, metrics = result if isinstance(result, tuple) and len(result) == 2 else (result, {})
         if not torch.is_tensor(loss) or loss.numel() != 1:

@@ -178,16 +178,14 @@ class Worker(RequestHandler):
         self._seed_step(0)
         return self._optimizers[field].schedule(steps), {}
 
-    def evaluate(
-        self, _: Tensors, seed: int, split: str, samples: Sequence[int], top: int = 1
-    ) -> Reply:
+    def evaluate(self, _: Tensors, seed: int, split: str, samples: Sequence[int]) -> Reply:
         """Returns the sums over a batch."""
         if isinstance(self._splits[split], StreamSplit):
             raise TaskError(UNINDEXED_STREAM)
         self._vectors.load()
         batch, count = self._batch(digest(self._settings.seed, seed), split, samples)
         try:
-            scores = self._objective.evaluation_scores(batch, top)
+            scores = self._objective.evaluation_scores(batch)
         except RuntimeError as error:
             if "does not require grad" not in str(error):
                 raise
@@ -450,7 +448,7 @@ class Worker(RequestHandler):
         """Materializes lazy modules, loads the initial weights and takes the inventory."""
         settings = self._settings
         if _lazy_names(self._model):
-            self._objective.evaluation_scores(batch(0), top=1)
+            self._objective.evaluation_scores(batch(0))
         if names := _lazy_names(self._model):
             raise TaskError(
                 f"'{names[0]}' is lazy and unused in eval mode; initialize it in the task"
@@ -529,5 +527,5 @@ def _lazy_names(model: torch.nn.Module) -> list[str]:
 def _scores_reply(scores: Scores, count: float, scale: float) -> Reply:
     """Multiplies the means by `scale`. A mean of no terms is sent as 0 instead of NaN."""
     values = [x * scale if count else 0 for x in (scores.loss.item(), *scores.metrics.values())]
-    fields = {"metrics": list(scores.metrics), "correct": scores.correct, "count": count}
+    fields = {"metrics": list(scores.metrics), "count": count}
     return fields, {"values": np.array(values, np.float64)}
