@@ -85,9 +85,11 @@ def _check_libraries(command: str) -> None:
     if missing := [library for library in libraries if not find_spec(library)]:
         packages = " ".join(f"python3-{library}" for library in missing)
         debian = "" if command == "accountant" else f"or on Debian `sudo apt install {packages}`, "
+        # That version would downgrade typing-extensions, which breaks PyTorch.
+        wanted = " ".join(missing).replace("dp_accounting", "'dp-accounting!=0.7.0'")
         raise RunError(
             f"{sys.executable} lacks {', '.join(missing)}; run "
-            f"`{sys.executable} -m pip install {' '.join(missing)}`, {debian}"
+            f"`{sys.executable} -m pip install {wanted}`, {debian}"
             "or set CAPS_PYTHON to another interpreter"
         )
 
