@@ -135,6 +135,15 @@ def install_packages(prefix, packages, cache):
     run()
 
 
+def pin_torch_for_pip(prefix):
+    """Replacing PyTorch with pip would delete the CMake package of LibTorch."""
+    constraints, config = prefix / "pip-constraints.txt", prefix / "pip.conf"
+    for record in prefix.glob("conda-meta/pytorch-[0-9]*.json"):
+        if not config.exists():
+            constraints.write_text(f"torch=={record.name.split('-')[1]}.*\n")
+            config.write_text(f"[install]\nconstraint = {constraints.as_uri()}\n")
+
+
 def create(prefix, packages):
     # An environment contains its own path, so a moved one is out of date.
     stamp, wanted = prefix / "stamp", os.fsencode("\n".join([str(prefix), *packages, ""]))
@@ -168,6 +177,7 @@ def main():
     options = parser.parse_args()
     try:
         create(options.prefix.resolve(), select_packages(options.only, options.add))
+        pin_torch_for_pip(options.prefix.resolve())
     except (SetupError, OSError) as error:
         sys.exit(f"bootstrap: error: {error}")
     except KeyboardInterrupt:

@@ -96,6 +96,14 @@ def test_environment_follows_its_file(shell):
     assert "not a conda environment" in shell("setup_script conda_environment cmake", code=1)
 
 
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
+def test_pip_keeps_the_pytorch_of_the_environment(shell):
+    create = "setup_script conda_environment 'my env'"
+    shell(f"{create}; touch 'my env'/conda-meta/pytorch-2.1.0-cpu_0.json; {create}")
+    assert shell("cat 'my env/pip.conf'").endswith("/my%20env/pip-constraints.txt")
+    assert shell("cat 'my env/pip-constraints.txt'") == "torch==2.1.0.*"
+
+
 def test_archives_are_verified(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "cmake")
     monkeypatch.setenv("CAPS_ARCHIVES", str(tmp_path))
