@@ -104,6 +104,16 @@ def test_pip_keeps_the_pytorch_of_the_environment(shell):
     assert shell("cat 'my env/pip-constraints.txt'") == "torch==2.1.0.*"
 
 
+def test_stale_configurations_are_discarded(shell):
+    cmake = "cmake() { ls build >found; touch build/CMakeCache.txt; false; }"
+    shell("mkdir build; touch build/build.ninja")
+    shell("echo CMAKE_HOME_DIRECTORY:INTERNAL=$PWD >build/CMakeCache.txt")
+    shell(f"{cmake}; configure release build")
+    shell("echo CMAKE_HOME_DIRECTORY:INTERNAL=/ >build/CMakeCache.txt")
+    assert "has moved" in shell(f"{cmake}; configure release build", code=1)
+    assert shell("cat found; ls build") == ""
+
+
 def test_archives_are_verified(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "cmake")
     monkeypatch.setenv("CAPS_ARCHIVES", str(tmp_path))
