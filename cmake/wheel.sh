@@ -18,8 +18,8 @@ wheel_build_folder() {
 build_wheel() {
   release=$(wheel_build_folder)
   CAPS_DEPENDENCIES=conda
-  prepare_release
-  build "$release" caps_runtime_program
+  locked prepare_release
+  locked build "$release" caps_runtime_program
   local tools=$release/venv-wheel
   bash "$root/tests/runtime/python/make_venv.sh" "$CONDA_PREFIX/bin/python3" \
     "$tools" "$root/cmake/wheel_requirements.txt" >&2

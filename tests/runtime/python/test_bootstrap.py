@@ -114,6 +114,12 @@ def test_stale_configurations_are_discarded(shell):
     assert shell("cat found; ls build") == ""
 
 
+def test_concurrent_calls_take_turns(shell):
+    work = "work() { mkdir busy; sleep 0.2; rmdir busy; echo done; }"
+    assert shell(f"{work}; locked work & locked work; wait").split() == ["done"] * 2
+    assert shell(f"{work}; flock() {{ false; }}; locked work") == "done"
+
+
 def test_archives_are_verified(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "cmake")
     monkeypatch.setenv("CAPS_ARCHIVES", str(tmp_path))
