@@ -109,9 +109,12 @@ def find_micromamba(cache):
 def install_packages(prefix, packages, cache):
     # The user's .condarc still supplies proxies, mirrors and certificates.
     variables = {"CONDA_PKGS_DIRS": str(cache / "pkgs"), **os.environ}
-    variables.update(
-        MAMBA_ROOT_PREFIX=str(cache), MAMBA_REGISTER_ENVS="false", XDG_CACHE_HOME=str(cache)
-    )
+    variables.update(MAMBA_ROOT_PREFIX=str(cache), XDG_CACHE_HOME=str(cache))
+    home = os.path.expanduser("~")
+    if not os.access(home, os.W_OK):  # micromamba insists on writing to ~/.conda
+        variables["HOME"] = str(cache)
+        if os.path.isfile(f"{home}/.condarc"):
+            variables.setdefault("CONDARC", f"{home}/.condarc")
     if "SSL_CERT_FILE" in variables:
         variables.setdefault("MAMBA_SSL_VERIFY", variables["SSL_CERT_FILE"])
     command = [find_micromamba(cache), "create", "--yes", "--no-pin", "--prefix", prefix]
