@@ -71,6 +71,10 @@ install_libcsv() {
 # use_conda(prefix [further or replaced package specifications]): creates and
 # activates the environment for a build.
 use_conda() {
+  local path
+  path=$(readlink -m "$1")
+  [[ $path != *[[:space:]]* ]] \
+    || die "conda-forge's compiler cannot work in '$path'; move the clone to a path without spaces"
   setup_script conda_environment "$1" --add "${@:2}"
   activate_conda "$1"
   build_from_archive libcsv "$1"

@@ -120,6 +120,10 @@ def test_concurrent_calls_take_turns(shell):
     assert shell(f"{work}; flock() {{ false; }}; locked work") == "done"
 
 
+def test_path_with_spaces_is_refused(shell):
+    assert "without spaces" in shell("use_conda 'a b/conda'", code=1)
+
+
 def test_archives_are_verified(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "cmake")
     monkeypatch.setenv("CAPS_ARCHIVES", str(tmp_path))
