@@ -7,8 +7,8 @@
 setup_script() {
   local python
   for python in python3 /usr/bin/python3 /usr/libexec/platform-python; do
-    if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 6))' 2>/dev/null; then
-      env -u PYTHONSAFEPATH "$python" -B "$root/cmake/$1.py" "${@:2}" || exit
+    if "$python" -E -c 'import sys; sys.exit(sys.version_info < (3, 6))' 2>/dev/null; then
+      "$python" -E -B "$root/cmake/$1.py" "${@:2}" || exit
       return
     fi
   done
