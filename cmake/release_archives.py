@@ -20,6 +20,9 @@ from pathlib import Path
 
 Archive = namedtuple("Archive", "url checksums debian_source")
 
+# CAPS_ARCHIVES may also hold datasets that do not fit into memory.
+MAX_ARCHIVE_BYTES = 500_000_000
+
 ARCHIVES = {
     "caf": Archive(
         "https://github.com/actor-framework/actor-framework/archive/0.17.6.tar.gz",
@@ -70,6 +73,8 @@ def output_of(*command, cwd=None):
 
 def verified_copy(archive, folder):
     for file in filter(Path.is_file, Path(folder).resolve().glob("*.tar*")):
+        if file.stat().st_size > MAX_ARCHIVE_BYTES or not os.access(file, os.R_OK):
+            continue
         if hashlib.sha256(file.read_bytes()).hexdigest() in archive.checksums:
             return file
     return None
