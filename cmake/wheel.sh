@@ -8,7 +8,9 @@ stage=$release/wheel
 # Prints the directory of the build that the wheel packs. A release build on
 # other dependencies is left alone.
 wheel_build_folder() {
-  if [[ $(dependency_source) == conda ]]; then
+  local origin
+  origin=$(dependency_source) || exit
+  if [[ $origin == conda ]]; then
     echo "$release"
   else
     echo "$release/portable"
