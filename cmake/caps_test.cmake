@@ -1,10 +1,14 @@
-# caps_test_timeout(name seconds): sets a timeout, scaled up under sanitizers.
+# caps_test_timeout(name seconds): sets a timeout that only a hang reaches.
+# `seconds` bounds the default cases on an idle machine. The margin covers the
+# further cases of test-all, a busy machine and sanitizers.
 function(caps_test_timeout name seconds)
+  set(margin 4)
   if(CAPS_SANITIZE)
-    math(EXPR seconds "${seconds} * 8")
+    set(margin 8)
   endif()
+  math(EXPR timeout "${seconds} * ${margin}")
   # COST makes ctest start the longest tests first, even without timing data.
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${seconds} COST ${seconds})
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} COST ${seconds})
 endfunction()
 
 # caps_set_test_environment(name...): applies the environment defined in

@@ -61,7 +61,7 @@ if(NOT CAPS_SANITIZE)
 endif()
 
 set_tests_properties(${guide_tests} PROPERTIES
-  TIMEOUT 1800 COST 600 LABELS guides)
+  TIMEOUT 7200 COST 600 LABELS guides)
 caps_set_test_environment(${guide_tests})
 
 if(TEST guides.getting_started)

@@ -53,7 +53,7 @@ endfunction()
 
 # caps_conformance_test(name arguments...): runs `test-protocol`.
 function(caps_conformance_test name)
-  caps_protocol_test(conformance_${name} test-protocol ${ARGN} --timeout 60 --force
+  caps_protocol_test(conformance_${name} test-protocol ${ARGN} --timeout 240 --force
     --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${name})
   if(NOT name IN_LIST default_conformance_tests)
     set_property(TEST plugins.conformance_${name} APPEND PROPERTY LABELS long)

@@ -116,12 +116,12 @@ set(examples ${PROJECT_SOURCE_DIR}/scenarios/examples/protocols)
 set(program ${CMAKE_COMMAND} -E env CAPS_PYTHON=${bin}/python
   $<TARGET_FILE:caps_runtime_program>)
 caps_python_test(conformance_diloco REQUIRES python.venv LABELS long COMMAND
-  ${program} test-protocol ${examples}/diloco.py:DiLoCo --timeout 180 --force
+  ${program} test-protocol ${examples}/diloco.py:DiLoCo --timeout 900 --force
   --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/diloco)
 foreach(class DSGD FedProx)
   string(TOLOWER ${class} name)
   caps_python_test(conformance_${name} REQUIRES python.venv LABELS long COMMAND
-    ${program} test-protocol ${examples}/${name}.py:${class} --timeout 60 --force
+    ${program} test-protocol ${examples}/${name}.py:${class} --timeout 900 --force
     --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${name})
   caps_python_test(chaos_${name} REQUIRES python.venv LABELS long COMMAND
     ${program} chaos ${examples}/${name}.toml --runs 10)
