@@ -6,6 +6,7 @@ Succeeds once every selected entry has passed or been skipped on these sources.
 import argparse
 import collections
 import contextlib
+import fcntl
 import hashlib
 import itertools
 import json
@@ -203,9 +204,21 @@ def selected_entries(options):
     return sorted(x["name"] for x in tests)
 
 
+def lock_results(build):
+    """Holds a lock until the process ends, where the file system has locks."""
+    with contextlib.suppress(OSError):
+        file = os.open(build / "test-all.log", os.O_WRONLY | os.O_CREAT, 0o666)
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            sys.exit(f"error: test-all is already running in {build}; wait for it, or stop it")
+
+
 def main():
     options = parse_options()
     names = selected_entries(options)
+    if options.minutes > 0:
+        lock_results(options.build)
     session = Session(options.build, current_commit(options.source), 60 * options.minutes)
     signal.signal(signal.SIGINT, session.interrupt)
     signal.signal(signal.SIGTERM, session.interrupt)

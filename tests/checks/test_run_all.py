@@ -118,6 +118,7 @@ def test_an_interruption_keeps_results_and_leaves_nothing_running(toy):
             assert process.poll() is None
             time.sleep(0.05)
         daemon = psutil.Process(int((toy.build / "daemon").read_text()))
+        assert toy.run("-R", "tail", code=1) == []  # it would overwrite the results
         process.send_signal(signal.SIGTERM)
         assert process.stdout.read().endswith("0 failed\n1 never run\n  slow (interrupted)\n")
     with contextlib.suppress(psutil.NoSuchProcess):
