@@ -87,8 +87,7 @@ std::optional<std::string> interpreter_problem(const std::string& interpreter,
       python_command_environment());
   } catch (const error& e) {
     constexpr auto install
-      = "run `sudo apt install python3-pandas python3-matplotlib "
-        "python3-jinja2 python3-optuna`";
+      = "install python3 with pandas, matplotlib, Jinja2 and Optuna";
     if (interpreter != "python3")
       return fmt::format(
         "CAPS_PYTHON: {}; set it to a Python interpreter, or unset it and {}",

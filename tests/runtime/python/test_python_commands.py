@@ -53,7 +53,7 @@ def test_nothing_is_loaded_from_the_current_directory(sandbox):
 def test_missing_python_is_explained(sandbox):
     sandbox.environment["CAPS_PYTHON"] = "/missing"
     output = sandbox.command("study", "x", code=2)
-    assert "CAPS_PYTHON: cannot start /missing" in output and "apt install python3-pandas" in output
+    assert "CAPS_PYTHON: cannot start /missing" in output and "pandas" in output
     sandbox.environment["CAPS_PYTHON"] = "false"
     assert "false cannot import the package" in sandbox.command("study", "x", code=2)
 
