@@ -5,6 +5,7 @@ import itertools
 import os
 import random
 import signal
+import tempfile
 from types import SimpleNamespace
 
 import numpy as np
@@ -33,7 +34,8 @@ class Client:
 
         torch.manual_seed(0)
         task = Task(nn.Linear(1, 1), train, loss=loss, **fields)
-        self.worker = worker.Worker(os.memfd_create("vectors"))
+        with tempfile.TemporaryFile() as vectors:
+            self.worker = worker.Worker(os.dup(vectors.fileno()))
         settings = {"seed": 1, "nodes": nodes, "batch_size": 4, **dict(settings)}
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(worker, "load_task", lambda _: (task, []))

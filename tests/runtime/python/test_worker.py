@@ -8,6 +8,7 @@ import random
 import re
 import subprocess
 import sys
+import tempfile
 from types import SimpleNamespace
 
 import numpy as np
@@ -29,7 +30,8 @@ class Client:
     """Plays the program's part for one worker."""
 
     def __init__(self, task):
-        self.worker = worker.Worker(os.memfd_create("vectors"))
+        with tempfile.TemporaryFile() as vectors:
+            self.worker = worker.Worker(os.dup(vectors.fileno()))
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(worker, "load_task", lambda _: (task, []))
             self.worker.load(
