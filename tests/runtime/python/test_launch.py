@@ -1,5 +1,6 @@
 """Unmodified torch.distributed scripts, against real Gloo and closed forms."""
 
+import importlib.util
 import json
 import re
 import subprocess
@@ -23,6 +24,9 @@ import os, sys, time, torch, torch.distributed as dist
 dist.init_process_group("gloo"); rank = dist.get_rank()
 """
 needs_current = pytest.mark.skipif(torch.__version__ < "2.6", reason="needs a current PyTorch")
+needs_transformers = pytest.mark.skipif(
+    not importlib.util.find_spec("transformers"), reason="needs transformers"
+)
 
 
 @pytest.fixture
@@ -98,7 +102,7 @@ def test_every_call_has_the_right_result(box, ranks):
         pytest.param("train.py fsdp2", 3, 1e-6, marks=needs_current),
         pytest.param("train.py hybrid_shards", 4, 1e-6, marks=needs_current),
         pytest.param("train.py pipeline", 2, 0, marks=needs_current),
-        pytest.param("trainer.py", 2, 1e-6, marks=needs_current),
+        pytest.param("trainer.py", 2, 1e-6, marks=[needs_current, needs_transformers]),
     ],
 )
 def test_weights_agree_with_gloo(box, command, ranks, tolerance):
