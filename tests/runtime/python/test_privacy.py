@@ -168,6 +168,7 @@ def test_clients_are_poisson_samples_and_an_empty_round_counts(lab):
     assert lab.summary()["privacy"]["mechanisms"][0]["steps"] == 300
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize("settings", [SERVER, CLIENTS])
 def test_adaptive_clipping_finds_the_quantile_of_the_norms(lab, settings):
     still = ["protocol.outer_lr=1e-9", "training.rounds=150", NO_NOISE]
@@ -195,6 +196,7 @@ def test_reference_epsilon_of_dp_sgd(lab, accountant, expected):
     assert "protects nobody" in output
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize(("accountant", "expected"), [("rdp", 7.904), ("pld", 7.047)])
 def test_reference_epsilon_of_dp_fedavg(lab, accountant, expected):
     (lab.path / "s.toml").write_text("data.name = 'synthetic'\nmodel.name = 'logistic'")
@@ -219,6 +221,7 @@ def test_each_node_gets_the_noise_for_the_target(lab):
     assert "has spent privacy.target_epsilon" in output
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize(
     ("settings", "noise"),
     [
@@ -332,6 +335,7 @@ def test_a_simulation_of_dp_sgd_repeats_exactly(lab, protocol):
     lab.sandbox.command("replay", "out/run.caps", "--verify")
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize("settings", [SERVER, CLIENTS])
 def test_an_extended_simulation_equals_a_longer_one(lab, settings):
     settings = [*settings, "privacy.noise_multiplier=1", "privacy.clip_quantile=0.5"]
@@ -348,6 +352,7 @@ def test_an_extended_simulation_equals_a_longer_one(lab, settings):
     assert lab.summary()["privacy"] == privacy
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize("flags", [["--clock=real"], ["--processes=2"]])
 def test_on_the_real_clock_nobody_can_repeat_the_noise(lab, flags):
     settings = [*SAMPLE, "privacy.noise_multiplier=1"]
@@ -514,6 +519,7 @@ def clinic(tmp_path):
         yield Clinic(tmp_path, address)
 
 
+@pytest.mark.matrix(2)
 @pytest.mark.parametrize("level", [["privacy.level=sample"], CLIENTS])
 def test_a_head_reconstructs_a_row_only_without_privacy(clinic, level):
     assert clinic.reconstruct() > 0.999
