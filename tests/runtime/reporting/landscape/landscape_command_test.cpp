@@ -41,7 +41,7 @@ json landscape(const cli_sandbox& sandbox, const words& arguments) {
     with(with({"landscape"}, arguments), with(small, {"--json"})),
     without_python);
   CHECK_THAT(got.err, starts_with("warning: saved the grid without figures: ")
-                        && contains("python3-matplotlib"));
+                        && contains("matplotlib"));
   CHECK(std::ranges::count(got.err, '\n') == 1);
   REQUIRE(got.code == 0);
   return json::parse(got.out);
