@@ -36,7 +36,7 @@ struct nearest {
   }
 };
 
-/// Quantizes a block whose scale is so small that 127/scale overflows.
+/// Quantizes a block whose scale is so small that 127/scale can overflow.
 template <class T, class Rounding>
 void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
                 uint8_t* level) {
@@ -56,17 +56,19 @@ template <class T, class Rounding>
 void round_blocks(const T* x, int64_t n, int64_t block, Rounding round,
                   T* scale, uint8_t* level) {
   constexpr auto largest = std::numeric_limits<T>::max();
+  // Do not test the quotient for overflow instead: GCC 14 concludes from an
+  // infinite quotient that the scale is zero.
+  constexpr auto tiny = T{128} / largest;
   fused::with_best_instructions([=]() mutable {
     for (int64_t first = 0; first < n; first += block, ++scale) {
       auto count = std::min(block, n - first);
       read_ahead(x, first, first + count);
       *scale = magnitude_of(largest_key(x + first, count));
-      auto steps = top_level<T> / *scale;
       if (*scale == 0 || !(*scale <= largest)) {
         std::fill_n(level + first, count, uint8_t{128});
         round.skip(count);
-      } else if (steps <= largest)
-        round(x + first, count, steps, level + first);
+      } else if (*scale >= tiny)
+        round(x + first, count, top_level<T> / *scale, level + first);
       else
         round_tiny(x + first, count, *scale, round, level + first);
     }
