@@ -22,6 +22,10 @@ constexpr std::string_view npy_suffix = ".npy";
 /// Upper bound on the compression ratio of deflate.
 constexpr uint64_t deflate_ratio_max = 1032;
 
+uLong crc32_of(std::span<const std::byte> bytes) {
+  return crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
+}
+
 class npz_reader : public std::enable_shared_from_this<npz_reader> {
 public:
   explicit npz_reader(const std::string& path)
@@ -84,9 +88,7 @@ private:
     if (begin > all.size() || info.uncompressed_size > all.size() - begin)
       throw corrupt();
     auto content = all.subspan(begin, info.uncompressed_size);
-    if (crc32_z(0, reinterpret_cast<const Bytef*>(content.data()),
-                content.size())
-        != info.crc)
+    if (crc32_of(content) != info.crc)
       throw corrupt();
     return parse_npy(content, origin, map_);
   }
@@ -109,8 +111,8 @@ private:
       good = count > 0;
       done += good ? static_cast<size_t>(count) : 0;
     }
-    // Closing verifies the checksum.
-    if (unzCloseCurrentFile(archive_) != UNZ_OK || !good)
+    if (unzCloseCurrentFile(archive_) != UNZ_OK || !good
+        || crc32_of(*content) != info.crc)
       throw data_error(fmt::format("{}: is corrupt or truncated", origin));
     std::span<const std::byte> bytes{*content};
     return parse_npy(bytes, origin, std::move(content));

@@ -182,9 +182,14 @@ TEST_CASE("errors identify the invalid array", "[file_data]") {
     CHECK_THAT(
       load_error("npz", folder.write_text("b.npz", bytes.substr(0, size))),
       contains("b.npz"));
-  bytes[300] = static_cast<char>(bytes[300] ^ 1);
-  CHECK_THAT(load_error("npz", folder.write_text("b.npz", bytes)),
-             contains("is corrupt"));
+  auto check_flipped_bit = [&](std::string text, const char* marker) {
+    text.at(text.find(marker) + 16) ^= char{1};
+    CHECK_THAT(load_error("npz", folder.write_text("b.npz", text)),
+               contains("is corrupt"));
+  };
+  check_flipped_bit(bytes, "NUMPY"); // in the first member
+  write_npz(file, small_images(), true);
+  check_flipped_bit(read_text(file), "PK\1\2"); // in its checksum
   CHECK_THAT(load_error("npz", (folder / "none.npz").string()),
              contains("cannot be read"));
   CHECK_THAT(load_error("npz", ""), contains("data.path: is not set"));
