@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
+#include "messages/base/errors.hpp"
 #include "runtime/engine/stall_notice.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -77,7 +78,7 @@ private:
     } catch (const std::exception& e) {
       if (!failure_.empty())
         return;
-      failure_ = e.what();
+      failure_ = message_of(e);
       print_diagnostic("error: {}; the run continues\n", failure_);
     }
   }
@@ -120,7 +121,7 @@ private:
         next_.notify(*end_);
       } catch (const std::exception& e) {
         if (end_->code == exit_code::success)
-          end_ = {exit_code::failure, e.what()};
+          end_ = {exit_code::failure, message_of(e)};
       }
       has_ended_ = true;
     }

@@ -36,10 +36,10 @@ public:
       arm(end.code, end.text);
       return end;
     } catch (const error& e) {
-      arm(e.code(), e.what());
+      arm(e.code(), message_of(e));
       throw;
     } catch (const std::exception& e) {
-      arm(exit_code::failure, e.what());
+      arm(exit_code::failure, message_of(e));
       throw;
     }
   }

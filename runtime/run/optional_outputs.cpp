@@ -1,5 +1,6 @@
 #include "runtime/run/optional_outputs.hpp"
 
+#include "messages/base/errors.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -25,8 +26,8 @@ void write_report(const run_plan& plan, const run_settings& settings,
     run_python_command("render-report", {options.out.string()},
                        json_line(data));
   } catch (const std::exception& e) {
-    log.warn("cannot write the report: {}", e.what());
-    print_diagnostic("warning: cannot write the report: {}\n", e.what());
+    log.warn("cannot write the report: {}", message_of(e));
+    print_diagnostic("warning: cannot write the report: {}\n", message_of(e));
   }
 }
 
@@ -49,7 +50,7 @@ void add_staleness(tensorboard_observer& to, const std::filesystem::path& out,
     to.add_staleness(staleness_in(out));
   } catch (const std::exception& e) {
     log.warn("cannot add staleness to the TensorBoard event files: {}",
-             e.what());
+             message_of(e));
   }
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/cluster/transport/data_plane.hpp"
 
+#include "messages/base/errors.hpp"
 #include "runtime/cluster/transport/message_trace.hpp"
 #include "runtime/cluster/transport/session.hpp"
 #include "runtime/os/fd_passing.hpp"
@@ -221,7 +222,7 @@ void data_plane::open_on_demand(size_t process, stream_factory make_stream) {
       link->start();
       return link;
     } catch (const std::exception& e) {
-      settings_.broken(process, e.what());
+      settings_.broken(process, message_of(e));
       return nullptr;
     }
   });

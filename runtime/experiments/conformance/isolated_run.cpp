@@ -1,5 +1,6 @@
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
+#include "messages/base/errors.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/this_process.hpp"
@@ -41,7 +42,7 @@ void redirect(int opened, int to) {
   try {
     code = f();
   } catch (const std::exception& e) {
-    print_diagnostic("error: {}\n", e.what());
+    print_diagnostic("error: {}\n", message_of(e));
     if (auto own = dynamic_cast<const error*>(&e))
       code = own->code();
   }

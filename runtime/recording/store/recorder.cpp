@@ -328,7 +328,7 @@ void recorder::work() {
     } catch (const std::exception& e) {
       // Roll back to free disk space for the run's other outputs.
       writer_.reset();
-      give_up(e.what());
+      give_up(message_of(e));
     }
     lock.lock();
     if (last)

@@ -46,7 +46,7 @@ http_response api_response(view_api& api, const std::string& view,
   } catch (const input_error& e) {
     return api_error_response(400, e.what());
   } catch (const std::exception& e) {
-    return api_error_response(500, e.what());
+    return api_error_response(500, message_of(e));
   }
 }
 
