@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <cstdio>
+
 #include <unistd.h>
 
 namespace caps {
@@ -97,6 +99,7 @@ void setup_phase::exit_if_interrupted(clock::time_point now) {
   if (now - *interrupted_at_ < setup_interrupt_grace || active_run_count > 0)
     return;
   clear_line();
+  std::fflush(stdout);
   print_diagnostic("error: interrupted\n");
   ::_exit(static_cast<int>(exit_code::interrupted));
 }
