@@ -46,7 +46,7 @@ class Tables(ReaderTest):
                      "a, y\n +1.5 , no\n.5, yes\n", "a,y\n1,10\n2,9.0\n3,+9\n4,-1\n"]:
             self.assert_like_pandas(text, dict(skipinitialspace=True))
         self.assert_like_pandas(' a  b\ty\n  1   2 "p q" \n3\t\t4 r\n',
-                                dict(delim_whitespace=True), delimiter=" ")
+                                dict(sep=r"\s+"), delimiter=" ")
 
     def test_refuses_what_pandas_refuses(self):
         for text, message in [

@@ -286,12 +286,16 @@ TEST_CASE("an invalid command line is rejected", "[bad_input]") {
   cli_sandbox sandbox;
   auto hint = std::string{"; see caps_runtime --help"};
   check_rejected(sandbox, sandbox.caps({}), "--scenario is required" + hint);
-  check_rejected(sandbox, sandbox.train({"--bogus"}),
-                 "The following argument was not expected: --bogus" + hint);
+  // The wording depends on the CLI11 version.
+  auto bogus = sandbox.train({"--bogus"});
+  std::string prefix
+    = bogus.err.starts_with("error: caps") ? "caps_runtime: " : "";
+  check_rejected(sandbox, bogus,
+                 prefix + "The following argument was not expected: --bogus"
+                   + hint);
   check_rejected(sandbox, sandbox.train({"--clock", "sundial"}),
                  "--clock: sundial not in {virtual,real}" + hint);
   auto threads = sandbox.train({"--threads", "0"});
-  // The wording depends on the CLI11 version.
   auto later = threads.err.find("[1 - 1024]") != std::string::npos;
   check_rejected(sandbox, threads,
                  fmt::format("--threads: Value 0 not in range {}",
