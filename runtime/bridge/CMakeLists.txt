@@ -48,7 +48,11 @@ set(worker_files
   sources.py streams.py tensors.py vectors.py whole_set.py wire.py
   worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
-file(GLOB launch_files RELATIVE ${package} CONFIGURE_DEPENDS ${package}/_launch/*.py)
+set(launch_files
+  __init__.py clock.py flower.py flower_app.py flower_client.py flower_grid.py
+  flower_legacy.py flower_rounds.py node.py process_group.py rank.py
+  schedules.py settings.py step_meter.py work.py worker.py)
+list(TRANSFORM launch_files PREPEND _launch/)
 list(APPEND worker_files ${launch_files}
   compressor.py groups.py logged.py messages.py nodes.py protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
