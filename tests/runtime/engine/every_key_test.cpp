@@ -480,6 +480,8 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
         || name == "easgd" || name == "ringmaster_asgd"
         || name == "allreduce_sgd")
       continue;
+    if (name == "torch_distributed" || name == "flower")
+      continue; // these need a program to launch
     if (built_in_protocols().at(name).factory()->servers().rounds) {
       check_keys({{"protocol.name=" + name, "topology.kind=ring",
                    "link.message_loss=0", "training.epochs=5"},

@@ -89,9 +89,11 @@ def are_equal(a, b):
 
 
 def compression(trial, **options):
-    large = "model.hidden=[64]"
-    if trial.train(large, "protocol.compressor='top_k'", "protocol.ratio=0.05", **options):
-        trial.train(large, "protocol.compressor='none'", out="plain")
+    large = ["model.hidden=[64]"]
+    if trial.protocol == "noloco":  # the first message to each partner is not compressed
+        large.append("protocol.local_steps=2")
+    if trial.train(*large, "protocol.compressor='top_k'", "protocol.ratio=0.05", **options):
+        trial.train(*large, "protocol.compressor='none'", out="plain")
         assert trial.bytes_sent("out") < 0.9 * trial.bytes_sent("plain")
 
 

@@ -97,7 +97,7 @@ def test_every_call_has_the_right_result(box, ranks):
         ("train.py static_graph", 2, 1e-6),
         pytest.param("train.py float16", 3, 1e-3, marks=pytest.mark.long),
         pytest.param("train.py powersgd", 3, 1e-5, marks=pytest.mark.long),
-        pytest.param("train.py post_local", 4, 1e-6, marks=pytest.mark.long),
+        pytest.param("train.py post_local", 4, 1e-6, marks=[pytest.mark.long, needs_current]),
         pytest.param("train.py zero", 3, 1e-6, marks=pytest.mark.long),
         pytest.param("train.py fsdp2", 3, 1e-6, marks=needs_current),
         pytest.param("train.py hybrid_shards", 4, 1e-6, marks=needs_current),

@@ -56,10 +56,10 @@ def samples(box, run, measure):
     return result
 
 
-def host_memory(root):
-    """Returns the bytes of a process tree: each library once, and the PSS of all other pages."""
+def host_memory(processes):
+    """Returns the bytes of the processes: each library once, and the PSS of all other pages."""
     libraries, total = {}, 0
-    for process in process_tree(root):
+    for process in processes:
         for x in process.memory_maps():
             if x.path.startswith("/") and not x.path.startswith("/memfd:"):
                 libraries[x.path] = max(libraries.get(x.path, 0), x.rss)
@@ -68,9 +68,10 @@ def host_memory(root):
     return total + sum(libraries.values())
 
 
-def check_peak(box, command, *agents):
+def check_peak(box, command, hosts=lambda run: [process_tree(run)]):
+    """`hosts` returns the processes of each host."""
     with running(box, *command) as run:
-        measured = samples(box, run, lambda: sum(map(host_memory, [run, *agents])))
+        measured = samples(box, run, lambda: sum(map(host_memory, hosts(run))))
     assert summary(box)["peak_memory_bytes"] == pytest.approx(max(measured), rel=0.2)
 
 
@@ -81,13 +82,17 @@ def test_peak_counts_forked_workers_but_their_data_once(box):
 @pytest.mark.long
 def test_peak_counts_python_workers(box):
     settings = ["--set=compute.delay=200ms", "--set=training.epochs=8", "--clock=real"]
-    check_peak(box, ["--scenario=ring.toml", "--out=out", "--threads=2", *settings])
+    command = ["--scenario=ring.toml", "--out=out", "--threads=2", *settings]
+    # The workers descend from this session's fork server, not from the run.
+    check_peak(box, command, lambda _: [psutil.Process().children(recursive=True)])
 
 
 @pytest.mark.long
 def test_peak_counts_other_hosts(box):
     with second_host(box, [1, 3]) as agent:
-        check_peak(box, arguments(HOSTS, *SLOW, LARGE_DATA), agent)
+        check_peak(
+            box, arguments(HOSTS, *SLOW, LARGE_DATA), lambda run: map(process_tree, [run, agent])
+        )
 
 
 def test_local_receivers_share_one_copy(box):

@@ -276,6 +276,9 @@ class WorkerReport(caps.Protocol):
     state = {"own": caps.State("weights")}
     reported_weights = "own"
 
+    def start(self, node):
+        pass
+
 
 class WrongReport(Gossip):
     reported_weights = "personal"
