@@ -212,7 +212,9 @@ void neighbor_group::add_requests(std::vector<message>& arrivals) {
 /// Returns whether to deliver a message.
 bool neighbor_group::admit(message& received) {
   auto index = index_of(received.from);
-  auto& from = edges_.at(index);
+  if (index == edges_.size())
+    return false; // the current view has no such edge
+  auto& from = edges_[index];
   from.silence.record_message();
   if (received.step < from.newest && !options_.delivers_overtaken && !codec_)
     return false;
