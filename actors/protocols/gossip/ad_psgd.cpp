@@ -218,9 +218,8 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // A gradient is computed on a version that averaging has since replaced,
-    // and another version is in the exchange.
-    return compression_.with_replicas({4, 4}, node, 2);
+    // A gradient is computed on a version that averaging has since replaced.
+    return compression_.with_replicas({3, 4}, node, 2);
   }
 
   void check(const node_setting& node) const override {

@@ -147,7 +147,7 @@ public:
 
   memory_cost memory(const node_setting& node) const override {
     // Parameters, gradient, s and m, and what an outer step needs briefly.
-    return options_.compression.with_replicas({6, 4}, node, 2);
+    return options_.compression.with_replicas({5, 4}, node, 2);
   }
 
   void check(const node_setting& node) const override {
