@@ -279,6 +279,9 @@ class WorkerReport(caps.Protocol):
     def start(self, node):
         pass
 
+    def receive_push(self, node, push):
+        pass
+
 
 class WrongReport(Gossip):
     reported_weights = "personal"
