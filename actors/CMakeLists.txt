@@ -74,7 +74,7 @@ caps_sources(actors GROUP collectives
   protocols/groups/ring/ring_replica.cpp
   protocols/groups/ring/ring_roster.cpp
   protocols/gossip/ad_psgd.cpp
-  protocols/gossip/allreduce_sgd.cpp
+  protocols/allreduce/allreduce_sgd.cpp
   protocols/local_update/diloco.cpp
   protocols/local_update/local_rounds.cpp
   protocols/local_update/local_sgd.cpp

@@ -1,6 +1,6 @@
 #include "runtime/cli/command_line.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"

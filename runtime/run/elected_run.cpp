@@ -3,7 +3,7 @@
 #include "messages/base/atomic_file.hpp"
 #include "runtime/cluster/election/leader_election.hpp"
 #include "runtime/cluster/election/run_commit.hpp"
-#include "runtime/engine/privacy_plan.hpp"
+#include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/fork_server.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/os/heartbeat.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/run/run_options.hpp"

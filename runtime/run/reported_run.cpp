@@ -5,10 +5,10 @@
 #include "messages/base/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
-#include "runtime/engine/client_data.hpp"
-#include "runtime/engine/data_metadata.hpp"
-#include "runtime/engine/intervals.hpp"
-#include "runtime/engine/metric_probe.hpp"
+#include "runtime/engine/planning/client_data.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
+#include "runtime/engine/planning/intervals.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
@@ -37,7 +37,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "runtime/engine/compute_plan.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 #include <cmath>
 #include <cstdio>

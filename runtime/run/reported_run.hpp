@@ -2,8 +2,8 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/control/launch_spec.hpp"
-#include "runtime/engine/run.hpp"
-#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"

@@ -5,15 +5,15 @@
 #include "models/optim/optimizer_size.hpp"
 #include "models/tensor/memory.hpp"
 #include "models/tensor/threads.hpp"
-#include "runtime/engine/data_loading.hpp"
-#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/intervals.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
 #include <fmt/format.h>
 
-#include "runtime/engine/step_probe.hpp"
+#include "runtime/engine/planning/step_probe.hpp"
 #include <algorithm>
 #include <chrono>
 #include <cmath>

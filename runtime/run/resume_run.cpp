@@ -1,7 +1,7 @@
 #include "runtime/run/resume_run.hpp"
 
 #include "runtime/cluster/control/launch.hpp"
-#include "runtime/engine/node_data.hpp"
+#include "runtime/engine/planning/node_data.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"

@@ -1,8 +1,8 @@
 #include "runtime/run/run_options.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/key_checks.hpp"
-#include "runtime/engine/membership_plan.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/scenario/node_count.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/run/run_options.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 

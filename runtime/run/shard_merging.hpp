@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/store/recorder.hpp"
 
 #include <spdlog/logger.h>

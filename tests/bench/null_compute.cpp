@@ -1,7 +1,7 @@
 #include "tests/bench/null_compute.hpp"
 
-#include "runtime/engine/run.hpp"
-#include "runtime/engine/virtual_compute.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/execution/virtual_compute.hpp"
 
 namespace caps::bench {
 

@@ -5,9 +5,9 @@
 #include "tests/bench/null_compute.hpp"
 #include "tests/bench/torch_ring.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/plan.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/os/scratch_directory.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"

@@ -23,7 +23,7 @@ file(WRITE ${SCRATCH}/actors/node/node.hpp
   "#include \"messages/types.hpp\"\n#include \"models/nets/net.hpp\"\n")
 file(WRITE ${SCRATCH}/actors/node/node.cpp
   "#include \"actors/node/node.hpp\"\n#include <caf/send.hpp>\n")
-file(WRITE ${SCRATCH}/runtime/engine/run.hpp
+file(WRITE ${SCRATCH}/runtime/engine/execution/run.hpp
   "#include \"actors/node/node.hpp\"\nauto now = steady_clock::now();\n")
 set(package runtime/python/caps_runtime)
 file(WRITE ${SCRATCH}/runtime/os/name.cpp "#include <sys/prctl.h>\n")
@@ -35,7 +35,7 @@ expect_violation(messages/base/up.cpp "#include \"models/nets/net.hpp\"")
 expect_violation(messages/base/up.cpp "#include \"messages/types.hpp\"")
 expect_violation(messages/base/actor.hpp "#include <caf/actor.hpp>")
 expect_violation(messages/up.hpp "#include \"models/nets/net.hpp\"")
-expect_violation(actors/node/deep/up.hpp "#  include \"runtime/engine/run.hpp\"")
+expect_violation(actors/node/deep/up.hpp "#  include \"runtime/engine/execution/run.hpp\"")
 expect_violation(actors/node/relative.cpp "#include \"node.hpp\"")
 expect_violation(runtime/engine/tests.cpp "#include \"tests/support/catch.hpp\"")
 expect_violation(messages/tensor.hpp "#include <ATen/core/Tensor.h>")

@@ -2,7 +2,7 @@
 // `to_toml`.
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"

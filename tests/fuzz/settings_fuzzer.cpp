@@ -1,7 +1,7 @@
 // Fuzzes --set overrides, one per input line.
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "tests/fuzz/fuzzer.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/process_group.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 
 namespace caps {
 

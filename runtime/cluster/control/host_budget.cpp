@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/host_budget.hpp"
 
 #include "runtime/cluster/control/host_policy.hpp"
-#include "runtime/engine/accountant.hpp"
+#include "runtime/engine/planning/accountant.hpp"
 
 #include <fmt/format.h>
 

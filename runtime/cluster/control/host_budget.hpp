@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/launch_spec.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 
 // Enforces `join --max-epsilon`: a limit on all that a host ever releases. The
 // steps of all runs and of all nodes on the host are composed, because a head

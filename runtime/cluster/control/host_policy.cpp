@@ -4,8 +4,8 @@
 #include "models/data/private_data.hpp"
 #include "models/data/published_data.hpp"
 #include "runtime/cluster/control/approved_scenario.hpp"
-#include "runtime/engine/accountant.hpp"
-#include "runtime/engine/node_data.hpp"
+#include "runtime/engine/planning/accountant.hpp"
+#include "runtime/engine/planning/node_data.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/scenario/node_count.hpp"
 

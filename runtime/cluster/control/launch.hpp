@@ -2,7 +2,7 @@
 
 #include "runtime/cluster/control/fork_server.hpp"
 #include "runtime/cluster/control/launch_spec.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 
 #include <filesystem>
 

@@ -7,7 +7,7 @@
 #include "models/data/preprocessing.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/route_messages.hpp"
-#include "runtime/engine/real_process.hpp"
+#include "runtime/engine/execution/real_process.hpp"
 #include "runtime/os/version.hpp"
 
 #include <fmt/format.h>

@@ -3,7 +3,7 @@
 #include "messages/run_control.hpp"
 #include "runtime/cluster/control/placement.hpp"
 #include "runtime/cluster/transport/wire_link.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 
 #include <caf/actor_system_config.hpp>
 

@@ -3,7 +3,7 @@
 #include "messages/run_control.hpp"
 #include "runtime/cluster/control/agent.hpp"
 #include "runtime/cluster/control/host_monitor.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/os/memory_meter.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>

@@ -2,7 +2,7 @@
 
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/hosts/hosts_file.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/os/memory_meter.hpp"
 
 #include <nlohmann/json.hpp>

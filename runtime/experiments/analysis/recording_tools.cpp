@@ -1,7 +1,7 @@
 #include "runtime/experiments/analysis/recording_tools.hpp"
 
 #include "messages/base/options.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/experiments/analysis/replay_channel.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/setup_phase.hpp"

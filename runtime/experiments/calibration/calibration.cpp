@@ -1,7 +1,7 @@
 #include "runtime/experiments/calibration/calibration.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/network_plan.hpp"
+#include "runtime/engine/planning/network_plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/scenario/node_count.hpp"
 #include "runtime/scenario/overrides.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/experiments/chaos/chaos.hpp"
 
-#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/experiments/chaos/fault_sampler.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/run/resource_estimate.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/experiments/chaos/invariant_checks.hpp"
 
 #include "actors/observation/event_sink.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 
 #include <fmt/format.h>
 

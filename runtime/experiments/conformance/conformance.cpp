@@ -1,8 +1,8 @@
 #include "runtime/experiments/conformance/conformance.hpp"
 
 #include "runtime/bridge/python_protocol.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/experiments/conformance/fingerprint.hpp"
 #include "runtime/experiments/conformance/isolated_run.hpp"
 #include "runtime/experiments/conformance/least_squares_problem.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 
 #include <chrono>
 #include <filesystem>

@@ -1,8 +1,8 @@
 #include "runtime/experiments/study/run_trial.hpp"
 
 #include "messages/base/options.hpp"
-#include "runtime/engine/communication_setup.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/this_process.hpp"

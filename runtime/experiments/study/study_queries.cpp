@@ -1,10 +1,10 @@
 #include "runtime/experiments/study/study_queries.hpp"
 
-#include "runtime/engine/communication_setup.hpp"
-#include "runtime/engine/data_loading.hpp"
-#include "runtime/engine/key_checks.hpp"
-#include "runtime/engine/metric_probe.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/report/metrics_json.hpp"
@@ -13,7 +13,7 @@
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
-#include "runtime/engine/compute_plan.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,6 +1,6 @@
 """Answers the program's questions about privacy loss with dp-accounting.
 
-Requests and replies are lines of JSON on a socket; see runtime/engine/accountant.hpp.
+Requests and replies are lines of JSON on a socket; see runtime/engine/planning/accountant.hpp.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
 
 #include <atomic>

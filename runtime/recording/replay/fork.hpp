@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
 
 #include <optional>

@@ -5,7 +5,7 @@
 #include "actors/observation/event_sink.hpp"
 #include "messages/actors.hpp"
 #include "messages/membership.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/send.hpp>

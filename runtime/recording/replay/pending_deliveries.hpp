@@ -2,8 +2,8 @@
 
 #include "actors/compute/compute_pool.hpp"
 #include "messages/fwd.hpp"
-#include "runtime/engine/in_flight.hpp"
-#include "runtime/engine/run_archive.hpp"
+#include "runtime/engine/snapshots/in_flight.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <caf/actor.hpp>

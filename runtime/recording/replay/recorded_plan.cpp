@@ -1,8 +1,8 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/data_metadata.hpp"
-#include "runtime/engine/node_data.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
+#include "runtime/engine/planning/node_data.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/run_timings.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "runtime/engine/plan.hpp"
-#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/planning/plan.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 #include "runtime/os/common_options.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"

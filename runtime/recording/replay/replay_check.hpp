@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/node/node.hpp"
-#include "runtime/engine/scenario_change.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
 
 #include <utility>
 

@@ -2,7 +2,7 @@
 
 #include "actors/compute/compute_service.hpp"
 #include "actors/observation/event_sink.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/pending_deliveries.hpp"
 

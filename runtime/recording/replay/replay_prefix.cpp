@@ -1,8 +1,8 @@
 #include "runtime/recording/replay/replay_prefix.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/run.hpp"
-#include "runtime/engine/sim_snapshotter.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/snapshots/sim_snapshotter.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 
 #include <caf/message.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/event_sequencer.hpp"
+#include "runtime/engine/execution/event_sequencer.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
 #include "runtime/recording/store/verify.hpp"
 

@@ -6,9 +6,9 @@
 #include "actors/observation/start_sequence.hpp"
 #include "messages/actors.hpp"
 #include "models/io/state_archive.hpp"
-#include "runtime/engine/cluster.hpp"
-#include "runtime/engine/sim_snapshotter.hpp"
-#include "runtime/engine/virtual_compute.hpp"
+#include "runtime/engine/execution/run_actors.hpp"
+#include "runtime/engine/execution/virtual_compute.hpp"
+#include "runtime/engine/snapshots/sim_snapshotter.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
 #include "runtime/recording/store/verify.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/node/node.hpp"
 #include "actors/observation/run_snapshot.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/pending_deliveries.hpp"

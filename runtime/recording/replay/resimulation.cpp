@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/resimulation.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/planning/intervals.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 

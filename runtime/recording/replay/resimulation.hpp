@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/event_sink.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
 #include "runtime/recording/store/verify.hpp"

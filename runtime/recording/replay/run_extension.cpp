@@ -1,7 +1,7 @@
 #include "runtime/recording/replay/run_extension.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/key_checks.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/source_files.hpp"

@@ -3,7 +3,7 @@
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/safetensors.hpp"
-#include "runtime/engine/run_archive.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"

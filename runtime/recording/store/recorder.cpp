@@ -4,7 +4,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_columns.hpp"
 #include "messages/base/errors.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/query.hpp"

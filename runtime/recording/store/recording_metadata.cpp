@@ -1,7 +1,7 @@
 #include "runtime/recording/store/recording_metadata.hpp"
 
 #include "models/nets/numerics_revision.hpp"
-#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/recording/format/schema.hpp"

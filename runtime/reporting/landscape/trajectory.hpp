@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/progress_unit.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
 #include <ATen/core/Tensor.h>

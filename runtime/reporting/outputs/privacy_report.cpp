@@ -1,7 +1,7 @@
 #include "runtime/reporting/outputs/privacy_report.hpp"
 
 #include "actors/node/privacy_budget.hpp"
-#include "runtime/engine/privacy_plan.hpp"
+#include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/os/python_command.hpp"
 
 #include <fmt/format.h>

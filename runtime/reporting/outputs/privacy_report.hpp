@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
-#include "runtime/engine/accountant.hpp"
+#include "runtime/engine/planning/accountant.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 
 #include <map>

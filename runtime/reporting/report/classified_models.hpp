@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/training/confusion.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/rules/distance.hpp"
-#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/reporting/report/snapshot_vector.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_event.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
 
 #include <ATen/core/Tensor.h>

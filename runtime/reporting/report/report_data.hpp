@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/os/common_options.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"

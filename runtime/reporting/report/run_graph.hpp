@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 

@@ -3,7 +3,7 @@
 #include "actors/observation/metric_columns.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
-#include "runtime/engine/data_metadata.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/reporting/report/csv_reader.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"

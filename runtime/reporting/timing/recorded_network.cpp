@@ -1,7 +1,7 @@
 #include "runtime/reporting/timing/recorded_network.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/network_plan.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/network_plan.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/scenario/toml_file.hpp"
 

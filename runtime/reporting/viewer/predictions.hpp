@@ -1,7 +1,7 @@
 #pragma once
 
 #include "models/training/evaluation.hpp"
-#include "runtime/engine/plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/node_states.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/scenario/plugin/components.hpp"

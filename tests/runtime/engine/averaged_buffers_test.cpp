@@ -4,8 +4,8 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/errors.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 

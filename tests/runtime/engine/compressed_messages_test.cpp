@@ -1,8 +1,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/writer.hpp"
 

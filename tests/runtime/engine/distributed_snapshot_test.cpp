@@ -4,7 +4,7 @@
 #include "tests/runtime/support/recorded_run.hpp"
 #include "tests/support/catch.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"

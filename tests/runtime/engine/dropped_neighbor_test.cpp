@@ -5,8 +5,8 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/protocol.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 #include "tests/support/max_or_nan.hpp"

@@ -4,7 +4,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

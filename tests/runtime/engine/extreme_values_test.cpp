@@ -6,10 +6,10 @@
 
 #include "messages/base/errors.hpp"
 #include "models/compression/stream_compressor.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/communication_setup.hpp"
-#include "runtime/engine/intervals.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/intervals.hpp"
 #include "runtime/scenario/writer.hpp"
 #include "tests/support/files.hpp"
 

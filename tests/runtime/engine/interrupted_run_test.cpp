@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/observation/run_observer.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 #include <atomic>

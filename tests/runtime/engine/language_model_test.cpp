@@ -1,9 +1,9 @@
 #include "tests/support/catch.hpp"
 
 #include "models/io/weights.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/data_metadata.hpp"
-#include "runtime/engine/parameter_shards.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
+#include "runtime/engine/planning/parameter_shards.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/engine/completion_observer.hpp"
-#include "runtime/engine/observation_log.hpp"
+#include "runtime/engine/execution/completion_observer.hpp"
+#include "runtime/engine/snapshots/observation_log.hpp"
 #include "runtime/reporting/outputs/observers.hpp"
 
 #include <variant>

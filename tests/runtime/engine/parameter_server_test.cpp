@@ -3,8 +3,8 @@
 #include "actors/node/payload_tensor.hpp"
 #include "models/optim/sgd.hpp"
 #include "models/training/gradient.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <ATen/TensorOperators.h>

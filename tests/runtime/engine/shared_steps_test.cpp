@@ -4,7 +4,7 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include <ATen/ops/equal.h>

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/engine/stall_notice.hpp"
+#include "runtime/engine/execution/stall_notice.hpp"
 
 namespace stall_notice_test {
 

@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/io/safetensors.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/program.hpp"
 

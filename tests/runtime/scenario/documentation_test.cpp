@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/scenario/documentation.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 

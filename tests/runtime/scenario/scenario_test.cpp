@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/communication_setup.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/writer.hpp"

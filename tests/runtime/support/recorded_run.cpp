@@ -3,8 +3,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/node/payload_tensor.hpp"
-#include "runtime/engine/built_in_components.hpp"
-#include "runtime/engine/intervals.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
+#include "runtime/engine/planning/intervals.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"

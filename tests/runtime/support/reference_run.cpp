@@ -13,7 +13,7 @@
 #include <fmt/ranges.h>
 
 #include "models/training/native_task.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include <algorithm>
 #include <array>
 

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/checksums.hpp"
-#include "runtime/engine/built_in_components.hpp"
+#include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"

@@ -1,0 +1,38 @@
+#include "runtime/engine/execution/real_process.hpp"
+
+#include "messages/actors.hpp"
+
+#include <utility>
+
+namespace caps {
+
+void configure_actors(caf::actor_system_config& config, size_t threads,
+                      const run_plan& plan) {
+  add_messages(config);
+  plan.scenario.messages.configure(config);
+  config.set("scheduler.max-threads", threads);
+  // Idle work-stealing threads poll about 20,000 times per second.
+  config.set("scheduler.policy", caf::atom("sharing"));
+}
+
+real_process::real_process(const run_plan& plan,
+                           caf::actor_system_config& config, size_t threads,
+                           local_actors local, event_sink* recording,
+                           const run_snapshot* from,
+                           std::unique_ptr<state_store> states)
+  : plan_(plan), local_(std::move(local)), compute_(threads),
+    states_(std::move(states)), system_(config) {
+  if (recording != nullptr)
+    snapshots_.emplace(*recording, plan, system_, local_);
+  environment_ = make_node_environment(plan, compute_, events(), *states_);
+  if (from != nullptr)
+    resumed_.emplace(*from, plan, system_);
+}
+
+live_cluster real_process::spawn(const remote_actors& remote) {
+  cluster_services services{environment_, snapshots_ ? &*snapshots_ : nullptr,
+                            resumed()};
+  return {system_, plan_, services, local_, remote};
+}
+
+} // namespace caps

@@ -1,0 +1,218 @@
+#include "runtime/engine/execution/resumed_run.hpp"
+
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/network/network_injector.hpp"
+#include "actors/node/actor_object.hpp"
+#include "messages/base/errors.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/engine/execution/event_sequencer.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/snapshots/sim_snapshotter.hpp"
+
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the step count in a serialized node state; 0 for an absent node.
+int64_t step_in(const std::string& state) {
+  int64_t result = 0;
+  if (state == absent_node_state)
+    return result;
+  constexpr auto origin = "the snapshot of a node";
+  state_reader reader{from_safetensors(state, origin), origin};
+  visit_value(reader, "step", result);
+  return result;
+}
+
+/// Returns the message that a node receives for `x`.
+caf::message message_for(due_delivery x) {
+  if (x.has_message())
+    return caf::make_message(std::move(x.msg));
+  if (x.what == due_delivery::kind::computation)
+    return computed_message();
+  if (x.what == due_delivery::kind::crash)
+    return caf::make_message(crash_due{x.crash_at});
+  throw input_error("snapshot field 'what' is out of range");
+}
+
+/// Collects the outcome of several concurrent steps. Thread-safe.
+class restore_outcome {
+public:
+  restore_outcome(size_t steps, std::function<void(std::exception_ptr)> on_end)
+    : remaining_(steps), on_end_(std::move(on_end)) {}
+
+  /// @param failure null on success
+  void add(const std::exception_ptr& failure) {
+    std::lock_guard lock{mutex_};
+    if (!failure_)
+      failure_ = failure;
+    if (--remaining_ == 0)
+      on_end_(failure_);
+  }
+
+private:
+  std::mutex mutex_;
+  size_t remaining_;
+  std::exception_ptr failure_;
+  std::function<void(std::exception_ptr)> on_end_;
+};
+
+} // namespace
+
+resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
+                         caf::actor_system& system)
+  : state_(state), system_(system),
+    coordinator_(std::make_shared<coordinator_state>()),
+    evaluator_(std::make_shared<evaluator_state>()) {
+  check_nodes(state, plan.nodes.size());
+  auto run = reader_of_run(state);
+  visit_value(run, "now", now_);
+  visit_due(run, system, due_);
+  if (plan.membership != nullptr)
+    membership_ = std::make_shared<membership_record>();
+  visit_head(run, system, *coordinator_, *evaluator_, membership_.get(),
+             plan.nodes.size());
+  if (virtual_scheduler::of(system) != nullptr)
+    unread_.emplace(std::move(run));
+  // Only the virtual clock saves and restores the pending tick.
+  auto has_tick = std::ranges::count(due_, due_delivery::kind::membership_tick,
+                                     &due_delivery::what)
+                  > 0;
+  if (membership_ != nullptr && !(unread_ && has_tick))
+    membership_->armed.reset();
+  coordinator_->started = virtual_start - now_;
+  for (const auto& x : plan.nodes)
+    if (!coordinator_->running.contains(x.id)) {
+      coordinator_->gate.leave(x.id);
+      evaluator_->gate.leave(x.id);
+    }
+  // The coordinator could not report a corrupt history.
+  null_observer unused;
+  replay_observations(state, system, unused);
+}
+
+void resumed_run::install_hooks(coordinator_config& x) const {
+  x.from = coordinator_;
+  x.on_resume = [this, observer = x.observer] { report_history(*observer); };
+}
+
+void resumed_run::install_hooks(evaluator_config& x) const {
+  x.from = evaluator_;
+}
+
+void resumed_run::install_hooks(membership_config& x) const {
+  x.from = membership_;
+}
+
+void resumed_run::report_history(run_observer& observer) const {
+  replay_observations(state_, system_, observer);
+  for (node_id id = 0; const auto& x : state_.nodes)
+    observer.notify(step_progress{id++, step_in(x)});
+  observer.notify(run_resumed{});
+}
+
+void resumed_run::restore_nodes(
+  const std::vector<node_handle>& nodes, event_sink* events,
+  const std::function<void(std::exception_ptr)>& on_restored) {
+  auto outcome
+    = std::make_shared<restore_outcome>(nodes.size() + 1, on_restored);
+  auto restore_node = [this, events, outcome](node& x) {
+    std::exception_ptr failure;
+    try {
+      restore(x, state_);
+      if (events != nullptr)
+        for (const auto& from : x.in_neighbors())
+          if (!coordinator_->running.contains(from.id))
+            events->end_edge(from.id, x.id());
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    x.pause();
+    outcome->add(failure);
+  };
+  for (const auto& x : nodes)
+    caf::anon_send(x.handle, node_visit{restore_node});
+  if (virtual_scheduler::of(system_) == nullptr) {
+    for (auto& x : std::exchange(due_, {})) {
+      auto to = std::ranges::lower_bound(nodes, x.to, {}, &node_handle::id);
+      if (to != nodes.end() && to->id == x.to)
+        deliver(std::move(x), to->handle, events);
+    }
+  }
+  outcome->add(nullptr); // new messages must not overtake the restored ones
+}
+
+void resumed_run::continue_simulation(const cluster& actors,
+                                      const std::vector<node_handle>& nodes,
+                                      event_sequencer* sequencer) {
+  auto& scheduler = *virtual_scheduler::of(system_);
+  std::exception_ptr failure;
+  restore_nodes(nodes, nullptr,
+                [&](const std::exception_ptr& x) { failure = x; });
+  // This also starts the delay injectors of links that the nodes have added.
+  scheduler.run_ready();
+  if (failure)
+    std::rethrow_exception(failure);
+  scheduler.clock().now(virtual_clock::time_point{now_});
+  visit_network(*unread_, actors);
+  unread_->finish();
+  unread_.reset();
+  evaluator_.reset(); // it may hold the parameters of all nodes
+  // Starting would readmit the nodes whose process was down. They must wait
+  // for the end of the sequencer's events (`readmit_absent_nodes`).
+  if (actors.membership)
+    membership_of(actors).unreachable.clear();
+  caf::anon_send(actors.coordinator, start_training{});
+  scheduler.run_ready();
+  if (actors.membership)
+    membership_of(actors).unreachable = membership_->unreachable;
+  for (auto& x : std::exchange(due_, {}))
+    if (sequencer == nullptr || !sequencer->take_over(x))
+      schedule(std::move(x), actors);
+  actor_object<network_injector>(actors.network).arm();
+}
+
+void resumed_run::deliver(due_delivery x, const caf::actor& to,
+                          event_sink* events) const {
+  auto left = x.time - now_;
+  // The message may still be in flight at the next snapshot.
+  if (events != nullptr && x.has_message())
+    events->take(x.to, x.msg,
+                 x.time - virtual_start
+                   - std::chrono::nanoseconds{x.msg.origin.sent});
+  if (left.count() > 0 && x.what != due_delivery::kind::computation)
+    caf::delayed_anon_send(to, left, message_for(std::move(x)));
+  else
+    caf::anon_send(to, message_for(std::move(x)));
+}
+
+void resumed_run::schedule(due_delivery x, const cluster& actors) const {
+  auto& clock = virtual_scheduler::of(system_)->clock();
+  auto& network = actor_object<network_injector>(actors.network);
+  auto time = x.time;
+  if (x.what == due_delivery::kind::membership_tick && actors.membership) {
+    schedule_on_clock(clock, time, actors.membership,
+                      caf::make_message(caf::tick_atom::value));
+    return;
+  }
+  if (x.what == due_delivery::kind::network_tick) {
+    network.schedule_tick(time);
+    return;
+  }
+  if (x.to < 0 || static_cast<size_t>(x.to) >= actors.nodes.size())
+    throw input_error("snapshot field 'to' is out of range");
+  const auto& to = actors.nodes[static_cast<size_t>(x.to)];
+  if (auto ticket = x.ticket; x.what == due_delivery::kind::transfer)
+    network.held().insert(
+      {ticket, {to, message_for(std::move(x)), time - now_}});
+  else
+    schedule_on_clock(clock, time, to, message_for(std::move(x)));
+}
+
+} // namespace caps

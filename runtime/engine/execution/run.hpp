@@ -1,0 +1,110 @@
+#pragma once
+
+#include "actors/observation/run_observer.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/planning/plan.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+namespace caps {
+
+class event_sequencer;
+class setup_phase;
+
+/// Simulated time at which a run starts.
+inline constexpr std::chrono::nanoseconds virtual_start{1};
+
+/// Locations of the per-process recording shards.
+struct recording_shard_paths {
+  /// The output directory; empty if recording is off.
+  std::filesystem::path folder = {};
+  /// Unique id shared by all shards of the run.
+  std::string run = {};
+
+  explicit operator bool() const noexcept { return !folder.empty(); }
+
+  /// Returns the shard path of a process. The head has the highest number.
+  std::filesystem::path file(size_t process) const {
+    return folder / ("part-" + std::to_string(process) + ".caps");
+  }
+};
+
+/// How to execute a plan.
+struct run_settings {
+  /// Compute threads.
+  size_t threads = 1;
+  /// Operating-system processes; more than one on the real clock only.
+  size_t processes = 1;
+  /// Set when the user interrupts the run.
+  const std::atomic<bool>* interrupted = nullptr;
+  /// Set by an observer to stop a single-process run early, as if interrupted.
+  /// May be null.
+  const std::atomic<bool>* cancel_requested = nullptr;
+  /// Set by an observer to end the run successfully with the evaluation whose
+  /// rows it is receiving, or else with the next. May be null.
+  const std::atomic<bool>* finish_requested = nullptr;
+  /// Setup progress, ended when training starts. May be null.
+  setup_phase* setup = nullptr;
+  /// Snapshot from which the run resumes; must outlive the run.
+  /// Later configuration changes in the plan still apply.
+  const run_snapshot* from = nullptr;
+  /// Recording shards of a multi-process run.
+  recording_shard_paths parts = {};
+  /// Whether the run has started before, even if it has no snapshot.
+  bool resumes = false;
+  /// Whether nodes may run on other machines.
+  bool has_remote_hosts = false;
+};
+
+/// The receivers of a run's results and events. They must outlive the run.
+struct run_services {
+  /// Receives progress, metrics and the outcome.
+  run_observer& observer;
+  /// Receives the events of this process's nodes, and run snapshots; may be
+  /// null.
+  event_sink* events = nullptr;
+};
+
+/// Lets a replay control a run on the virtual clock.
+struct replay_hooks {
+  /// Dictates the order of the first events; may be null.
+  event_sequencer* sequencer = nullptr;
+  /// Receives the nodes' environment before they are spawned; may be empty. The
+  /// environment is valid until the run ends.
+  std::function<void(node_environment&)> attach{};
+};
+
+/// Whether an early stop was requested.
+inline bool should_stop_run(const run_settings& x) {
+  return (x.interrupted != nullptr && *x.interrupted)
+         || (x.cancel_requested != nullptr && *x.cancel_requested);
+}
+
+/// Runs a plan on the virtual clock, using the calling thread and the compute
+/// threads. Notifies the observer and returns the outcome.
+/// @throws input_error if the run cannot resume from `settings.from`
+run_end run_virtual(const run_plan& plan, const run_settings& settings,
+                    const run_services& services,
+                    const replay_hooks& hooks = {});
+
+/// Outcome of a virtual-clock run, with the number of handled messages and
+/// timers.
+struct virtual_end {
+  run_end end;
+  int64_t events = 0;
+};
+
+/// Overload with a custom compute service.
+virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
+                        const run_services& services, compute_service& compute,
+                        const replay_hooks& hooks = {});
+
+/// Runs a plan on the real clock in this process.
+run_end run_real(const run_plan& plan, const run_settings& settings,
+                 const run_services& services);
+
+} // namespace caps

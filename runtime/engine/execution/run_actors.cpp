@@ -1,0 +1,222 @@
+#include "runtime/engine/execution/run_actors.hpp"
+
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/coordination/coordinator.hpp"
+#include "actors/membership/membership.hpp"
+#include "actors/network/network_injector.hpp"
+#include "actors/node/initial_weights.hpp"
+#include "messages/actors.hpp"
+#include "runtime/engine/execution/resumed_run.hpp"
+#include "runtime/engine/snapshots/distributed_snapshot.hpp"
+
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <future>
+#include <memory>
+#include <numeric>
+#include <span>
+
+namespace caps {
+
+stopping_config stopping_of(const run_plan& plan) {
+  return {plan.scenario.stopping, plan.metrics,
+          !plan.validation_samples.empty()};
+}
+
+std::shared_ptr<node_environment>
+make_node_environment(const run_plan& plan, compute_service& compute,
+                      event_sink* events, state_store& states) {
+  auto saves_states = plan.membership && plan.membership->restore_own_state;
+  auto result = std::make_shared<node_environment>(node_environment{
+    plan.training, &compute, events, saves_states ? &states : nullptr,
+    std::make_shared<initial_weights>(), nullptr});
+  if (auto own = result->protocol->for_execution())
+    result->protocol = std::move(own);
+  return result;
+}
+
+local_actors all_actors_local(const run_plan& plan, run_observer& observer,
+                              const std::atomic<bool>* finish_requested) {
+  local_actors result{{}, &observer};
+  result.finish_requested = finish_requested;
+  for (const auto& own : plan.nodes)
+    result.nodes.push_back(own.id);
+  return result;
+}
+
+namespace {
+
+membership_config make_membership_config(const run_plan& plan,
+                                         const coordinator_config& all_nodes) {
+  membership_config result;
+  result.rules = plan.membership;
+  result.seed = plan.training.seed;
+  result.nodes = all_nodes.nodes;
+  result.servers = {all_nodes.servers.begin(), all_nodes.servers.end()};
+  result.synchronous
+    = result.servers.empty() && !plan.scenario.protocol.factory()->forms_ring()
+      && plan.training.communication.mode == communication_mode::sync;
+  // Workers block on replies, so they do not tolerate drops.
+  result.tolerates_drops
+    = result.servers.empty()
+      && plan.scenario.protocol.factory()->tolerates_drops();
+  result.observer = all_nodes.observer;
+  result.evaluator = all_nodes.evaluator;
+  return result;
+}
+
+evaluator_config make_evaluator_config(const run_plan& plan,
+                                       compute_service& compute,
+                                       run_observer& observer) {
+  evaluator_config result;
+  result.model = plan.model;
+  result.options = plan.training.options;
+  result.result = plan.result;
+  result.chunk = plan.scenario.evaluation_batch_size;
+  result.top = plan.scenario.evaluation_top_k;
+  result.mean_model = plan.scenario.evaluation_mean_model;
+  result.at_start = plan.training.evaluates_at_start;
+  result.stopping = stopping_of(plan);
+  result.nodes = plan.training.nodes;
+  result.servers = plan.training.servers;
+  result.has_idle_nodes = plan.training.has_idle_nodes;
+  result.tracks_counter_resets = plan.membership != nullptr;
+  result.pool = &compute.pool();
+  result.observer = &observer;
+  return result;
+}
+
+/// Configures an actor of the head to take and restore run snapshots.
+template <class Config>
+void install_snapshot_hooks(const cluster_services& services, Config& config) {
+  // In this order, restored results bypass the observation log of `snapshots`.
+  if (services.from != nullptr)
+    services.from->install_hooks(config);
+  if (services.snapshots != nullptr)
+    services.snapshots->install_hooks(config);
+}
+
+caf::actor spawn_evaluator(caf::actor_system& system, evaluator_config config) {
+  // On the real clock, the evaluator gets its own thread.
+  return caf::actor_cast<caf::actor>(
+    virtual_scheduler::of(system) != nullptr
+      ? system.spawn(evaluator, std::move(config))
+      : system.spawn<caf::detached>(evaluator, std::move(config)));
+}
+
+} // namespace
+
+live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
+                           const cluster_services& services,
+                           const local_actors& local,
+                           const remote_actors& remote)
+  : system_(system), plan_(plan), actors_(remote.head) {
+  const auto& environment = *services.environment;
+  // If a spawn throws, for example out of memory, the other actors would block
+  // shutdown forever.
+  auto awaits_actors = system.await_actors_before_shutdown();
+  system.await_actors_before_shutdown(false);
+  if (local.observer == nullptr) {
+    spawn_nodes(services, local, remote);
+  } else {
+    // On the virtual clock, this order determines the order of events.
+    auto config
+      = make_evaluator_config(plan, *environment.compute, *local.observer);
+    config.finish_requested = local.finish_requested;
+    std::promise<caf::actor_addr> coordinator_address;
+    config.coordinator = coordinator_address.get_future();
+    install_snapshot_hooks(services, config);
+    actors_.evaluator = adopt(spawn_evaluator(system, std::move(config)));
+    spawn_nodes(services, local, remote);
+    spawn_coordination(services, *local.observer, remote);
+    coordinator_address.set_value(actors_.coordinator.address());
+    actors_.network = adopt(caf::actor_cast<caf::actor>(
+      system.spawn<network_injector>(environment.network, environment.seed)));
+    for (auto& [handle, table] : peer_tables())
+      caf::anon_send(handle, std::move(table));
+  }
+  system.await_actors_before_shutdown(awaits_actors);
+}
+
+live_cluster::~live_cluster() {
+  for (const auto& own : local_nodes_)
+    caf::anon_send_exit(own.handle, caf::exit_reason::user_shutdown);
+  for (const auto& handle : owned_)
+    caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
+  if (auto scheduler = virtual_scheduler::of(system_))
+    scheduler->run_ready(); // process the exit messages
+}
+
+caf::actor live_cluster::adopt(caf::actor handle) {
+  if (handle)
+    owned_.push_back(handle);
+  return handle;
+}
+
+void live_cluster::spawn_nodes(const cluster_services& services,
+                               const local_actors& local,
+                               const remote_actors& remote) {
+  actors_.nodes.resize(plan_.nodes.size());
+  for (auto id : local.nodes) {
+    auto config = plan_.nodes[static_cast<size_t>(id)];
+    config.absent |= local.is_restarted;
+    config.is_restarted = local.is_restarted;
+    auto handle = caf::actor_cast<caf::actor>(
+      system_.spawn<node>(services.environment, std::move(config)));
+    actors_.nodes[static_cast<size_t>(id)] = handle;
+    local_nodes_.push_back({id, handle});
+  }
+  // Every node may hold a copy of this function, so the handles are shared.
+  auto nodes = std::make_shared<const std::vector<caf::actor>>(actors_.nodes);
+  resolve_ = [nodes, proxy = remote.node_proxy](node_id from, node_id to) {
+    const auto& handle = nodes->at(static_cast<size_t>(to));
+    return handle ? handle : proxy(from, to);
+  };
+}
+
+void live_cluster::spawn_coordination(const cluster_services& services,
+                                      run_observer& observer,
+                                      const remote_actors& remote) {
+  const auto& training = plan_.training;
+  coordinator_config config;
+  for (const auto& own : plan_.nodes)
+    config.nodes.push_back({own.id, resolve_(no_node, own.id)});
+  config.evaluator = actors_.evaluator;
+  for (const auto& shard : training.servers)
+    config.servers.push_back(shard.server);
+  config.shared_steps = training.protocol->servers().shared_steps;
+  config.has_idle_nodes = training.has_idle_nodes;
+  config.observer = &observer;
+  config.stop_timeout += remote.transfer_allowance;
+  if (plan_.membership != nullptr) {
+    auto rules = make_membership_config(plan_, config);
+    rules.proposal_timeout = remote.proposal_timeout;
+    rules.released = remote.released;
+    install_snapshot_hooks(services, rules);
+    config.membership = system_.spawn(membership, std::move(rules));
+  }
+  install_snapshot_hooks(services, config);
+  actors_.coordinator
+    = adopt(caf::actor_cast<caf::actor>(system_.spawn(coordinator, config)));
+  actors_.membership = adopt(caf::actor_cast<caf::actor>(config.membership));
+}
+
+std::vector<std::pair<caf::actor, peer_table>>
+live_cluster::peer_tables() const {
+  std::vector<std::pair<caf::actor, peer_table>> result;
+  for (const auto& own : local_nodes_) {
+    peer_table table;
+    for (auto id : plan_.nodes[static_cast<size_t>(own.id)].out_neighbors)
+      table.neighbors.push_back({id, resolve_(own.id, id)});
+    table.coordinator = actors_.coordinator;
+    table.evaluator = actors_.evaluator;
+    table.membership = actors_.membership;
+    table.resolve_peer = std::bind_front(resolve_, own.id);
+    table.network = actors_.network;
+    result.emplace_back(own.handle, std::move(table));
+  }
+  return result;
+}
+
+} // namespace caps

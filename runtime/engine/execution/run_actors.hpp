@@ -1,0 +1,140 @@
+#pragma once
+
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/node/node.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/planning/plan.hpp"
+
+#include <caf/actor_system.hpp>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+// Spawns and connects the actors of a `run_plan`, on either clock and in any
+// process. For communication between processes and hosts, see runtime/cluster.
+
+namespace caps {
+
+class resumed_run;
+class distributed_snapshot;
+
+/// Handles of the actors of a run.
+struct cluster {
+  /// By id; null for the nodes of other processes.
+  std::vector<caf::actor> nodes;
+  caf::actor evaluator;
+  caf::actor coordinator;
+  /// Null if membership is static.
+  caf::actor membership;
+  /// The `network_injector`, or a worker process's client of it.
+  caf::actor network;
+};
+
+/// The actors of a run that one process hosts.
+struct local_actors {
+  /// By ascending id.
+  std::vector<node_id> nodes;
+  /// Observer of the head's actors (evaluator, coordinator, membership actor
+  /// and network injector), which it must outlive; null if they run in another
+  /// process.
+  run_observer* observer = nullptr;
+  /// Passes this process's share of each run snapshot to the
+  /// `snapshot_assembler`. Empty if the process hosts the entire run. Calls may
+  /// overlap.
+  std::function<void(run_snapshot)> submit{};
+  /// Whether the process was restarted, so that its nodes must be readmitted.
+  bool is_restarted = false;
+  /// See `run_settings::finish_requested`.
+  const std::atomic<bool>* finish_requested = nullptr;
+};
+
+/// Describes a process that hosts the entire run.
+local_actors all_actors_local(const run_plan& plan, run_observer& observer,
+                              const std::atomic<bool>* finish_requested);
+
+/// Returns the scenario's stopping rule.
+stopping_config stopping_of(const run_plan& plan);
+
+/// How a process reaches the actors of other processes. The default suits a
+/// process that hosts the entire run.
+struct remote_actors {
+  /// Returns the proxy through which node `from` reaches node `to`. `from` is
+  /// `no_node` for the head's actors.
+  std::function<caf::actor(node_id from, node_id to)> node_proxy{};
+  /// In a worker process: stand-ins for the head's actors; `nodes` is unused.
+  cluster head{};
+  /// At the head: extends `coordinator_config::stop_timeout`.
+  std::chrono::nanoseconds transfer_allowance{0};
+  /// At the head: see `membership_config`.
+  std::optional<std::chrono::nanoseconds> proposal_timeout{};
+  std::function<void(uint32_t process)> released{};
+};
+
+/// Creates the nodes' environment for one execution of `plan`.
+/// @param events may be null
+/// @param states used only if rejoining nodes restore their own state
+std::shared_ptr<node_environment>
+make_node_environment(const run_plan& plan, compute_service& compute,
+                      event_sink* events, state_store& states);
+
+/// Services that the actors of a run depend on.
+struct cluster_services {
+  std::shared_ptr<const node_environment> environment;
+  /// Real clock only: the snapshotter, and the snapshot to resume from. Either
+  /// may be null.
+  distributed_snapshot* snapshots = nullptr;
+  const resumed_run* from = nullptr;
+};
+
+/// Owns the actors of a run in this process. Training begins when the
+/// coordinator receives `start_training`.
+class live_cluster {
+public:
+  /// Spawns the local actors. If the head is among them, also connects the
+  /// nodes; a worker process sends `peer_tables` once all processes have
+  /// joined. `plan` must outlive this object, and the services the actors.
+  live_cluster(caf::actor_system& system, const run_plan& plan,
+               const cluster_services& services, const local_actors& local,
+               const remote_actors& remote = {});
+
+  /// Terminates the local actors, because the actor system's destructor waits
+  /// for them.
+  ~live_cluster();
+
+  live_cluster(const live_cluster&) = delete;
+  live_cluster& operator=(const live_cluster&) = delete;
+
+  const cluster& get() const noexcept { return actors_; }
+
+  /// Returns the nodes of this process, by ascending id.
+  const std::vector<node_handle>& local_nodes() const noexcept {
+    return local_nodes_;
+  }
+
+  /// Returns each local node with the table that connects it to its peers.
+  std::vector<std::pair<caf::actor, peer_table>> peer_tables() const;
+
+  /// Takes ownership of another local actor and returns it. Ignores null.
+  caf::actor adopt(caf::actor handle);
+
+private:
+  void spawn_nodes(const cluster_services& services, const local_actors& local,
+                   const remote_actors& remote);
+  void spawn_coordination(const cluster_services& services,
+                          run_observer& observer, const remote_actors& remote);
+
+  caf::actor_system& system_;
+  const run_plan& plan_;
+  cluster actors_;
+  std::vector<node_handle> local_nodes_;
+  /// Returns the local node `to`, or the proxy through which `from` reaches it.
+  std::function<caf::actor(node_id from, node_id to)> resolve_;
+  /// The local actors other than nodes.
+  std::vector<caf::actor> owned_;
+};
+
+} // namespace caps

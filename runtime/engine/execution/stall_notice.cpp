@@ -1,0 +1,55 @@
+#include "runtime/engine/execution/stall_notice.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <vector>
+
+namespace caps {
+
+stall_notice::stall_notice(node_id nodes, clock::time_point now)
+  : last_progress_(now) {
+  for (node_id id = 0; id < nodes; ++id)
+    steps_[id] = 0;
+}
+
+void stall_notice::record_progress(clock::time_point now) {
+  last_progress_ = now;
+  interval_ = initial_interval;
+}
+
+void stall_notice::record_progress(node_id node, int64_t step,
+                                   clock::time_point now) {
+  if (auto i = steps_.find(node); i != steps_.end())
+    i->second = step;
+  record_progress(now);
+}
+
+void stall_notice::finish(node_id node, clock::time_point now) {
+  steps_.erase(node);
+  record_progress(now);
+}
+
+std::optional<std::string> stall_notice::take(clock::time_point now) {
+  constexpr size_t shown_max = 5;
+  if (now - last_progress_ < interval_)
+    return std::nullopt;
+  auto seconds
+    = std::chrono::duration_cast<std::chrono::seconds>(now - last_progress_);
+  interval_ *= 2;
+  std::vector<std::string> unfinished;
+  for (const auto& [id, step] : steps_) {
+    if (unfinished.size() == shown_max)
+      break;
+    unfinished.push_back(fmt::format("node {} (step {})", id, step));
+  }
+  auto text = unfinished.empty()
+                ? "the evaluator"
+                : fmt::format("{}", fmt::join(unfinished, ", "));
+  if (steps_.size() > shown_max)
+    text += fmt::format(" and {} more", steps_.size() - shown_max);
+  return fmt::format("no progress for {} s: waiting for {}", seconds.count(),
+                     text);
+}
+
+} // namespace caps

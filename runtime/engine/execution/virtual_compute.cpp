@@ -1,0 +1,27 @@
+#include "runtime/engine/execution/virtual_compute.hpp"
+
+#include <caf/actor_clock.hpp>
+#include <caf/mailbox_element.hpp>
+#include <caf/scheduled_actor.hpp>
+
+#include <utility>
+
+namespace caps {
+
+void schedule_computed(compute_service::duration time,
+                       caf::scheduled_actor* self) {
+  auto& clock = self->clock();
+  clock.schedule_message(
+    clock.now() + time, caf::strong_actor_ptr{self->ctrl()},
+    caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
+                              computed_message()));
+}
+
+compute_pool::ticket virtual_compute::compute(caf::scheduled_actor* self,
+                                              compute_work work,
+                                              const cost& step_cost) {
+  schedule_computed(step_cost.step_time + step_cost.delay, self);
+  return pool_.submit(std::move(work));
+}
+
+} // namespace caps

@@ -1,0 +1,203 @@
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/node/actor_object.hpp"
+#include "runtime/engine/execution/completion_observer.hpp"
+#include "runtime/engine/execution/event_sequencer.hpp"
+#include "runtime/engine/execution/resumed_run.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/execution/run_actors.hpp"
+#include "runtime/engine/execution/virtual_compute.hpp"
+#include "runtime/engine/planning/scenario_change.hpp"
+#include "runtime/engine/snapshots/sim_snapshotter.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/setup_phase.hpp"
+
+#include <caf/actor_system_config.hpp>
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+/// How often to check for a stop request.
+constexpr int events_per_stop_check = 64;
+
+/// Lists the pending waits when no events remain.
+std::string describe_deadlock(const cluster& actors,
+                              std::chrono::nanoseconds now) {
+  constexpr size_t shown_max = 16;
+  std::vector<std::string> lines;
+  size_t all = 0;
+  for (const auto& handle : actors.nodes) {
+    const auto& one = actor_object<node>(handle);
+    for (const auto& wait : one.waits()) {
+      if (++all <= shown_max)
+        lines.push_back(fmt::format(
+          "node {} has waited {:.3f} s for {} from {}", one.id(),
+          to_seconds(now - wait.since), wait.what,
+          wait.from == no_node ? "any node"
+                               : fmt::format("node {}", wait.from)));
+    }
+  }
+  if (all > shown_max)
+    lines.push_back(fmt::format("and {} more", all - shown_max));
+  return lines.empty() ? "the run is deadlocked: no node reports a pending wait"
+                       : "the run is deadlocked:\n  " + join(lines, "\n  ");
+}
+
+/// Returns the membership rules if a change has replaced the faults so far.
+std::shared_ptr<const membership_rules>
+changed_rules(const run_plan& plan, const node_environment& environment) {
+  return plan.changes ? plan.changes->rules_in(environment) : nullptr;
+}
+
+/// Returns the network of the last change so far; null before the first.
+std::shared_ptr<const network_topology>
+changed_network(const run_plan& plan, const node_environment& environment) {
+  return plan.changes ? plan.changes->network_in(environment) : nullptr;
+}
+
+/// Applies all configuration changes up to the resume point to `environment`.
+/// Returns the plan to spawn the actors from, or nothing if `plan` still holds.
+std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
+                                      node_environment& environment) {
+  if (plan.changes)
+    plan.changes->up_to(position, environment);
+  if (!environment.updated_config)
+    return std::nullopt;
+  auto result = plan;
+  if (auto rules = changed_rules(plan, environment))
+    result.membership = std::move(rules);
+  if (auto network = changed_network(plan, environment))
+    environment.network = std::move(network);
+  for (auto& own : result.nodes) {
+    const auto& now
+      = environment.updated_config->at(static_cast<size_t>(own.id));
+    own.compute = now.compute;
+    own.links = now.links;
+    own.crash_at = now.crash_at;
+    own.attacks = now.attacks;
+  }
+  return result;
+}
+
+/// Passes a run snapshot to the recorder. Returns false if this run cannot be
+/// snapshotted.
+bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
+                       event_sink& sink) {
+  try {
+    if (auto state = run.capture(log))
+      sink.add_run_snapshot(std::move(*state));
+    return true;
+  } catch (const std::exception&) {
+    // Forks will replay from the start. If a computation threw, its node
+    // reports the error later.
+    log.stop();
+    return false;
+  }
+}
+
+} // namespace
+
+run_end run_virtual(const run_plan& plan, const run_settings& settings,
+                    const run_services& services, const replay_hooks& hooks) {
+  ensure_threads(settings.threads);
+  if (settings.setup != nullptr)
+    settings.setup->begin("starting the compute workers");
+  plan.model->reserve(settings.threads);
+  virtual_compute compute{settings.threads};
+  return run_virtual(plan, settings, services, compute, hooks).end;
+}
+
+virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
+                        const run_services& services, compute_service& clock,
+                        const replay_hooks& hooks) {
+  auto sequencer = hooks.sequencer;
+  auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;
+  memory_state_store saved_states;
+  auto environment
+    = make_node_environment(plan, compute, services.events, saved_states);
+  if (hooks.attach)
+    hooks.attach(*environment);
+  observation_log log{services.observer};
+  completion_observer watch{log};
+  caf::actor_system_config config;
+  add_messages(config);
+  plan.scenario.messages.configure(config);
+  virtual_scheduler::configure(config);
+  caf::actor_system system{config};
+  auto& scheduler = *virtual_scheduler::of(system);
+  auto& time = scheduler.clock();
+  time.now(virtual_clock::time_point{virtual_start});
+  auto changed_plan
+    = settings.from != nullptr
+        ? adopt_changes(plan, settings.from->position, *environment)
+        : std::nullopt;
+  if (settings.setup != nullptr)
+    settings.setup->begin("spawning the nodes");
+  const auto& current_plan = changed_plan ? *changed_plan : plan;
+  std::optional<resumed_run> resumed;
+  if (settings.from != nullptr)
+    resumed.emplace(*settings.from, current_plan, system);
+  live_cluster actors{system,
+                      current_plan,
+                      {environment, nullptr, resumed ? &*resumed : nullptr},
+                      all_actors_local(plan, watch, settings.finish_requested)};
+  sim_snapshotter states{actors.get(), system, time};
+  if (settings.from == nullptr && sequencer == nullptr)
+    caf::anon_send(actors.get().coordinator, start_training{});
+  else
+    scheduler.run_ready(); // deliver the peer tables
+  if (resumed) {
+    resumed->continue_simulation(actors.get(), actors.local_nodes(), sequencer);
+    log.clear(); // earlier snapshots hold the re-emitted results
+  }
+  auto sink = environment->events;
+  bool stopping = false;
+  bool takes_snapshots = sink != nullptr;
+  if (!takes_snapshots)
+    log.stop();
+  int64_t events = 0;
+  if (settings.setup != nullptr)
+    settings.setup->end();
+  if (sequencer != nullptr) {
+    if (settings.from == nullptr)
+      states.begin(watch);
+    while (!should_stop_run(settings)
+           && sequencer->dispatch_next(actors.get(), time))
+      scheduler.run_ready();
+    states.readmit_absent_nodes();
+  }
+  for (int64_t iteration = 0; !watch.end(); ++iteration) {
+    auto is_interrupted
+      = iteration % events_per_stop_check == 0 && should_stop_run(settings);
+    if (!stopping && (is_interrupted || watch.has_stopped_early())) {
+      stopping = true;
+      caf::anon_send(actors.get().coordinator, stop_training{});
+    }
+    // Run all ready actors before advancing the clock.
+    if (scheduler.run_one()) {
+      ++events;
+      continue;
+    }
+    states.change_faults(changed_rules(plan, *environment));
+    states.change_network(changed_network(plan, *environment), *environment);
+    if (takes_snapshots && sink->wants_run_snapshot())
+      takes_snapshots = take_run_snapshot(states, log, *sink);
+    if (!time.deliver_next())
+      watch.notify(
+        run_end{exit_code::lost,
+                describe_deadlock(actors.get(), time.now().time_since_epoch()
+                                                  - virtual_start)});
+    else if (time.now().time_since_epoch() >= duration_max)
+      watch.notify(run_end{
+        exit_code::bad_input,
+        "the simulated time exceeds 30 years, the limit of the virtual clock; "
+        "check the units of step times and bandwidths, or simulate fewer steps "
+        "and extrapolate"});
+  }
+  return {*watch.end(), events};
+}
+
+} // namespace caps

@@ -1,0 +1,36 @@
+#include "runtime/engine/planning/built_in_components.hpp"
+
+#include "models/compression/external_compressor.hpp"
+#include "runtime/bridge/program_factory.hpp"
+#include "runtime/bridge/python_compressor.hpp"
+#include "runtime/bridge/python_protocol.hpp"
+
+namespace caps {
+
+namespace {
+
+template <class Factory>
+auto shared(registry<Factory> x) {
+  return std::make_shared<registry<Factory>>(std::move(x));
+}
+
+} // namespace
+
+components built_in_components() {
+  components result;
+  result.topologies = shared(built_in_topologies());
+  result.exchange_schedules = shared(built_in_exchange_schedules());
+  result.datasets = shared(built_in_datasets());
+  result.partitions = shared(built_in_partitions());
+  result.models = shared(built_in_nets());
+  result.optimizers = shared(built_in_optimizers());
+  result.schedules = shared(built_in_schedules());
+  result.protocols = shared(built_in_protocols());
+  add_program_protocols(*result.protocols);
+  result.load_python_protocol = with_python_protocol;
+  add_external_compressor(
+    {"python", "your own, written in Python", python_compressor});
+  return result;
+}
+
+} // namespace caps

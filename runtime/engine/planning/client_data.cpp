@@ -1,0 +1,50 @@
+#include "runtime/engine/planning/client_data.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+void plan_client_test_sets(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (!x.evaluation_per_client)
+    return;
+  const auto& clients = plan.data.clients;
+  auto& result = plan.client_tests;
+  if (x.client_holdout > 0) {
+    random_stream stream{static_cast<uint64_t>(x.seed), no_node, "holdout"};
+    result = {plan.data.train,
+              hold_out_per_client(plan.node_shards, x.client_holdout, stream)};
+  } else {
+    result
+      = {plan.data.test, group_by_client(clients.test, clients.ids.size())};
+  }
+  if (std::ranges::all_of(result.samples, &std::vector<int64_t>::empty))
+    throw input_error(fmt::format(
+      "{}: evaluation.per_client: {}",
+      locations.location("evaluation.per_client"),
+      x.client_holdout > 0
+        ? "no client has a sample to hold out, since each has only one"
+        : "the test set has no client ids; set data.client_id, or hold out a "
+          "part of each client's samples with evaluation.client_holdout"));
+}
+
+void load_client_test_sets(const run_plan& plan) {
+  const auto& data = plan.client_tests.data;
+  if (data == nullptr || !data->is_private())
+    return;
+  try {
+    for (int64_t node = 0; node < plan.scenario.nodes; ++node)
+      data->load_node(node);
+  } catch (const error& e) {
+    throw error(fmt::format("evaluation.client_holdout: the head must read "
+                            "the data of all nodes: {}",
+                            message_of(e)),
+                e.code());
+  }
+}
+
+} // namespace caps

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+namespace caps {
+
+/// Sets `plan.client_tests` if the scenario asks for per-client evaluation.
+/// With `evaluation.client_holdout`, moves these samples out of the nodes'
+/// shards.
+/// @throws input_error if no client would have test samples
+void plan_client_test_sets(run_plan& plan, const source_map& locations);
+
+/// Loads the private data that per-client evaluation reads in this process.
+/// @throws error if it is on another host
+void load_client_test_sets(const run_plan& plan);
+
+} // namespace caps

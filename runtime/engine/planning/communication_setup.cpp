@@ -1,0 +1,173 @@
+#include "runtime/engine/planning/communication_setup.hpp"
+
+#include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "messages/base/checked_arithmetic.hpp"
+#include "messages/base/errors.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/privacy_plan.hpp"
+#include "runtime/engine/planning/ring_plan.hpp"
+#include "runtime/engine/planning/target_timeout.hpp"
+#include "runtime/scenario/node_count.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+#include <string_view>
+#include <vector>
+
+namespace caps {
+
+namespace {
+
+/// Returns the complete bipartite graph of workers and servers. Server ids
+/// follow worker ids.
+graph connect_servers(int64_t workers, int64_t servers) {
+  require_memory_for_edges(workers, servers);
+  auto result = empty_graph(workers + servers);
+  for (int64_t server = workers; server < workers + servers; ++server)
+    for (int64_t worker = 0; worker < workers; ++worker)
+      add_edge(result, worker, server);
+  return result;
+}
+
+graph complete_graph(int64_t nodes) {
+  random_stream unused{0};
+  return built_in_topologies().at("full").factory()->make(nodes, unused);
+}
+
+/// Returns the tree of clients, site aggregators and the server.
+graph connect_sites(const hierarchy& tree) {
+  if (tree.sites > tree.clients)
+    throw input_error(fmt::format("protocol.sites: is {}, but there are only "
+                                  "{} clients; increase nodes.count",
+                                  tree.sites, tree.clients));
+  auto result = empty_graph(tree.clients + 1 + tree.sites);
+  for (int64_t node = 0; node < result.nodes(); ++node)
+    if (node != tree.server())
+      add_edge(result, node, tree.parent_of(node));
+  return result;
+}
+
+graph build_topology(const scenario& scenario, const ring_layout& ring,
+                     const source_map& locations) {
+  if (auto sites = count_sites(scenario); sites > 0)
+    return locations.locate(
+      "protocol.sites", [&] { return connect_sites({scenario.nodes, sites}); });
+  auto servers = scenario.protocol.factory()->servers().servers;
+  if (servers > 0)
+    return locations.locate("protocol.servers", [&] {
+      return connect_servers(scenario.nodes, servers);
+    });
+  if (scenario.protocol.factory()->forms_ring())
+    return ring_graph(ring, scenario.nodes);
+  if (scenario.protocol.factory()->program())
+    return complete_graph(scenario.nodes);
+  return locations.locate("topology.kind", [&] {
+    auto seed = static_cast<uint64_t>(scenario.seed);
+    random_stream stream{seed, no_node, "topology"};
+    auto result = scenario.topology.factory()->make(scenario.nodes, stream);
+    if (!is_connected(result))
+      throw input_error(fmt::format(
+        "the graph is not connected: from node 0 only nodes {} can be reached",
+        fmt::join(reachable_from_first(result), ", ")));
+    return result;
+  });
+}
+
+std::string_view mode_name(communication_mode mode) {
+  constexpr std::array names{"sync", "async", "overlap"};
+  return names.at(static_cast<size_t>(mode));
+}
+
+/// Returns the mode of a peer protocol.
+/// @throws input_error if the protocol does not support the scenario's mode
+communication_mode resolve_mode(const scenario& scenario,
+                                const used_settings& used,
+                                const source_map& locations) {
+  auto supported = scenario.protocol.factory()->modes();
+  // A protocol with its own schedule ignores the settings of a base file.
+  if (scenario.mode == "auto"
+      || (!used.communication
+          && locations.overrides_key("protocol.name", "communication.mode")))
+    return supported.at(0);
+  std::vector<std::string_view> names;
+  for (auto mode : supported)
+    if (names.emplace_back(mode_name(mode)) == scenario.mode)
+      return mode;
+  throw input_error(fmt::format("{}: communication.mode: {} as configured does "
+                                "not support \"{}\"; use \"{}\"",
+                                locations.location("communication.mode"),
+                                scenario.protocol.name(), scenario.mode,
+                                fmt::join(names, "\" or \"")));
+}
+
+void require_two_way_edges(const graph& topology,
+                           const exchange_schedule& schedule,
+                           const source_map& locations) {
+  if (topology.directed || !schedule.symmetric())
+    throw input_error(fmt::format(
+      "{}: communication.mode: \"async\" needs a reply over every edge, but "
+      "this {} sends one way; use \"sync\" or \"overlap\"",
+      locations.location("communication.mode"),
+      topology.directed ? "topology" : "communication.kind"));
+}
+
+exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
+                                 const source_map& locations) {
+  exchange_plan result;
+  auto each = locations.locate("communication.kind", [&] {
+    return scenario.communication.factory()->make(
+      {topology.out, topology.directed, static_cast<uint64_t>(scenario.seed)});
+  });
+  auto factory = scenario.protocol.factory();
+  result.schedule = locations.locate("protocol.local_steps", [&] {
+    return with_local_steps(std::move(each), factory->local_steps());
+  });
+  if (factory->servers().servers == 0)
+    result.mode = resolve_mode(scenario, factory->uses(result), locations);
+  if (result.mode == communication_mode::async
+      && factory->uses(result).communication)
+    require_two_way_edges(topology, *result.schedule, locations);
+  if (result.mode == communication_mode::overlap)
+    result.dual_relaxation = scenario.dual_relaxation;
+  adapt_timeout_to_target(scenario, topology, *result.schedule, locations);
+  result.adaptive = scenario.exchange_timeout == "adaptive";
+  result.timeout = scenario.exchange_timeout_max;
+  if (!result.adaptive)
+    locations.locate("communication.timeout", [&] {
+      result.timeout = parse_duration(scenario.exchange_timeout);
+    });
+  result.missed_max = scenario.max_missed;
+  return result;
+}
+
+} // namespace
+
+std::pair<graph, exchange_plan>
+plan_communication(scenario& scenario, const source_map& locations) {
+  auto factory = scenario.protocol.factory();
+  exchange_plan communication;
+  if (factory->servers().servers > 0 || factory->forms_ring())
+    reset_unused_keys(scenario, factory->uses(communication), locations);
+  auto ring = plan_ring(scenario, locations);
+  auto topology = build_topology(scenario, ring, locations);
+  communication = make_exchange_plan(scenario, topology, locations);
+  communication.ring = std::move(ring);
+  reset_unused_keys(scenario, factory->uses(communication), locations);
+  locations.locate("evaluation.rounds", [&] {
+    checked_product(
+      {scenario.rounds_every, communication.schedule->round()},
+      "evaluation.rounds: the number of steps between measurements");
+  });
+  if (factory->servers().servers == 0)
+    scenario.mode = mode_name(communication.mode);
+  return {std::move(topology), std::move(communication)};
+}
+
+void normalize_scenario(loaded_scenario& loaded) {
+  resolve_privacy(loaded.scenario, loaded.locations);
+  plan_communication(loaded.scenario, loaded.locations);
+}
+
+} // namespace caps

@@ -1,0 +1,261 @@
+#include "runtime/engine/planning/compute_plan.hpp"
+
+#include "actors/network/network_topology.hpp"
+#include "actors/node/message_projection.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/step_probe.hpp"
+#include "runtime/scenario/target_reader.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+
+namespace caps {
+
+namespace {
+
+/// Limits a step time, so that sums of nanoseconds do not overflow.
+constexpr double step_seconds_max = 1e5;
+/// Bytes per second; the same reason.
+constexpr double memory_bandwidth_min = 1e6;
+
+bool lacks_measurement(const compute_model& x) {
+  return x.measure && x.measured_step_time.count() == 0;
+}
+
+/// The parameters that steps and memory traffic are charged for.
+double charged_parameters(const run_plan& plan) {
+  const auto& target = plan.training.target;
+  return static_cast<double>(
+    (target ? target->layout : plan.model->layout()).numel());
+}
+
+compute_model::duration step_time_of(double seconds) {
+  if (!(seconds <= step_seconds_max))
+    throw input_error(
+      fmt::format("a mini-batch would take {:.3g} s, but the limit is {:g} s; "
+                  "check flops, target.tokens_per_step, mfu and peak_tflops, "
+                  "which is in units of 10^12 FLOP/s",
+                  seconds, step_seconds_max));
+  return compute_model::duration{
+    std::max<int64_t>(1, std::llround(seconds * 1e9))};
+}
+
+/// A forward pass takes 2 FLOPs per parameter and token, and a backward pass 4
+/// (Kaplan et al., "Scaling laws for neural language models", 2020). A frozen
+/// parameter needs no gradient of its own, which saves 2.
+double flops_per_token(const scenario& x, double trained_parameters) {
+  return 6 * trained_parameters
+         + 4 * static_cast<double>(frozen_parameters(x.target));
+}
+
+double flops_per_batch(const run_plan& plan) {
+  auto tokens = count_tokens(plan);
+  auto samples = plan.scenario.batch_size > 0
+                   ? plan.scenario.batch_size
+                   : std::ranges::max(plan.training.shard_sizes);
+  auto per_batch
+    = tokens.per_batch + tokens.per_sample * static_cast<double>(samples);
+  if (per_batch == 0)
+    throw input_error(
+      "peak_tflops needs the FLOPs of a mini-batch, but its "
+      "tokens are unknown; set compute.flops or target.tokens_per_step");
+  return flops_per_token(plan.scenario, charged_parameters(plan)) * per_batch;
+}
+
+double seconds_per_byte(const run_plan& plan, const std::string& text) {
+  auto bandwidth = parse_bandwidth(text);
+  if (bandwidth < memory_bandwidth_min)
+    throw input_error(fmt::format(
+      "memory_bandwidth: expected at least 1MB/s, found '{}'", text));
+  if (plan.scenario.clock != "virtual")
+    return 0;
+  auto own = static_cast<double>(plan.model->layout().numel());
+  return charged_parameters(plan) / std::max(1.0, own) / bandwidth;
+}
+
+/// Validates the keys of table `key`, and derives the other members.
+compute_model make_compute(compute_model x, const std::string& key,
+                           const run_plan& plan, const source_map& locations) {
+  locations.locate(key, [&] { x.check(); });
+  locations.locate(key + ".trace", [&] { x.read_trace(); });
+  locations.locate(key + ".peak_tflops", [&] {
+    if (x.peak_tflops > 0)
+      x.step_time = step_time_of((x.flops > 0 ? x.flops : flops_per_batch(plan))
+                                 / (x.peak_tflops * 1e12 * x.mfu));
+  });
+  if (x.measure)
+    x.step_time = x.measured_step_time;
+  x.seconds_per_byte = locations.locate(key + ".memory_bandwidth", [&] {
+    return seconds_per_byte(plan, x.memory_bandwidth);
+  });
+  return x;
+}
+
+void measure_step_time(run_plan& plan, const source_map& locations) {
+  if (plan.scenario.target.is_set())
+    throw input_error("measure: would time the proxy, not the target; set "
+                      "step_time or peak_tflops instead");
+  if (locations.recorded())
+    throw input_error("measure: cannot measure during a recorded run, because "
+                      "a replay would differ; set step_time instead");
+  auto tensors = probe_tensors(plan);
+  gradient_seconds(plan, tensors); // a first call may load or compile code
+  auto time = step_time_of(gradient_seconds(plan, tensors));
+  auto save = [time](compute_model& x) {
+    if (lacks_measurement(x))
+      x.measured_step_time = time;
+  };
+  save(plan.scenario.compute);
+  for (auto& own : plan.scenario.node_overrides)
+    save(own.compute);
+}
+
+/// Returns the models of the training nodes.
+std::vector<compute_model> compute_models(const run_plan& plan,
+                                          const compute_model& common,
+                                          const source_map& locations) {
+  const auto& scenario = plan.scenario;
+  std::vector<compute_model> result(static_cast<size_t>(scenario.nodes),
+                                    common);
+  std::map<int64_t, size_t> first;
+  for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
+    const auto& override = scenario.node_overrides[i];
+    if (auto [known, is_new] = first.emplace(override.id, i); !is_new)
+      throw_duplicate_entry("node", fmt::format("node {}", override.id),
+                            known->second, i, locations);
+    locations.locate(fmt::format("node[{}].id", i), [&] {
+      if (override.id >= scenario.nodes)
+        throw input_error(fmt::format("node.id: there is no node {}, nodes are "
+                                      "0 to {}",
+                                      override.id, scenario.nodes - 1));
+    });
+    result[static_cast<size_t>(override.id)] = make_compute(
+      override.compute, fmt::format("node[{}]", i), plan, locations);
+  }
+  // Stagger the start offsets of nodes that share a trace.
+  for (size_t i = 0; i < result.size(); ++i)
+    if (result[i].trace_times && result[i].trace == scenario.compute.trace)
+      result[i].trace_start = i * result[i].trace_times->size() / result.size();
+  return result;
+}
+
+/// The times of a node of a target model, in seconds.
+struct node_pace {
+  double shortest_step = 0;
+  double longest_step = 0;
+  /// Of one pass over the parameters in memory.
+  double pass = 0;
+};
+
+node_pace pace_of(compute_model node, const scenario& x,
+                  const target_model& target, const std::string& key,
+                  const source_map& locations) {
+  constexpr double deviations = 4;
+  constexpr double optimizer_passes = 7;
+  auto parameters = static_cast<double>(target.layout.numel());
+  auto batches = static_cast<double>(x.accumulation_steps);
+  auto mean = batches * to_seconds(node.step_time);
+  if (node.peak_tflops > 0)
+    mean = (node.flops > 0 ? batches * node.flops
+                           : flops_per_token(x, parameters)
+                               * static_cast<double>(target.tokens_per_step))
+           / (node.peak_tflops * 1e12 * node.mfu);
+  auto spread = deviations * batches * to_seconds(node.step_time_std);
+  locations.locate(key + ".trace", [&] { node.read_trace(); });
+  if (node.trace_times) {
+    auto [shortest, longest] = std::ranges::minmax(*node.trace_times);
+    mean = to_seconds(shortest);
+    spread = to_seconds(longest - shortest);
+  }
+  auto bandwidth = locations.locate(key + ".memory_bandwidth", [&] {
+    return parse_bandwidth(node.memory_bandwidth);
+  });
+  auto pass
+    = node.slowdown * parameters * (x.dtype == "float64" ? 8 : 4) / bandwidth;
+  auto step
+    = node.slowdown * mean + to_seconds(node.delay) + optimizer_passes * pass;
+  return {step,
+          step + node.slowdown * spread
+            + deviations * to_seconds(node.delay_std),
+          pass};
+}
+
+} // namespace
+
+double straggler_seconds(const scenario& x, const target_model& target,
+                         int64_t steps, const source_map& locations) {
+  // An update, compression, and the decompression of a message from each node.
+  auto passes = 12 + static_cast<double>(x.nodes);
+  auto all = pace_of(x.compute, x, target, "compute", locations);
+  for (size_t i = 0; i < x.node_overrides.size(); ++i) {
+    auto own = pace_of(x.node_overrides[i].compute, x, target,
+                       fmt::format("node[{}]", i), locations);
+    all = {std::min(all.shortest_step, own.shortest_step),
+           std::max(all.longest_step, own.longest_step),
+           std::max(all.pass, own.pass)};
+  }
+  return static_cast<double>(steps) * (all.longest_step - all.shortest_step)
+         + passes * all.pass;
+}
+
+bool measures_step_time(const scenario& x) {
+  return x.clock == "virtual" && !x.protocol.factory()->program()
+         && (lacks_measurement(x.compute)
+             || std::ranges::any_of(x.node_overrides, lacks_measurement,
+                                    &node_override::compute));
+}
+
+void plan_compute(run_plan& plan, const source_map& locations) {
+  if (measures_step_time(plan.scenario))
+    locations.locate("compute.measure",
+                     [&] { measure_step_time(plan, locations); });
+  auto common = make_compute(plan.scenario.compute, "compute", plan, locations);
+  auto models = compute_models(plan, common, locations);
+  for (size_t i = 0; i < plan.nodes.size(); ++i)
+    if (i < models.size())
+      plan.nodes[i].compute = std::move(models[i]);
+    else // a server or a site computes no gradients
+      plan.nodes[i].compute.seconds_per_byte = common.seconds_per_byte;
+  if (const auto& projection = plan.training.projection)
+    for (auto& node : plan.nodes)
+      node.compute.seconds_per_byte *= projection->relative_share(node.id);
+}
+
+std::string_view step_time_source(const run_plan& plan) {
+  if (plan.scenario.clock != "virtual")
+    return "actual";
+  std::set<std::string_view> sources;
+  for (const auto& node : plan.nodes)
+    if (node.duties.has_data)
+      sources.insert(node.compute.source());
+  if (sources.contains("default"))
+    return "default";
+  return sources.size() == 1 ? *sources.begin() : "mixed";
+}
+
+token_counts count_tokens(const run_plan& plan) {
+  if (const auto& target = plan.training.target)
+    return {.per_batch
+            = static_cast<double>(target->tokens_per_step)
+              / static_cast<double>(plan.scenario.accumulation_steps)};
+  const auto& shape = plan.data.train->shape();
+  // A Python task may count samples in any unit.
+  if (shape.vocabulary == 0 || !plan.scenario.task.python.empty())
+    return {};
+  return {.per_sample = static_cast<double>(shape.sample.front())};
+}
+
+bool models_throughput(const run_plan& plan) {
+  auto source = step_time_source(plan);
+  auto tokens = count_tokens(plan);
+  return (source != "default" && source != "actual") || plan.training.target
+         || plan.training.protocol->program()
+         || !plan.training.network->is_ideal()
+         || tokens.per_batch + tokens.per_sample > 0;
+}
+
+} // namespace caps

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "models/tensor/target_model.hpp"
+#include "runtime/engine/planning/plan.hpp"
+
+#include <string_view>
+
+namespace caps {
+
+/// Whether a run of `x` would measure its step time, which then differs from
+/// run to run.
+bool measures_step_time(const scenario& x);
+
+/// Sets the compute model of each node: derives step times from FLOPs, loads
+/// traces, and measures the step time if requested. A measurement becomes part
+/// of `plan.scenario`, so that recordings repeat it.
+/// @throws input_error with the source location of an invalid key
+void plan_compute(run_plan& plan, const source_map& locations);
+
+/// Estimates how far a node may fall behind the fastest one within `steps`
+/// steps of a target model and one exchange. Needs no data.
+/// @throws input_error with the source location of an invalid key
+double straggler_seconds(const scenario& x, const target_model& target,
+                         int64_t steps, const source_map& locations);
+
+/// Returns where the nodes' step times come from: "actual" on the real clock;
+/// "default" if any node assumes the default; otherwise "given", "trace",
+/// "measured", "flops", or "mixed" for several of these.
+std::string_view step_time_source(const run_plan& plan);
+
+/// The tokens that a node trains on. At most one member is not 0.
+struct token_counts {
+  /// Of a target model, per mini-batch.
+  double per_batch = 0;
+  /// Of a text dataset.
+  double per_sample = 0;
+};
+
+token_counts count_tokens(const run_plan& plan);
+
+/// Whether the scenario describes its hardware, network or tokens, so that
+/// utilization and throughput are worth printing.
+bool models_throughput(const run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,197 @@
+#include "runtime/engine/planning/data_loading.hpp"
+
+#include "messages/base/errors.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Returns why the steps per epoch are unknown; empty if they are known.
+std::string_view why_epochs_are_unknown(const dataset& train) {
+  const auto& loading = train.loading();
+  if (loading.has_unknown_sizes())
+    return "Task.train is a stream without __len__";
+  if (loading.has_sampler && train.is_private())
+    return "the length of a sampler of private data is known only on its host";
+  return {};
+}
+
+/// Returns a training node's sampler. Private data counts as a plain dataset.
+sampler planned_sampler(const run_plan& plan, const sampler_options& options,
+                        int64_t node) {
+  const auto& train = plan.data.train;
+  return {plan.node_shards[static_cast<size_t>(node)], options,
+          shuffle_stream(static_cast<uint64_t>(plan.scenario.seed), node),
+          train->is_private() ? nullptr : own_batches(train, node)};
+}
+
+bool has_task_scheduler(const run_plan& plan) {
+  return plan.optimizers.inner && plan.optimizers.inner->unit;
+}
+
+/// Whether the learning rate depends on the epoch.
+bool schedules_by_epoch(const run_plan& plan) {
+  if (has_task_scheduler(plan))
+    return plan.optimizers.inner->unit == schedule_unit::epoch;
+  const auto& choice = plan.scenario.lr_schedule;
+  auto rates = choice.factory()->make();
+  auto is_constant = choice.name() == "constant" && rates.goals().empty();
+  return rates.unit() == schedule_unit::epoch && !is_constant;
+}
+
+/// Whether servers weight the nodes by their numbers of samples.
+bool weights_by_samples(const scenario& scenario) {
+  auto rule = protocol_choice(scenario, "aggregation");
+  return scenario.protocol.factory()->servers().servers > 0
+         && protocol_choice(scenario, "weighting") == "samples"
+         && rule != "median" && rule != "trimmed_mean";
+}
+
+/// Returns how the lengths of a sampler's epochs differ; empty if they do not.
+std::string find_varying_epoch(const run_plan& plan) {
+  constexpr int64_t nodes_compared = 8;
+  constexpr int64_t epochs_compared = 5;
+  for (int64_t node = 0; node < std::min(plan.scenario.nodes, nodes_compared);
+       ++node) {
+    auto batches = planned_sampler(plan, plan.training.sampling, node);
+    auto first = batches.steps_per_epoch();
+    for (int64_t epoch = 1; epoch < epochs_compared; ++epoch) {
+      batches.start_epoch(epoch);
+      if (auto other = batches.steps_per_epoch(); other != first)
+        return fmt::format("the task's sampler gives node {} {} batches in "
+                           "epoch 1 but {} in epoch {}",
+                           node, first, other, epoch + 1);
+    }
+  }
+  return {};
+}
+
+} // namespace
+
+bool has_known_epochs(const dataset& train) {
+  return why_epochs_are_unknown(train).empty();
+}
+
+std::optional<pass_size> longest_pass(const run_plan& plan) {
+  const auto& train = *plan.data.train;
+  if (!has_known_epochs(train))
+    return std::nullopt;
+  pass_size result;
+  for (int64_t node = 0; node < std::ssize(plan.node_shards); ++node) {
+    auto batches = planned_sampler(plan, plan.training.sampling, node);
+    auto samples
+      = train.loading().has_sampler
+          ? std::ssize(train.batches(node, batches.samples(), 0).samples)
+          : plan.training.shard_sizes[static_cast<size_t>(node)];
+    result.samples = std::max(result.samples, samples);
+    result.batches = std::max(result.batches, batches.steps_per_epoch());
+  }
+  return result;
+}
+
+int64_t batches_per_pass(const run_plan& plan, const sampler_options& options,
+                         int64_t node) {
+  return planned_sampler(plan, options, node).steps_per_epoch();
+}
+
+void check_data_loading(const run_plan& plan, const source_map& locations) {
+  const auto& scenario = plan.scenario;
+  const auto& train = *plan.data.train;
+  auto reject
+    = [&](const std::string& key, bool is_wrong, std::string_view reason) {
+        if (is_wrong)
+          throw input_error(
+            fmt::format("{}: {}: {}", locations.location(key), key, reason));
+      };
+  if (!train.loading().stream_sizes.empty()) {
+    constexpr auto no_indices
+      = "the samples of a stream have no indices; remove this key";
+    reject("data.validation", scenario.validation > 0, no_indices);
+    reject("data.folds", scenario.folds > 0, no_indices);
+    reject("data.samples_per_node", scenario.samples_per_node > 0, no_indices);
+    reject("evaluation.client_holdout", scenario.client_holdout > 0,
+           no_indices);
+    reject("membership.data", scenario.departed_data == "redistribute",
+           "a stream cannot move to other nodes; use \"keep\"");
+  }
+  auto reason = why_epochs_are_unknown(train);
+  if (reason.empty())
+    return;
+  auto instead = [&](std::string_view key) {
+    return fmt::format("an epoch has no length, because {}; set {} instead",
+                       reason, key);
+  };
+  auto rounds = scenario.protocol.factory()->servers().rounds;
+  reject("training.epochs", scenario.steps == 0 && scenario.rounds == 0,
+         instead(rounds ? "training.rounds" : "training.steps"));
+  // A client knows the length of its own sampler.
+  reject("protocol.local_epochs",
+         rounds && rounds->local_steps == 0 && !train.is_private(),
+         instead("protocol.local_steps"));
+  reject("protocol.weighting",
+         train.loading().has_unknown_sizes() && !train.loading().shares_stream
+           && weights_by_samples(scenario),
+         "\"samples\" needs the size of each node's dataset, but "
+         "Task.train(node) is a stream without __len__; add __len__, or set "
+         "protocol.weighting = \"uniform\"");
+  if (rounds) // its schedules and intervals count rounds
+    return;
+  auto by_epoch
+    = locations.locate("lr_schedule", [&] { return schedules_by_epoch(plan); });
+  reject("task.python", by_epoch && has_task_scheduler(plan),
+         instead("Task.scheduler_interval = \"step\""));
+  reject("lr_schedule.unit", by_epoch, instead("lr_schedule.unit = \"step\""));
+  // The interval decides where a run stops, and which model is the best.
+  auto needs_interval = scenario.evaluation_every > 1
+                        || scenario.checkpoint_best
+                        || scenario.stopping.is_enabled();
+  reject("evaluation.every",
+         scenario.evaluation_every_steps == 0 && needs_interval,
+         instead("evaluation.every_steps"));
+  reject("checkpoint.every", scenario.checkpoint_every > 0,
+         instead("checkpoint.every_steps"));
+  auto snapshots = instead("recording.snapshot_every_steps");
+  reject("recording.snapshot_every", scenario.recording_snapshots > 1,
+         snapshots);
+  reject("recording.snapshots_per_epoch",
+         scenario.recording_snapshots_per_epoch > 0, snapshots);
+}
+
+void warn_of_inexact_epochs(run_plan& plan) {
+  const auto& scenario = plan.scenario;
+  const auto& train = *plan.data.train;
+  auto rounds = scenario.protocol.factory()->servers().rounds;
+  if (auto reason = why_epochs_are_unknown(train); !reason.empty()) {
+    if (!rounds && scenario.evaluation_every_steps == 0)
+      plan.warnings.push_back(
+        fmt::format("evaluations are {} steps apart instead of one epoch, "
+                    "because {}; set evaluation.every_steps",
+                    default_interval_steps, reason));
+    return;
+  }
+  if (!train.loading().has_sampler)
+    return;
+  std::string_view advice;
+  if (rounds && rounds->local_steps == 0 && rounds->local_epochs > 1)
+    advice = "set protocol.local_steps for an exact length";
+  else if (!rounds && scenario.steps == 0 && scenario.epochs > 1)
+    advice = "set training.steps for an exact length";
+  else if (!rounds && scenario.steps > 0 && schedules_by_epoch(plan))
+    advice = "schedule the learning rate by step";
+  else
+    return;
+  if (auto difference = find_varying_epoch(plan); !difference.empty())
+    plan.warnings.push_back(
+      fmt::format("{}; no batch is skipped, but epochs are counted as if all "
+                  "were equally long; {}",
+                  difference, advice));
+}
+
+} // namespace caps

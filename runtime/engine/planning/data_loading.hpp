@@ -1,0 +1,41 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace caps {
+
+/// Steps between evaluations and between snapshots, if the scenario sets none
+/// and the default of one epoch is unknown.
+inline constexpr int64_t default_interval_steps = 1000;
+
+/// Whether planning knows the length of an epoch. It does not for a stream
+/// without a length, or for a sampler of private data.
+bool has_known_epochs(const dataset& train);
+
+/// The size of a node's pass over its data.
+struct pass_size {
+  int64_t samples = 0;
+  int64_t batches = 0;
+};
+
+/// Returns the maxima over the nodes' first passes, if they are known.
+std::optional<pass_size> longest_pass(const run_plan& plan);
+
+/// Returns the mini-batches in a training node's first pass over its data.
+/// Unless `has_known_epochs`, this is an estimate, on which no result may
+/// depend.
+int64_t batches_per_pass(const run_plan& plan, const sampler_options& options,
+                         int64_t node);
+
+/// Refuses keys that conflict with a task's sampler or streams.
+/// @throws input_error
+void check_data_loading(const run_plan& plan, const source_map& locations);
+
+/// Adds a warning if the run counts epochs, but their length is unknown or
+/// varies. Only the first epochs of a few nodes' samplers are compared.
+void warn_of_inexact_epochs(run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,510 @@
+#include "runtime/engine/planning/key_checks.hpp"
+
+#include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/intervals.hpp"
+#include "runtime/engine/planning/loaded_task.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/node_data.hpp"
+#include "runtime/engine/planning/plan.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace caps {
+
+namespace {
+
+/// Rejects non-default keys under `key`, unless the protocol was selected with
+/// higher precedence.
+void refuse(const scenario& scenario, const std::string& key,
+            const source_map& locations,
+            std::string_view advice = "remove this key") {
+  for (const auto& name : locations.changed_in(key)) {
+    if (locations.overrides_key("protocol.name", name))
+      continue;
+    throw input_error(fmt::format("{}: {}: is not used by {}; {}",
+                                  locations.location(name), name,
+                                  scenario.protocol.name(), advice));
+  }
+}
+
+/// Only federated protocols count rounds, and they count no steps.
+void reset_other_units(scenario& scenario, const source_map& locations) {
+  auto reset = [&](const char* key, int64_t& value, std::string_view advice) {
+    refuse(scenario, key, locations, advice);
+    value = 0;
+  };
+  if (scenario.unit() != progress_unit::round)
+    return reset("training.rounds", scenario.rounds,
+                 "use training.epochs or training.steps");
+  reset("training.steps", scenario.steps,
+        "use training.rounds and protocol.local_steps");
+  reset("evaluation.every_steps", scenario.evaluation_every_steps,
+        "use evaluation.every, which counts rounds");
+  reset("checkpoint.every_steps", scenario.checkpoint_every_steps,
+        "use checkpoint.every, which counts rounds");
+  auto snapshots = "use recording.snapshot_every, which counts rounds";
+  reset("recording.snapshot_every_steps", scenario.recording_every_steps,
+        snapshots);
+  reset("recording.snapshots_per_epoch", scenario.recording_snapshots_per_epoch,
+        snapshots);
+}
+
+/// A default value counts as explicit only on the command line, because the
+/// resolved scenario files that runs write list every key.
+bool set_on_command_line(const source_map& locations, const std::string& key) {
+  return locations.is_set(key) && locations.location(key).starts_with("--set");
+}
+
+} // namespace
+
+void reject_overridden_keys(const loaded_scenario& loaded) {
+  const auto& x = loaded.scenario;
+  const auto& locations = loaded.locations;
+  auto reject = [&](const std::string& key, std::string_view reason) {
+    if (locations.changes(key) || set_on_command_line(locations, key))
+      throw input_error(
+        fmt::format("{}: {}: {}", locations.location(key), key, reason));
+  };
+  for (size_t i = 0; i < x.faults.size(); ++i) {
+    const auto& entry = x.faults[i];
+    auto key = fmt::format("fault[{}].node", i);
+    if (!entry.nodes.empty() || !entry.link.empty() || entry.kind == "heal")
+      reject(
+        key,
+        "cannot be combined with nodes, link or kind = \"heal\"; remove it");
+    if (!entry.rate.empty())
+      reject(key,
+             fmt::format("cannot be combined with rate; write nodes = [{}]",
+                         entry.node));
+  }
+  if (!x.elastic && x.is_elastic())
+    reject("membership.elastic",
+           x.availability.file.empty()
+             ? "cannot be false: a [[fault]] requires it"
+             : "cannot be false: availability.file requires it");
+}
+
+void reset_unused_keys(scenario& scenario, const used_settings& used,
+                       const source_map& locations) {
+  reset_other_units(scenario, locations);
+  if (!used.topology) {
+    for (const auto& key : locations.changed_in("topology"))
+      if (key != "topology.mixing" && key != "topology.lazy")
+        refuse(scenario, key, locations);
+    scenario.topology.reset();
+  }
+  if (!used.mixing) {
+    refuse(scenario, "topology.mixing", locations);
+    refuse(scenario, "topology.lazy", locations);
+    scenario.mixing = "metropolis_hastings";
+    scenario.lazy = false;
+    for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
+      refuse(scenario, fmt::format("edge[{}].weight", i), locations);
+      scenario.link_overrides[i].weight = -1;
+    }
+  }
+  if (!used.optimizer) {
+    refuse(scenario, "optimizer", locations);
+    refuse(scenario, "lr_schedule", locations);
+    scenario.optimizer.reset();
+    scenario.optimizer_groups = "[]";
+    scenario.lr_schedule.reset();
+  }
+  if (!used.communication) {
+    for (const auto& key : locations.changed_in("communication"))
+      if (!key.starts_with("communication.timeout")
+          && key != "communication.max_missed" && key != "communication.mode")
+        refuse(scenario, key, locations);
+    scenario.communication.reset();
+  }
+  if (scenario.protocol.factory()->servers().servers > 0) {
+    refuse(scenario, "communication.mode", locations);
+    scenario.mode = "auto";
+  }
+  if (!used.shared_init) {
+    refuse(scenario, "model.shared_init", locations);
+    scenario.shared_init = true;
+  }
+  if (!used.consensus) {
+    refuse(scenario, "evaluation.rounds", locations);
+    refuse(scenario, "evaluation.mean_model", locations);
+    scenario.rounds_every = 0;
+    scenario.evaluation_mean_model = true;
+  }
+}
+
+void throw_duplicate_entry(std::string_view table,
+                           const std::string& description, size_t first,
+                           size_t second, const source_map& locations) {
+  auto place = [&](size_t i) {
+    return locations.location(fmt::format("{}[{}]", table, i));
+  };
+  throw input_error(
+    fmt::format("{}: {}: duplicate [[{}]] for {}; the first is at {}",
+                place(second), table, table, description, place(first)));
+}
+
+std::string protocol_choice(const scenario& scenario, std::string_view key) {
+  return parse_toml(to_toml(scenario), "scenario")["protocol"][key].value_or(
+    std::string{});
+}
+
+std::string compressor_name(const scenario& scenario) {
+  auto name = protocol_choice(scenario, "compressor");
+  return name.empty() ? "none" : name;
+}
+
+int64_t schedule_units(const run_plan& plan, schedule_unit unit) {
+  const auto& e = plan.training;
+  auto steps = e.steps_total();
+  if (e.steps == 0 && !e.protocol->servers().workers_update)
+    for (const auto& node : plan.nodes)
+      steps = std::max(steps, e.steps_total() * node.updates_per_step);
+  switch (unit) {
+    case schedule_unit::epoch:
+      return (e.steps_total() + e.steps_per_epoch - 1) / e.steps_per_epoch;
+    case schedule_unit::round:
+      return std::max<int64_t>(1, steps / e.communication.schedule->round());
+    case schedule_unit::step:
+      break;
+  }
+  return steps;
+}
+
+namespace {
+
+void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
+  auto unit = plan.training.rates->unit();
+  auto units = schedule_units(plan, unit);
+  if (plan.training.unit == progress_unit::round)
+    unit = schedule_unit::round;
+  auto name = unit == schedule_unit::epoch   ? "epoch"
+              : unit == schedule_unit::round ? "round"
+                                             : "step";
+  auto hint = unit == schedule_unit::epoch && plan.scenario.steps > 0
+                ? "; to count steps, set lr_schedule.unit = \"step\""
+                : "";
+  for (const auto& goal : plan.training.rates->goals())
+    if (goal.position > units)
+      locations.warn(
+        "lr_schedule." + goal.option,
+        fmt::format("is never completed: it needs {} {}s, but the run has {}{}",
+                    goal.position, name, units, hint));
+}
+
+void warn_of_lossy_links(const run_plan& plan, source_map& locations) {
+  const auto& scenario = plan.scenario;
+  // Only the exchanges of [communication] go without retransmission.
+  if (auto factory = scenario.protocol.factory();
+      factory->tolerates_drops()
+      || !factory->uses(plan.training.communication).communication)
+    return;
+  auto text = scenario.protocol.name() + " does not tolerate dropped messages";
+  if (scenario.link.drop > 0)
+    return locations.warn("link.message_loss", text);
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
+    if (scenario.link_overrides[i].link.drop > 0)
+      locations.warn(fmt::format("edge[{}].message_loss", i), text);
+}
+
+void warn_of_idle_trace(const run_plan& plan, source_map& locations) {
+  if (plan.scenario.availability.file.empty())
+    return;
+  auto has_absence = false;
+  int64_t unused = 0;
+  for (const auto& fault : plan.membership->faults)
+    if (fault.kind == fault_kind::unavailable) {
+      has_absence = true;
+      unused += fault.starts_offline() && !fault.lasts ? 1 : 0;
+    }
+  if (!has_absence)
+    locations.warn("availability.file",
+                   "has no effect: all nodes are always available");
+  if (unused > 0)
+    locations.warn(
+      "availability.file",
+      fmt::format("never makes {} of the {} nodes available; lower "
+                  "nodes.count or availability.start",
+                  unused, plan.scenario.nodes));
+}
+
+/// Warns if peers would time out in every exchange and use stale messages.
+void warn_of_late_messages(const run_plan& plan, source_map& locations) {
+  const auto& e = plan.training;
+  auto mode = e.communication.mode;
+  auto trips = mode == communication_mode::async ? 2 : 1;
+  auto on_link = plan.scenario.link.latency;
+  auto on_network = plan.scenario.network.latency;
+  if (e.servers.empty() && mode != communication_mode::overlap
+      && trips * (on_link + on_network) > e.communication.timeout)
+    locations.warn(on_network > on_link ? "network.latency" : "link.latency",
+                   fmt::format("{} exceeds the communication timeout ({}), so "
+                               "nodes stop waiting before messages arrive",
+                               trips == 2 ? "a round trip" : "the latency",
+                               to_text(e.communication.timeout)));
+}
+
+/// Returns the network's keys and tables that cannot matter, with the reason.
+std::vector<std::pair<std::string, std::string_view>>
+ineffective_network_keys(const run_plan& plan) {
+  const auto& network = *plan.training.network;
+  if (network.description().hosts.size() == 1)
+    return {{"network", "all nodes are on one host"}};
+  auto any_link
+    = [&](auto has) { return std::ranges::any_of(network.links(), has); };
+  auto has_latency
+    = any_link([](const auto& x) { return x.latency.count() > 0; });
+  std::vector<std::pair<std::string, std::string_view>> result;
+  const auto& hosts = network.description().hosts;
+  if (std::ranges::all_of(hosts, [](const auto& x) { return x.site == 0u; }))
+    for (auto key : {"uplink", "downlink", "latency", "packet_loss"})
+      result.emplace_back(fmt::format("site[0].{}", key),
+                          "all hosts are in this site");
+  if (!any_link([](const auto& x) { return x.capacity != unlimited; }))
+    result.emplace_back("network.queueing", "no link has a limited bandwidth");
+  if (!has_latency
+      && !any_link([](const auto& x) { return x.packet_loss > 0; }))
+    for (auto key : {"network.congestion_control", "network.max_window",
+                     "network.connections"})
+      result.emplace_back(key, "[network] has no latency or packet loss");
+  return result;
+}
+
+/// Warns of values that the run limits or rounds.
+void find_clamped_keys(const run_plan& plan, source_map& locations) {
+  const auto& x = plan.scenario;
+  auto warn
+    = [&](const std::string& key, bool clamped, const std::string& text) {
+        if (clamped
+            && (locations.changes(key) || set_on_command_line(locations, key)))
+          locations.warn(key, text);
+      };
+  if (auto pass = longest_pass(plan)) {
+    warn("training.batch_size",
+         !plan.data.train->loading().has_batch_sampler
+           && x.batch_size > pass->samples,
+         fmt::format("is reduced: no node has more than {} samples",
+                     pass->samples));
+    warn("training.accumulation_steps", x.accumulation_steps > pass->batches,
+         fmt::format("is reduced to the mini-batches per epoch ({})",
+                     pass->batches));
+  }
+  const auto& e = plan.training;
+  auto never_reached
+    = e.unit == progress_unit::round
+        ? fmt::format("is never reached: the run has {} rounds", e.length())
+      : x.steps > 0
+        ? fmt::format("is never reached: training.steps is {}", x.steps)
+        : fmt::format("is never reached: training.epochs is {}", x.epochs);
+  auto no_checkpoint = intervals_of(plan).checkpoint > e.length();
+  auto unit_hint
+    = x.steps > 0 ? ", and this key counts epochs; use checkpoint.every_steps"
+                  : "";
+  warn("checkpoint.every", no_checkpoint, never_reached + unit_hint);
+  warn("checkpoint.every_steps", no_checkpoint, never_reached);
+  warn("checkpoint.tensors",
+       x.checkpoint_tensors != "all" && plan.model->layout().frozen().empty(),
+       "has no effect: the model has no frozen tensors");
+  warn("recording.snapshot_every_steps",
+       x.recording_every_steps > e.steps_total(), never_reached);
+  warn("link.duplicate", x.clock == "real" && x.link.duplicate > 0,
+       "disables run snapshots on the real clock, so `resume` would restart "
+       "from the beginning");
+  auto round = e.servers.empty() ? 1 : x.protocol.factory()->local_steps();
+  auto within_round
+    = fmt::format("the server's model changes only once per round; use a "
+                  "multiple of protocol.local_steps ({})",
+                  round);
+  warn("evaluation.every_steps", x.evaluation_every_steps % round != 0,
+       within_round);
+  warn("checkpoint.every_steps", x.checkpoint_every_steps % round != 0,
+       within_round);
+  warn("checkpoint.every",
+       e.unit == progress_unit::epoch
+         && x.checkpoint_every % x.evaluation_every != 0,
+       fmt::format("checkpoints are delayed until the next evaluation; use a "
+                   "multiple of evaluation.every ({})",
+                   x.evaluation_every));
+  auto classes = plan.data.train->shape().classes;
+  warn(
+    "evaluation.top_k", classes > 0 && x.evaluation_top_k >= classes,
+    fmt::format("every prediction counts as correct: the data has {} classes",
+                classes));
+  warn("protocol.metric",
+       locations.changes("protocol.metric") && !has_training_accuracy(plan),
+       "training reports no accuracy, so it counts as 0; use \"loss\"");
+  auto min_workers = x.protocol.factory()->servers().min_workers;
+  warn("membership.min_nodes", x.min_nodes < min_workers,
+       fmt::format("is raised to protocol.min_workers ({})", min_workers));
+}
+
+/// Warns of keys that a Python task replaces, or that only apply to one.
+void find_task_conflicts(const run_plan& plan, source_map& locations) {
+  auto warn_ineffective
+    = [&](const std::string& key, std::string_view reason,
+          std::initializer_list<std::string_view> except = {}) {
+        for (const auto& name : locations.changed_in(key))
+          // A task may replace the model and data of an included scenario.
+          if (std::ranges::count(except, name) == 0
+              && !locations.overrides_key("task.python", name))
+            locations.warn(name, fmt::format("has no effect: {}", reason));
+      };
+  if (plan.scenario.task.python.empty()) {
+    warn_ineffective("task", "task.python is not set");
+    return;
+  }
+  warn_ineffective("data", "the task provides the data",
+                   {"data.samples_per_node", "data.validation", "data.folds",
+                    "data.fold", "data.node_sizes"});
+  warn_ineffective("model", "the task provides the model",
+                   {"model.init_from", "model.init_from_digest", "model.dtype",
+                    "model.device", "model.parameter_roles", "model.tensors"});
+  for (auto key : {"training.loss", "training.label_smoothing"})
+    warn_ineffective(key, "the task provides the loss");
+  const auto& loading = plan.data.train->loading();
+  if (loading.has_batch_sampler)
+    for (auto key : {"training.batch_size", "training.drop_last"})
+      warn_ineffective(key, "Task.batch_sampler forms the training batches");
+  if (!loading.stream_sizes.empty())
+    warn_ineffective("partition", "Task.train is a stream");
+  else if (!plan.data.node_sizes.empty())
+    warn_ineffective("partition", "the task provides the data of each node");
+}
+
+/// Warns of unused keys that the command line sets to their default value.
+/// `reset_unused_keys` accepts these, since they can reset a file's value.
+void find_unused_defaults(const run_plan& plan, source_map& locations) {
+  const auto& chosen = plan.scenario.protocol;
+  auto used = chosen.factory()->uses(plan.training.communication);
+  auto warn = [&](const std::string& key, bool is_used) {
+    if (!is_used && set_on_command_line(locations, key))
+      locations.warn(key, fmt::format("is not used by {}", chosen.name()));
+  };
+  warn("topology.kind", used.topology);
+  warn("topology.mixing", used.mixing);
+  warn("optimizer.name", used.optimizer);
+  warn("optimizer.lr", used.optimizer);
+}
+
+} // namespace
+
+std::vector<std::string> find_ineffective_keys(const run_plan& plan,
+                                               source_map locations) {
+  const auto& x = plan.scenario;
+  auto warn_ineffective
+    = [&](const std::string& key, bool is_idle, std::string_view reason) {
+        if (is_idle)
+          for (const auto& name : locations.changed_in(key))
+            locations.warn(name, fmt::format("has no effect: {}", reason));
+      };
+  auto peers = plan.training.servers.empty();
+  auto never_waits = peers && x.mode == "overlap";
+  warn_ineffective("communication.max_missed", never_waits,
+                   "nodes never wait with mode = \"overlap\"");
+  warn_ineffective(
+    "communication.dual_relaxation",
+    !never_waits
+      || !x.protocol.factory()->uses(plan.training.communication).duals,
+    "only ADMM and PDMM with mode = \"overlap\" relax duals");
+  int64_t largest = 0;
+  for (const auto& shard : plan.node_shards)
+    largest = std::max(largest, static_cast<int64_t>(shard.size()));
+  warn_ineffective("data.samples_per_node", x.samples_per_node >= largest,
+                   fmt::format("the largest shard has {} samples", largest));
+  auto weights = shard_weights(plan.training, plan.training.shard_sizes);
+  warn_ineffective("protocol.weighting",
+                   !peers && !plan.training.shared
+                     && !plan.data.train->loading().has_unknown_sizes()
+                     && protocol_choice(x, "weighting") != "count"
+                     && x.privacy.level != "client"
+                     && std::ranges::min(weights) == std::ranges::max(weights),
+                   "all shards already have the same weight");
+  warn_ineffective("data.fit_on_validation", plan.validation_samples.empty(),
+                   "there is no validation split");
+  warn_ineffective("partition", reads_node_files(x),
+                   "data.node_path provides the data of each node");
+  warn_ineffective("partition", !plan.data.clients.train.empty(),
+                   "data.client_id assigns the samples to the nodes");
+  warn_ineffective("data.path", !x.data.factory()->reads_files(),
+                   "the dataset is synthetic");
+  auto scores_holdout = plan.result.are_personal && x.client_holdout > 0;
+  if (plan.data.test && !scores_holdout)
+    warn_ineffective(
+      "evaluation.test_samples", x.test_samples >= plan.data.test->size(),
+      fmt::format("there are {} test samples", plan.data.test->size()));
+  auto has_start
+    = x.task.python.empty() && plan.training.start_weights.defined();
+  auto preset = "the initial weights are loaded from a file";
+  warn_ineffective("model.initialization", has_start, preset);
+  warn_ineffective("model.shared_init", has_start, preset);
+  warn_ineffective("evaluation.top_k", plan.data.train->shape().classes == 0,
+                   "the data has no classes");
+  warn_ineffective("model.initialization",
+                   !has_start && x.model.name() == "gpt",
+                   "gpt has its own initialization");
+  warn_ineffective("lr_schedule.unit",
+                   plan.training.unit == progress_unit::round,
+                   "the schedule of a federated run counts rounds");
+  warn_ineffective("training.drop_last", x.batch_size <= 1,
+                   "every batch is complete");
+  auto level = fmt::format("level is \"{}\"", x.recording);
+  warn_ineffective("recording.budget", x.recording == "off", level);
+  for (auto key :
+       {"recording.snapshot_every", "recording.snapshot_steps",
+        "recording.snapshots_per_epoch", "recording.snapshot_every_steps"})
+    warn_ineffective(key, x.recording == "off" || x.recording == "metrics",
+                     level);
+  for (std::string key : {"step_time", "step_time_std", "peak_tflops",
+                          "measure", "memory_bandwidth"}) {
+    auto real = x.clock == "real";
+    auto reason = "the real clock uses the actual compute time";
+    warn_ineffective("compute." + key, real, reason);
+    for (size_t i = 0; i < x.node_overrides.size(); ++i)
+      warn_ineffective(fmt::format("node[{}].{}", i, key), real, reason);
+  }
+  for (size_t i = 0; i < x.link_overrides.size(); ++i)
+    warn_ineffective(fmt::format("edge[{}].bidirectional", i),
+                     plan.topology.directed, "the topology is directed");
+  for (const auto& [key, why] : ineffective_network_keys(plan))
+    warn_ineffective(key, true, why);
+  const auto& ring = plan.training.communication.ring;
+  auto has_one_edge = [](const auto& out) { return out.size() <= 1; };
+  if (!ring.positions.empty()) {
+    warn_ineffective("protocol.ring_order",
+                     std::ranges::is_sorted(ring.positions),
+                     "the ids are already in this order");
+    warn_ineffective("protocol.ring_order",
+                     !std::ranges::is_sorted(ring.positions)
+                       && !ring.sites.empty() && x.network.matrix.empty(),
+                     "only network.matrix could order the sites");
+    warn_ineffective("protocol.allreduce",
+                     std::ranges::all_of(plan.topology.out, has_one_edge),
+                     "it needs at least two sites or hosts, and several nodes "
+                     "in one of them");
+  }
+  warn_of_lossy_links(plan, locations);
+  warn_of_idle_trace(plan, locations);
+  warn_of_late_messages(plan, locations);
+  warn_unreached_milestones(plan, locations);
+  auto round = x.protocol.factory()->local_steps();
+  auto steps = plan.training.steps_total();
+  if (peers && round > steps)
+    locations.warn(
+      "protocol.local_steps",
+      fmt::format("exceeds the run's {} steps, so no round is completed",
+                  steps));
+  if (locations.changes("communication.steps")
+      && plan.training.communication.schedule->round() > steps)
+    locations.warn("communication.steps",
+                   fmt::format("a round exceeds the run's {} steps", steps));
+  find_clamped_keys(plan, locations);
+  find_unused_defaults(plan, locations);
+  find_task_conflicts(plan, locations);
+  return locations.warnings();
+}
+
+} // namespace caps

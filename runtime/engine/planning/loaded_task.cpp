@@ -1,0 +1,217 @@
+#include "runtime/engine/planning/loaded_task.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/base/file_digest.hpp"
+#include "models/data/private_data.hpp"
+#include "models/io/weights.hpp"
+#include "models/tensor/memory.hpp"
+#include "models/training/native_task.hpp"
+#include "runtime/bridge/python_task.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
+#include "runtime/engine/planning/node_data.hpp"
+#include "runtime/scenario/parameter_roles.hpp"
+#include "runtime/scenario/source_files.hpp"
+#include "runtime/scenario/tensor_policies.hpp"
+
+#include <ATen/CPUGeneratorImpl.h>
+#include <ATen/ops/zeros.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns undefined tensors if `model.init_from` is not set, or if it can
+/// only be loaded once `model.tensors` applies.
+preset_weights load_initial_weights(const scenario& scenario,
+                                    const parameter_layout& layout) {
+  if (scenario.init_from.empty())
+    return {};
+  auto bytes = read_pinned_file(scenario.init_from, scenario.init_from_digest,
+                                "a safetensors checkpoint");
+  if (is_torch_archive(scenario.init_from))
+    throw data_error(fmt::format(
+      "{}: is a zip archive, but built-in models read only safetensors; for "
+      "a .pt file, write a Python task and set task.python",
+      scenario.init_from));
+  if (omits_frozen_parameters(scenario.init_from))
+    return {};
+  auto type = scenario.dtype == "float64" ? at::kDouble : at::kFloat;
+  preset_weights result{at::zeros({layout.numel()}, type),
+                        at::zeros({layout.buffer_numel()}, at::kDouble)};
+  import_weights(
+    layout,
+    from_safetensors(bytes, scenario.init_from, checksums::verified_if_present),
+    scenario.init_from, result.weights, result.buffers);
+  return result;
+}
+
+/// Whether there is an image file among the first entries below `folder`.
+bool has_image_files(const std::string& folder) {
+  constexpr int entries_max = 100;
+  auto lower = [](unsigned char c) { return std::tolower(c); };
+  std::error_code failure;
+  std::filesystem::recursive_directory_iterator entry{folder, failure};
+  for (int i = 0;
+       i < entries_max && !failure && entry != std::filesystem::end(entry);
+       ++i, entry.increment(failure))
+    for (std::string_view x : {".jpg", ".jpeg", ".png", ".bmp", ".webp"})
+      if (std::ranges::equal(entry->path().extension().string(), x, {}, lower))
+        return true;
+  return false;
+}
+
+dataset_pair read_scenario_data(const scenario& scenario,
+                                const data_source& source) {
+  if (!scenario.node_path.empty())
+    return load_private_data(scenario.data.factory(),
+                             {scenario.node_path, scenario.nodes,
+                              scenario.node_sizes, scenario.data_schema},
+                             source);
+  try {
+    return scenario.data.factory()->make(source);
+  } catch (const data_error& e) {
+    if (!has_image_files(source.path))
+      throw;
+    throw data_error(fmt::format(
+      "{}; to train on the image files in data.path, write a Python task and "
+      "set task.python",
+      e.what()));
+  }
+}
+
+/// Loads [data] with the preprocessing of the initial weights, if any.
+dataset_pair load_scenario_data(const scenario& scenario,
+                                const source_map& locations) {
+  return locations.locate("data", [&] {
+    std::error_code unknown; // a missing file is reported with the model
+    auto saved = std::filesystem::is_regular_file(scenario.init_from, unknown)
+                   ? saved_preprocessing(scenario.init_from)
+                   : nullptr;
+    data_source source{scenario.data_path, static_cast<uint64_t>(scenario.seed),
+                       std::move(saved), [&](int64_t size) {
+                         return validation_split(scenario, size).train;
+                       }};
+    return read_scenario_data(scenario, source);
+  });
+}
+
+/// A layer does not know which keys have given it its size, so errors list
+/// them.
+std::shared_ptr<const net> make_net(const scenario& scenario,
+                                    const data_shape& shape,
+                                    const source_map& locations) {
+  try {
+    auto result = scenario.model.factory()->make(shape);
+    auto numel = result->layout().numel();
+    require_memory(sizeof(float) * static_cast<double>(numel),
+                   fmt::format("model: {} parameters", numel));
+    return result;
+  } catch (const input_error& e) {
+    auto keys = locations.changed_in("model");
+    std::erase(keys, "model.name");
+    if (keys.empty())
+      throw;
+    throw input_error(
+      fmt::format("{} (the scenario sets {})", e.what(), join(keys)));
+  }
+}
+
+loaded_task load_native_task(const scenario& scenario,
+                             const source_map& locations) {
+  auto data = load_scenario_data(scenario, locations);
+  auto model = locations.locate("model", [&] {
+    auto shape = data.train->shape();
+    return with_loss(make_net(scenario, shape, locations), scenario.loss,
+                     shape);
+  });
+  auto start = locations.locate("model.init_from", [&] {
+    return load_initial_weights(scenario, model->layout());
+  });
+  auto layout = locations.locate("model.parameter_roles", [&] {
+    return with_parameter_roles(model->layout(), scenario.parameter_roles);
+  });
+  return {
+    make_native_task(std::move(model), std::move(start), std::move(layout)),
+    std::move(data)};
+}
+
+loaded_task load_whole_task(const scenario& scenario,
+                            const source_map& locations) {
+  if (scenario.task.python.empty())
+    return load_native_task(scenario, locations);
+  if (!scenario.init_from.empty())
+    locations.locate("model.init_from", [&] {
+      read_pinned_file(scenario.init_from, scenario.init_from_digest,
+                       "a state dictionary, such as adapter_model.safetensors");
+      if (!is_torch_archive(scenario.init_from))
+        verify_safetensors(scenario.init_from, checksums::verified_if_present);
+    });
+  return locations.locate("task.python", [&] {
+    if (auto file = entry_point_file(scenario.task.python); !file.empty())
+      scenario.sources->check(file, scenario.task.digest, "a Python file");
+    return start_python_task(scenario);
+  });
+}
+
+/// Returns the initial parameters that all nodes have with `model.shared_init`.
+at::Tensor common_weights(const scenario& scenario, const task& model) {
+  if (const auto& preset = model.describe().start.weights; preset.defined())
+    return preset;
+  auto type = scenario.dtype == "float64" ? at::kDouble : at::kFloat;
+  auto weights = at::zeros({model.layout().numel()}, type);
+  auto seed = derive_seed(static_cast<uint64_t>(scenario.seed), no_node,
+                          "initial parameters");
+  model.initialize(scenario.initialization == "he"
+                     ? initialization::he
+                     : initialization::uniform_fan_in,
+                   at::detail::createCPUGenerator(seed), weights,
+                   at::zeros({model.layout().buffer_numel()}, type));
+  return weights;
+}
+
+} // namespace
+
+held_out validation_split(const scenario& x, int64_t size) {
+  random_stream stream{static_cast<uint64_t>(x.seed), no_node, "validation"};
+  return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
+                     : hold_out(size, x.validation, stream);
+}
+
+loaded_task load_task(const scenario& scenario, const source_map& locations) {
+  check_private_data_keys(scenario, locations);
+  auto result = load_whole_task(scenario, locations);
+  auto saved_start
+    = omits_frozen_parameters(scenario.init_from) ? scenario.init_from : "";
+  if (scenario.tensors == "{}" && saved_start.empty())
+    return result;
+  auto policies = locations.locate("model.tensors", [&] {
+    return resolve_tensor_policies(result.model->layout(), scenario.tensors);
+  });
+  auto freezes
+    = std::ranges::count(policies.parameters, tensor_policy::frozen) > 0;
+  if (freezes && result.model->describe().clips_per_sample)
+    throw input_error(locations.location("model.tensors")
+                      + ": model.tensors: DP-SGD would include the gradients "
+                        "of the frozen parameters in the norm that it clips; "
+                        "use requires_grad_(False) in the task");
+  if (freezes && result.model->describe().has_custom_step)
+    throw input_error(
+      locations.location("model.tensors")
+      + ": model.tensors: cannot freeze parameters that Task.step updates "
+        "itself; use requires_grad_(False) in the task");
+  policies.saves_frozen = scenario.checkpoint_tensors == "all";
+  auto weights = common_weights(scenario, *result.model);
+  result.model = locations.locate("model.init_from", [&] {
+    return make_policy_task(result.model, policies, weights, saved_start);
+  });
+  return result;
+}
+
+} // namespace caps

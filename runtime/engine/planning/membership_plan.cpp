@@ -1,0 +1,401 @@
+#include "runtime/engine/planning/membership_plan.hpp"
+
+#include "actors/protocols/presets/federated_algorithm.hpp"
+#include "actors/protocols/presets/peer_algorithm.hpp"
+#include "runtime/os/heartbeat.hpp"
+#include "runtime/scenario/node_count.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+fault_kind kind_of(std::string_view text) {
+  using enum fault_kind;
+  constexpr std::array all{crash, restart, pause, leave, join, partition, heal};
+  return *std::ranges::find(all, text,
+                            [](fault_kind x) { return to_string(x); });
+}
+
+/// Parses a rate such as "2 per 30s" into the mean time between faults.
+std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
+  double count = 0;
+  auto end = rate.data() + rate.size();
+  auto [rest, problem] = std::from_chars(rate.data(), end, count);
+  std::string_view left{rest, static_cast<size_t>(end - rest)};
+  constexpr std::string_view word = " per ";
+  if (problem != std::errc{} || !left.starts_with(word) || !(count > 0))
+    throw input_error(fmt::format(
+      "\"{}\" is not a valid rate; expected a form like \"1 per 30s\"", rate));
+  auto time = parse_duration(left.substr(word.size()));
+  auto gap = std::chrono::duration<double, std::nano>{time} / count;
+  // Higher rates would starve all other events.
+  if (gap < std::chrono::microseconds{1})
+    throw input_error(fmt::format(
+      "\"{}\" exceeds the maximum rate of 1 per microsecond", rate));
+  if (gap > duration_max)
+    throw input_error(
+      fmt::format("\"{}\" is below the minimum rate of 1 per 30 years", rate));
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
+}
+
+std::vector<int64_t> nodes_of(const node_fault& x) {
+  return x.nodes.empty() ? std::vector{x.node} : x.nodes;
+}
+
+byzantine_attack attack_of(const node_fault& fault) {
+  byzantine_attack result{.factor = fault.attack == "sign_flip" ? -fault.scale
+                                                                : fault.scale};
+  if (fault.attack == "noise")
+    result = {.noise = fault.scale};
+  if (result.factor == 1 && result.noise == 0)
+    throw input_error(fmt::format(
+      "fault.scale: {} with scale = {} changes nothing; set another scale",
+      fault.attack, to_text(fault.scale)));
+  return result;
+}
+
+void add_attack(node_config& node, std::chrono::nanoseconds at,
+                const byzantine_attack& attack) {
+  if (node.role == node_role::parameter_server || node.shard.empty())
+    throw input_error(fmt::format(
+      "fault: node {} is a {}, which has no gradients of its own to corrupt",
+      node.id,
+      node.role == node_role::worker ? "site aggregator" : "parameter server"));
+  if (!node.attacks.emplace(at, attack).second)
+    throw input_error(
+      fmt::format("fault: node {} has two Byzantine faults at {}; remove one",
+                  node.id, to_text(at)));
+}
+
+class fault_reader {
+public:
+  fault_reader(const run_plan& plan, const source_map& locations)
+    : plan_(plan), locations_(locations) {}
+
+  std::vector<fault> read() {
+    std::vector<fault> result;
+    for (number_ = 0; number_ < plan_.scenario.faults.size(); ++number_)
+      if (!entry().is_byzantine())
+        result.push_back(read_one());
+    return result;
+  }
+
+  /// Byzantine faults do not change membership: each node applies its own.
+  void read_attacks(std::vector<node_config>& nodes) {
+    for (number_ = 0; number_ < plan_.scenario.faults.size(); ++number_) {
+      const auto& x = entry();
+      if (!x.is_byzantine())
+        continue;
+      auto attack = at_key("attack", [&] { return attack_of(x); });
+      auto key = x.nodes.empty() ? "node" : "nodes";
+      for (auto id : nodes_of(x))
+        at_key(key, [&] {
+          add_attack(nodes[static_cast<size_t>(checked(id, key))], x.at,
+                     attack);
+        });
+    }
+  }
+
+private:
+  const node_fault& entry() const { return plan_.scenario.faults[number_]; }
+
+  template <class F>
+  auto at_key(const char* key, F f) -> decltype(f()) {
+    return locations_.locate(fmt::format("fault[{}].{}", number_, key), f);
+  }
+
+  node_id checked(int64_t node, const char* key) {
+    if (node >= static_cast<int64_t>(plan_.nodes.size()))
+      throw input_error(
+        fmt::format("fault.{}: there is no node {}, nodes are 0 "
+                    "to {}",
+                    key, node, plan_.nodes.size() - 1));
+    return static_cast<node_id>(node);
+  }
+
+  fault read_one() {
+    const auto& x = entry();
+    fault result;
+    result.kind = kind_of(x.kind);
+    result.at = x.at;
+    at_key("nodes", [&] {
+      for (auto node : x.nodes)
+        result.nodes.push_back(checked(node, "nodes"));
+    });
+    read_edge(x, result);
+    if (result.nodes.empty() && !result.edge && x.rate.empty()
+        && result.kind != fault_kind::heal)
+      at_key("node", [&] { result.nodes = {checked(x.node, "node")}; });
+    if (x.duration.count() > 0)
+      result.lasts = x.duration;
+    else if (result.kind == fault_kind::restart
+             || result.kind == fault_kind::pause)
+      at_key("kind", [&] {
+        throw input_error(fmt::format("fault: a {} requires a duration; add, "
+                                      "for example, duration = \"1s\"",
+                                      x.kind));
+      });
+    if (!x.rate.empty())
+      at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
+    // Random faults without a node list apply to all training nodes.
+    if (result.gap && result.nodes.empty())
+      for (int64_t node = 0; node < plan_.scenario.nodes; ++node)
+        result.nodes.push_back(static_cast<node_id>(node));
+    return result;
+  }
+
+  void read_edge(const node_fault& x, fault& result) {
+    if (x.link.empty())
+      return;
+    at_key("link", [&] {
+      if (x.link.size() != 2)
+        throw input_error(fmt::format(
+          "fault.link: expected two node ids, got {}", x.link.size()));
+      result.edge = {checked(x.link[0], "link"), checked(x.link[1], "link")};
+      if (!x.nodes.empty())
+        throw input_error(
+          "fault.link: set either nodes or link for a partition, not both");
+    });
+  }
+
+  const run_plan& plan_;
+  const source_map& locations_;
+  size_t number_ = 0;
+};
+
+/// Schedules crashes under static membership.
+void set_crashes(const std::vector<fault>& faults,
+                 std::vector<node_config>& nodes) {
+  for (const auto& x : faults)
+    for (auto id : x.nodes) {
+      auto& crash = nodes[static_cast<size_t>(id)].crash_at;
+      crash = crash ? std::min(*crash, x.at) : x.at;
+    }
+}
+
+/// Each view recomputes the mixing matrix, which would discard per-edge
+/// weights.
+void reject_static_weights(const scenario& scenario,
+                           const source_map& locations) {
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
+    locations.locate(fmt::format("edge[{}].weight", i), [&] {
+      if (scenario.link_overrides[i].weight >= 0)
+        throw input_error(
+          "edge.weight: is not supported with elastic membership, which "
+          "recomputes weights from topology.mixing");
+    });
+  if (scenario.mixing == "fastest")
+    locations.locate("topology.mixing", [] {
+      throw input_error(
+        "elastic membership requires metropolis_hastings or uniform mixing");
+    });
+}
+
+void reject_elastic_keys(const source_map& locations) {
+  for (const auto& key : locations.changed_in("membership"))
+    throw input_error(fmt::format("{}: {}: it requires elastic membership "
+                                  "(membership.elastic); remove this key",
+                                  locations.location(key), key));
+}
+
+/// Every node gets the list of all members with each view, which takes 3.6 GB
+/// for this many.
+constexpr int64_t elastic_nodes_max = 30'000;
+
+void reject_large_views(const scenario& scenario, const source_map& locations) {
+  if (scenario.nodes > elastic_nodes_max)
+    throw input_error(fmt::format(
+      "{}: nodes.count: elastic membership supports at most {} nodes; disable "
+      "it, and use only faults that crash a single node",
+      locations.location("nodes.count"), elastic_nodes_max));
+}
+
+/// Returns why the scenario cannot be assumed to support elastic membership;
+/// empty if it can.
+std::string obstacle_to_elasticity(const scenario& scenario) {
+  if (scenario.nodes > elastic_nodes_max)
+    return fmt::format("there are more than {} nodes", elastic_nodes_max);
+  if (scenario.mixing == "fastest")
+    return "topology.mixing is \"fastest\"";
+  if (std::ranges::any_of(scenario.link_overrides,
+                          [](const auto& edge) { return edge.weight >= 0; }))
+    return "edge.weight is set";
+  // Other roles may keep state per neighbor that a view would invalidate.
+  auto factory = scenario.protocol.factory();
+  auto declares_state
+    = dynamic_cast<const peer_algorithm*>(&*factory) != nullptr
+      || dynamic_cast<const federated_algorithm*>(&*factory) != nullptr;
+  if (built_in_protocols().find(scenario.protocol.name()) == nullptr
+      && !declares_state)
+    return fmt::format("protocol '{}' is not built in (set it to true if the "
+                       "protocol handles view changes)",
+                       scenario.protocol.name());
+  return {};
+}
+
+/// Removes the edges of nodes that join later.
+void exclude_late_joiners(const membership_rules& rules,
+                          std::vector<node_config>& nodes) {
+  if (rules.absent.empty())
+    return;
+  std::set<node_id> live_nodes;
+  for (const auto& x : nodes)
+    if (!rules.absent.contains(x.id))
+      live_nodes.insert(x.id);
+  auto edges = edges_among(rules.graph, live_nodes,
+                           [](node_id, node_id) { return false; });
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto& own = nodes[i];
+    own.absent = rules.absent.contains(own.id);
+    own.in_neighbors.clear();
+    for (const auto& x : edges[i].in)
+      own.in_neighbors.push_back({x.id, x.weight});
+    own.out_neighbors = edges[i].out;
+    own.self_weight = edges[i].self_weight;
+  }
+}
+
+void reject_joining_servers(const run_plan& plan, const source_map& locations) {
+  const auto& faults = plan.scenario.faults;
+  for (size_t i = 0; i < faults.size(); ++i)
+    for (auto id : nodes_of(faults[i]))
+      if (faults[i].kind == "join" && id >= plan.scenario.nodes)
+        locations.locate(fmt::format("fault[{}].node", i), [&] {
+          throw input_error(fmt::format(
+            "fault: node {} is a {} and cannot join late", id,
+            id > plan.scenario.nodes && count_sites(plan.scenario) > 0
+              ? "site aggregator"
+              : "parameter server"));
+        });
+}
+
+/// Appends the absences of the availability trace to `faults`.
+void add_availability(const scenario& scenario, const source_map& locations,
+                      std::vector<fault>& faults) {
+  auto absences = locations.locate("availability.file", [&] {
+    return scenario.availability.read(scenario.nodes);
+  });
+  std::set<int64_t> traced;
+  for (const auto& y : absences)
+    traced.insert(y.nodes.front());
+  for (size_t i = 0; i < scenario.faults.size(); ++i)
+    for (auto id : nodes_of(scenario.faults[i]))
+      if (scenario.faults[i].kind == "join" && traced.contains(id))
+        throw input_error(fmt::format(
+          "{}: fault: availability.file already determines when node {} joins; "
+          "remove this fault",
+          locations.location(fmt::format("fault[{}]", i)), id));
+  faults.insert(faults.end(), absences.begin(), absences.end());
+}
+
+/// Collects each node's samples for redistribution when nodes leave.
+std::shared_ptr<const resharding_data>
+make_resharding_data(const run_plan& plan) {
+  const auto& training = plan.training;
+  auto result = std::make_shared<resharding_data>();
+  for (const auto& node : plan.nodes) {
+    if (!node.absent)
+      result->live_nodes.push_back(node.id);
+    if (node.id < plan.scenario.nodes) {
+      sampler walk{node.shard, training.sampling,
+                   shuffle_stream(training.seed, node.id)};
+      result->samples.emplace_back(walk.samples().begin(),
+                                   walk.samples().end());
+    }
+  }
+  return result;
+}
+
+} // namespace
+
+void default_to_elastic_membership(loaded_scenario& loaded) {
+  auto& [x, locations] = loaded;
+  if (x.is_elastic() || locations.is_set("membership.elastic"))
+    return;
+  if (auto reason = obstacle_to_elasticity(x); !reason.empty()) {
+    locations.warn(
+      fmt::format("membership.elastic: defaults to false, so a lost "
+                  "process cannot rejoin, because {}",
+                  reason));
+    return;
+  }
+  x.elastic = true;
+  // The adaptive timeout would evict processes that fixed membership waits for.
+  if (!locations.is_set("membership.failure_timeout"))
+    x.failure_timeout = to_text(std::chrono::nanoseconds{heartbeat::limit});
+}
+
+void plan_membership(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  fault_reader reader{plan, locations};
+  auto faults = reader.read();
+  reader.read_attacks(plan.nodes);
+  if (std::ranges::none_of(
+        plan.nodes, [](const node_config& y) { return y.attacks.empty(); }))
+    throw input_error(
+      locations.location("fault[0]")
+      + ": fault: all nodes are Byzantine, so none would report a model");
+  if (!x.is_elastic()) {
+    reject_elastic_keys(locations);
+    set_crashes(faults, plan.nodes);
+    return;
+  }
+  reject_large_views(x, locations);
+  reject_static_weights(x, locations);
+  reject_joining_servers(plan, locations);
+  add_availability(x, locations, faults);
+  auto rules = std::make_shared<membership_rules>();
+  auto peers = plan.training.servers.empty();
+  auto uses_all_edges = plan.training.communication.schedule->uses_all_edges();
+  rules->graph = {plan.topology.out,
+                  plan.topology.in(),
+                  plan.topology.directed,
+                  x.mixing == "uniform",
+                  x.lazy,
+                  x.heals && peers && uses_all_edges,
+                  x.protocol.factory()->forms_ring(),
+                  plan.training.communication.ring};
+  locations.locate("membership.heal", [&] {
+    if (rules->graph.ring && !x.heals)
+      throw input_error("membership.heal: cannot be false, because ring "
+                        "all-reduce needs a closed ring; remove this key");
+  });
+  for (const auto& y : faults)
+    if (y.starts_offline())
+      rules->absent.insert(y.nodes.begin(), y.nodes.end());
+  locations.locate("membership.min_nodes", [&] {
+    if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))
+      throw input_error(fmt::format(
+        "membership.min_nodes: exceeds the {} nodes that the run starts with",
+        x.nodes - static_cast<int64_t>(rules->absent.size())));
+  });
+  rules->faults = std::move(faults);
+  rules->adaptive = x.failure_timeout == "adaptive";
+  if (!rules->adaptive)
+    locations.locate("membership.failure_timeout", [&] {
+      rules->deadline = parse_duration(x.failure_timeout);
+    });
+  rules->min_nodes
+    = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
+  rules->restore_own_state = x.state_from == "file";
+  locations.locate("membership.state_from", [&] {
+    if (rules->restore_own_state && !peers)
+      throw input_error(
+        "membership.state_from: is not supported with parameter servers, "
+        "because workers pull their parameters");
+  });
+  exclude_late_joiners(*rules, plan.nodes);
+  plan.training.is_elastic = true;
+  if (x.departed_data == "redistribute")
+    plan.training.shared = make_resharding_data(plan);
+  plan.membership = std::move(rules);
+}
+
+} // namespace caps

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "actors/observation/metric_set.hpp"
+#include "runtime/engine/planning/plan.hpp"
+
+// Determines before training which metrics a run will report.
+
+namespace caps {
+
+/// Returns the metrics that follow from the kind of data. A task may add
+/// others.
+metric_names declared_metrics(const run_plan& plan);
+
+/// Returns the metrics that a run will report. Unless the model is a built-in
+/// classifier, this evaluates the initial weights, on one batch if possible.
+metric_names probe_metrics(const run_plan& plan);
+
+/// Whether training steps report an accuracy. Unless the model is a built-in
+/// classifier, this computes one gradient with the initial weights.
+bool has_training_accuracy(const run_plan& plan);
+
+/// Decides the direction of each metric. In order of precedence, it comes from
+/// `evaluation.mode`, the task, the built-in metrics and `stopping.mode`.
+metric_selection select_metrics(const scenario& scenario,
+                                const metric_directions& of_task);
+
+/// Sets `plan.metrics`.
+/// @throws input_error if `evaluation.metric` or `stopping.metric` has no
+///   direction
+void plan_metrics(run_plan& plan, const metric_directions& of_task,
+                  const source_map& locations);
+
+/// Returns a line with the direction of `evaluation.metric`, and one for
+/// `stopping.metric` if it differs. Omits the directions that are built in.
+std::string describe_directions(const run_plan& plan);
+
+/// @throws input_error if the run will not report `evaluation.metric` or
+///   `stopping.metric`
+void check_selected_metrics(const run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,212 @@
+#include "runtime/engine/planning/network_matrix.hpp"
+
+#include "messages/base/csv_records.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/base/file_digest.hpp"
+#include "messages/base/registry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <set>
+
+namespace caps {
+
+namespace {
+
+const std::vector<std::string> matrix_columns{
+  "from", "to", "latency", "rtt", "bandwidth", "packet_loss"};
+
+struct matrix_row {
+  link_properties link;
+  int64_t line = 0;
+};
+
+/// The rows by the names of their two ends.
+using matrix_rows = std::map<std::pair<std::string, std::string>, matrix_row>;
+
+double parse_packet_loss(const std::string& text) {
+  double result = 0;
+  auto last = text.data() + text.size();
+  auto [end, failure] = std::from_chars(text.data(), last, result);
+  if (failure != std::errc{} || end != last || !(result >= 0 && result <= 0.5))
+    throw input_error(fmt::format(
+      "'{}' is not a valid packet loss: expected a number from 0 to 0.5",
+      text));
+  return result;
+}
+
+void check_matrix_header(const std::vector<std::string>& header) {
+  auto count
+    = [&](std::string_view x) { return std::ranges::count(header, x); };
+  for (const auto& x : header) {
+    if (std::ranges::count(matrix_columns, x) == 0)
+      throw input_error(
+        fmt::format("unknown column '{}'; known: {}", x, join(matrix_columns)));
+    if (count(x) > 1)
+      throw input_error(fmt::format("column '{}' occurs twice", x));
+  }
+  if (count("from") == 0 || count("to") == 0 || header.size() < 3)
+    throw input_error("expected a header such as from,to,latency,bandwidth");
+  if (count("latency") > 0 && count("rtt") > 0)
+    throw input_error("latency and rtt conflict; remove one of these columns");
+}
+
+/// Parses the rows of a matrix file. Errors have no location.
+class matrix_parser {
+public:
+  explicit matrix_parser(const network_description& network)
+    : defaults_(network.paths.front()) {
+    for (const auto& x : network.hosts)
+      hosts_.insert(x.name);
+    for (const auto& x : network.sites)
+      sites_.insert(x.name);
+  }
+
+  void add(const std::vector<std::string>& fields, int64_t line) {
+    if (header_.empty()) {
+      check_matrix_header(header_ = fields);
+      return;
+    }
+    if (fields.size() != header_.size())
+      throw input_error(fmt::format("expected {} fields, found {}",
+                                    header_.size(), fields.size()));
+    std::pair<std::string, std::string> ends;
+    auto link = defaults_;
+    for (size_t i = 0; i < fields.size(); ++i) {
+      const auto& column = header_[i];
+      const auto& text = fields[i];
+      if (column == "from")
+        ends.first = checked_name(text);
+      else if (column == "to")
+        ends.second = checked_name(text);
+      else if (column == "latency")
+        link.latency = checked_delay(parse_duration(text));
+      else if (column == "rtt")
+        link.latency = checked_delay(parse_duration(text)) / 2;
+      else if (column == "bandwidth")
+        link.capacity = parse_bandwidth(text);
+      else
+        link.packet_loss = parse_packet_loss(text);
+    }
+    if (ends.first == ends.second && hosts_.contains(ends.first))
+      throw input_error(fmt::format(
+        "host '{}' has no link to itself; remove this row", ends.first));
+    if (auto [known, is_new] = rows.emplace(ends, matrix_row{link, line});
+        !is_new)
+      throw input_error(fmt::format("line {} already describes the link from "
+                                    "'{}' to '{}'; remove one of them",
+                                    known->second.line, ends.first,
+                                    ends.second));
+  }
+
+  matrix_rows rows;
+
+private:
+  const std::string& checked_name(const std::string& name) const {
+    if (hosts_.contains(name) || sites_.contains(name))
+      return name;
+    std::vector<std::string> valid_names{hosts_.begin(), hosts_.end()};
+    valid_names.insert(valid_names.end(), sites_.begin(), sites_.end());
+    auto close = nearest(name, valid_names);
+    throw input_error(fmt::format(
+      "unknown host or site '{}'{}; add a [[host]] or [[site]] with this name, "
+      "or remove its rows",
+      name, close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close)));
+  }
+
+  link_properties defaults_;
+  std::set<std::string> hosts_;
+  std::set<std::string> sites_;
+  std::vector<std::string> header_;
+};
+
+matrix_rows read_matrix(const std::string& file, const file_digest& digest,
+                        const network_description& network) {
+  auto text = read_pinned_file(file, digest, "a CSV file");
+  matrix_parser parser{network};
+  for (csv_records records{text, file}; records.next();) {
+    try {
+      parser.add(records.fields(), records.line());
+    } catch (const input_error& e) {
+      throw input_error(
+        fmt::format("{}:{}: {}", file, records.line(), e.what()));
+    }
+  }
+  if (parser.rows.empty())
+    throw input_error(
+      fmt::format("{}:1: expected a header such as "
+                  "from,to,latency,bandwidth and a row per pair",
+                  file));
+  return std::move(parser.rows);
+}
+
+/// Returns the first line that has each name.
+std::map<std::string, int64_t> first_lines(const matrix_rows& rows) {
+  std::map<std::string, int64_t> result;
+  for (const auto& [ends, row] : rows)
+    for (const auto& name : {ends.first, ends.second}) {
+      auto& line = result.try_emplace(name, row.line).first->second;
+      line = std::min(line, row.line);
+    }
+  return result;
+}
+
+/// A host's place is its site, unless the matrix names the host or it has no
+/// site.
+void assign_places(const std::map<std::string, int64_t>& named,
+                   network_description& network) {
+  std::map<std::string, size_t> index;
+  network.places.clear();
+  for (auto& host : network.hosts) {
+    const auto& name = host.site && !named.contains(host.name)
+                         ? network.sites[*host.site].name
+                         : host.name;
+    auto [entry, is_new] = index.try_emplace(name, network.places.size());
+    if (is_new)
+      network.places.push_back(name);
+    host.place = entry->second;
+  }
+}
+
+} // namespace
+
+void apply_network_matrix(const std::string& file, const file_digest& digest,
+                          network_description& network) {
+  auto rows = read_matrix(file, digest, network);
+  auto named = first_lines(rows);
+  assign_places(named, network);
+  for (const auto& [name, line] : named)
+    if (std::ranges::count(network.places, name) == 0)
+      throw input_error(fmt::format("{}:{}: all hosts of site '{}' have their "
+                                    "own rows; remove the site's rows",
+                                    file, line, name));
+  auto defaults = network.paths.front();
+  network.paths.clear();
+  for (const auto& from : network.places)
+    for (const auto& to : network.places) {
+      auto row = rows.find({from, to});
+      if (row == rows.end())
+        row = rows.find({to, from});
+      if (row == rows.end() && from != to)
+        throw input_error(fmt::format(
+          "{}:{}: no row connects '{}' and '{}'; add one for each pair{}", file,
+          std::max({named[from], named[to], int64_t{1}}), from, to,
+          named[from] > 0 && named[to] > 0
+            ? ""
+            : ", or put the host into a site; a node or server without a "
+              "[[host]] is a host named after its id"));
+      network.paths.push_back(row != rows.end() ? row->second.link : defaults);
+    }
+}
+
+std::chrono::nanoseconds checked_delay(std::chrono::nanoseconds x) {
+  if (x > std::chrono::hours{24})
+    throw input_error(
+      fmt::format("{} exceeds the maximum of one day", to_text(x)));
+  return x;
+}
+
+} // namespace caps

@@ -1,0 +1,138 @@
+#include "runtime/engine/planning/optimizer_plan.hpp"
+
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+[[noreturn]] void throw_task_conflict(const source_map& locations,
+                                      const std::string& key,
+                                      std::string_view field) {
+  throw input_error(
+    fmt::format("{}: {}: conflicts with Task.{}; remove one of the two",
+                locations.location(key), key, field));
+}
+
+/// Resets a table that a field of the task replaces. As with unused keys, that
+/// is an error unless the task was selected with higher precedence.
+template <class Factory>
+void replace_table(run_plan& plan, const std::string& table,
+                   component<Factory>& choice, std::string_view field,
+                   const source_map& locations) {
+  for (const auto& key : locations.changed_in(table)) {
+    if (!locations.overrides_key("task.python", key))
+      throw_task_conflict(locations, key, field);
+    plan.warn_of_scenario(
+      fmt::format("{}: {}: has no effect: Task.{} replaces it",
+                  locations.location(key), key, field));
+  }
+  choice.reset();
+}
+
+void require_one_shard(const run_plan& plan, const task_optimizer& x,
+                       const source_map& locations) {
+  if (x.couples_tensors && plan.training.servers.size() > 1)
+    throw input_error(fmt::format(
+      "{}: the task's {} computes statistics over all tensors, but each server "
+      "has only some; set protocol.servers = 1",
+      locations.location("protocol.servers"), x.name));
+}
+
+void adopt_inner(run_plan& plan, const task_optimizer& inner,
+                 const source_map& locations) {
+  auto& x = plan.scenario;
+  auto& training = plan.training;
+  if (!training.protocol->uses(training.communication).optimizer)
+    throw input_error(fmt::format(
+      "{}: Task.optimizer: {} applies no optimizer; remove it, or use another "
+      "protocol",
+      locations.location("task.python"), x.protocol.name()));
+  if (!training.protocol->servers().workers_update)
+    require_one_shard(plan, inner, locations);
+  if (inner.couples_tensors && plan.model->describe().personal)
+    throw input_error(fmt::format(
+      "{}: the task's {} computes statistics over all tensors, but personal "
+      "parameters have an optimizer of their own; use another optimizer, or "
+      "clip with training.max_grad_norm",
+      locations.location("model.tensors"), inner.name));
+  replace_table(plan, "optimizer", x.optimizer, "optimizer", locations);
+  x.optimizer_groups = "[]";
+  if (inner.unit)
+    replace_table(plan, "lr_schedule", x.lr_schedule, "scheduler", locations);
+  auto [rule, rates] = locations.locate("task.python", [&] {
+    return inner.for_length(inner.unit ? schedule_units(plan, *inner.unit) : 1);
+  });
+  training.optimizer = std::move(rule);
+  if (rates)
+    training.rates = std::move(rates);
+}
+
+void adopt_outer(run_plan& plan, const task_optimizer& outer,
+                 const source_map& locations) {
+  auto& training = plan.training;
+  if (!training.protocol->outer_optimizer_vectors())
+    throw input_error(fmt::format(
+      "{}: Task.outer_optimizer: {} has no outer optimizer; remove it, or use "
+      "a protocol such as diloco or fedavg",
+      locations.location("task.python"), plan.scenario.protocol.name()));
+  for (const auto& key : locations.changed_in("protocol"))
+    if (key == "protocol.outer" || key.starts_with("protocol.outer_")
+        || key == "protocol.slow_lr" || key == "protocol.slow_momentum")
+      throw_task_conflict(locations, key, "outer_optimizer");
+  require_one_shard(plan, outer, locations);
+  int64_t steps = 1;
+  for (const auto& node : plan.nodes)
+    steps = std::max(steps, training.steps_total() * node.updates_per_step);
+  auto period = training.protocol->local_steps();
+  training.outer_period = period;
+  training.outer_optimizer = locations.locate("task.python", [&] {
+    return outer.for_length((steps + period - 1) / period);
+  });
+}
+
+void check_custom_step(const run_plan& plan, const source_map& locations) {
+  if (plan.training.protocol->needs_gradients())
+    throw input_error(fmt::format(
+      "{}: Task.step applies its optimizers itself, but {} exchanges or "
+      "modifies gradients; use a protocol that exchanges weights, such as "
+      "dsgd, local_sgd, diloco or fedavg",
+      locations.location("protocol.name"), plan.scenario.protocol.name()));
+  // The step does these itself if it needs them.
+  for (const char* key : {"training.accumulation_steps",
+                          "training.max_grad_norm", "task.autocast"})
+    if (locations.changes(key))
+      throw_task_conflict(locations, key, "step");
+}
+
+} // namespace
+
+void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
+  if (plan.model->describe().has_custom_step)
+    check_custom_step(plan, locations);
+  if (const auto& inner = plan.optimizers.inner)
+    adopt_inner(plan, *inner, locations);
+  if (const auto& outer = plan.optimizers.outer)
+    adopt_outer(plan, *outer, locations);
+}
+
+void check_clipping(const run_plan& plan, const source_map& locations) {
+  if (!plan.model->describe().personal)
+    return;
+  auto tables = parse_toml(to_toml(plan.scenario), "scenario");
+  if (tables["protocol"]["max_grad_norm"].value_or(0.0) > 0)
+    throw input_error(fmt::format(
+      "{}: protocol.max_grad_norm: clips the averaged gradient, which omits "
+      "the personal tensors; use training.max_grad_norm, which clips each "
+      "node's whole gradient",
+      locations.location("protocol.max_grad_norm")));
+}
+
+} // namespace caps

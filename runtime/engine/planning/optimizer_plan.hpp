@@ -1,0 +1,18 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+namespace caps {
+
+/// Replaces the scenario's optimizers and schedule in `plan.training` by those
+/// in `plan.optimizers`.
+/// @pre the nodes are planned
+/// @throws input_error if the protocol or other keys conflict with them, or
+///   with the task's own training step
+void adopt_task_optimizers(run_plan& plan, const source_map& locations);
+
+/// @throws input_error if the protocol would clip the gradient without its
+///   personal tensors
+void check_clipping(const run_plan& plan, const source_map& locations);
+
+} // namespace caps

@@ -1,0 +1,710 @@
+#include "runtime/engine/planning/plan.hpp"
+
+#include "actors/node/initial_weights.hpp"
+#include "messages/base/checked_arithmetic.hpp"
+#include "models/data/private_data.hpp"
+#include "models/kernels/device/device.hpp"
+#include "models/mixing/fastest_mixing.hpp"
+#include "models/tensor/memory.hpp"
+#include "models/tensor/threads.hpp"
+#include "models/training/finite.hpp"
+#include "runtime/engine/planning/client_data.hpp"
+#include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
+#include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/data_metadata.hpp"
+#include "runtime/engine/planning/intervals.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/loaded_task.hpp"
+#include "runtime/engine/planning/membership_plan.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/network_plan.hpp"
+#include "runtime/engine/planning/optimizer_plan.hpp"
+#include "runtime/engine/planning/parameter_shards.hpp"
+#include "runtime/engine/planning/privacy_plan.hpp"
+#include "runtime/engine/planning/program_plan.hpp"
+#include "runtime/engine/planning/result_plan.hpp"
+#include "runtime/engine/planning/target_plan.hpp"
+#include "runtime/os/cpu_kernels.hpp"
+#include "runtime/os/setup_phase.hpp"
+#include "runtime/os/this_process.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <exception>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Run snapshots and recordings contain serialized messages, which must remain
+/// readable however large the model is.
+void allow_payloads_of(const parameter_layout& layout) {
+  auto bytes = static_cast<size_t>(layout.numel()) * sizeof(double);
+  payload_bytes_max(std::max(payload_bytes_max(), bytes));
+}
+
+/// Returns an instance of the nodes' optimizer, to query its properties.
+std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
+                                           const source_map& locations) {
+  return locations.locate("optimizer", [&] {
+    return plan.training.optimizer->make(plan.model->layout_ptr(), at::kFloat);
+  });
+}
+
+/// Whether the servers' shards must end at tensor boundaries.
+bool shards_whole_tensors(const run_plan& plan, const source_map& locations) {
+  auto has_task_optimizer
+    = plan.optimizers.outer
+      || (plan.optimizers.inner
+          && !plan.scenario.protocol.factory()->servers().workers_update);
+  return has_task_optimizer
+         || probe_optimizer(plan, locations)->needs_whole_tensors()
+         || locations.locate("protocol", [&] {
+              return plan.scenario.protocol.factory()->needs_whole_tensors();
+            });
+}
+
+std::vector<server_shard> shard_parameters(const run_plan& plan,
+                                           int64_t servers, bool whole_tensors,
+                                           const source_map& locations) {
+  if (servers == 0)
+    return {};
+  auto offsets = locations.locate("protocol.servers", [&] {
+    return shard_boundaries(plan.model->layout(), servers, whole_tensors);
+  });
+  std::vector<server_shard> result;
+  auto id = static_cast<node_id>(plan.scenario.nodes);
+  for (size_t i = 0; i + 1 < offsets.size(); ++i)
+    result.push_back({id++, {offsets[i], offsets[i + 1] - offsets[i]}});
+  return result;
+}
+
+/// Applies per-edge weight overrides to the mixing matrix.
+void apply_edge_weights(const scenario& scenario, const graph& topology,
+                        const source_map& locations, mixing_matrix& mixing) {
+  auto nodes = topology.nodes();
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
+    const auto& edge = scenario.link_overrides[i];
+    if (edge.weight < 0)
+      continue;
+    locations.locate(fmt::format("edge[{}].weight", i), [&] {
+      if (edge.from >= nodes || edge.to >= nodes)
+        throw input_error(
+          fmt::format("edge: node ids must be from 0 to {}", nodes - 1));
+      auto from = static_cast<size_t>(edge.from);
+      auto to = static_cast<size_t>(edge.to);
+      set_weight(mixing, to, from, edge.weight);
+      if (edge.bidirectional && !topology.directed)
+        set_weight(mixing, from, to, edge.weight);
+    });
+  }
+  check_weights(mixing);
+}
+
+/// `used`: whether the protocol averages with these weights.
+mixing_matrix make_mixing(const scenario& scenario, const graph& topology,
+                          bool used, const source_map& locations) {
+  return locations.locate("topology.mixing", [&] {
+    if (topology.directed && used && scenario.mixing != "uniform")
+      throw input_error(fmt::format("{} weights need an undirected graph; set "
+                                    "topology.mixing = \"uniform\"",
+                                    scenario.mixing));
+    auto result = scenario.mixing == "uniform" || topology.directed
+                    ? uniform_mixing(topology.in())
+                  : scenario.mixing == "fastest"
+                    ? fastest_mixing(topology.in())
+                    : metropolis_hastings_mixing(topology.in());
+    apply_edge_weights(scenario, topology, locations, result);
+    return scenario.lazy ? lazy_mixing(std::move(result)) : result;
+  });
+}
+
+mixing_report analyze_mixing(const mixing_matrix& mixing) {
+  mixing_report result;
+  try {
+    check_doubly_stochastic(mixing);
+  } catch (const input_error& e) {
+    result.not_doubly_stochastic = e.what();
+  }
+  try {
+    result.spectral_gap = spectral_gap(mixing);
+  } catch (const input_error&) {
+    // The gap is undefined for directed weights that are not doubly stochastic,
+    // and too expensive for very large graphs.
+  }
+  return result;
+}
+
+shards partition_samples(const scenario& scenario, const dataset_pair& data,
+                         std::span<const int64_t> samples,
+                         const source_map& locations) {
+  if (!data.clients.train.empty())
+    return locations.locate(
+      locations.is_set("nodes.count") ? "nodes.count" : "data.client_id", [&] {
+        return partition_by_client(samples, data.clients, scenario.nodes);
+      });
+  auto key = locations.is_set("partition") ? "partition" : "nodes.count";
+  return locations.locate(key, [&] {
+    if (!data.node_sizes.empty())
+      return partition_by_node(samples, data.node_sizes);
+    random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
+                         "partition"};
+    return scenario.partition.factory()->make(
+      {*data.train, samples, scenario.nodes}, stream);
+  });
+}
+
+/// Optimizer steps of one epoch over the largest shard.
+int64_t steps_per_epoch(const run_plan& plan, const sampler_options& sampling) {
+  auto accumulation_steps = plan.scenario.accumulation_steps;
+  int64_t result = 0;
+  for (int64_t node = 0; node < std::ssize(plan.node_shards); ++node)
+    result = std::max(result, batches_per_pass(plan, sampling, node));
+  return (result + accumulation_steps - 1) / accumulation_steps;
+}
+
+/// Checkpoints are written at evaluations. A run that counts steps or rounds
+/// adds an evaluation for each; a run that counts epochs waits for the next
+/// one.
+std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
+  auto every = intervals_of(plan);
+  if (plan.training.unit != progress_unit::epoch && every.checkpoint > 0)
+    return {every.evaluation, every.checkpoint};
+  return {every.evaluation};
+}
+
+/// Validates a link model and loads its trace.
+link_model make_link(link_model link, const std::string& key,
+                     const source_map& locations) {
+  locations.locate(key, [&] { link.check(); });
+  locations.locate(key + ".trace", [&] { link.read_trace(); });
+  return link;
+}
+
+void override_links(const scenario& scenario, const graph& topology,
+                    const source_map& locations,
+                    std::vector<node_config>& nodes) {
+  std::map<std::pair<int64_t, int64_t>, size_t> first;
+  size_t now = 0;
+  auto set = [&](int64_t from, int64_t to, const link_model& link) {
+    if (from >= topology.nodes() || to >= topology.nodes()
+        || !std::ranges::binary_search(topology.out[static_cast<size_t>(from)],
+                                       to))
+      throw input_error(
+        locations.location(fmt::format("edge[{}]", now)) + ": "
+        + fmt::format("edge: node {} does not send to node {}", from, to));
+    if (auto [known, is_new] = first.emplace(std::pair{from, to}, now); !is_new)
+      throw_duplicate_entry(
+        "edge", fmt::format("the edge from node {} to node {}", from, to),
+        known->second, now, locations);
+    nodes[static_cast<size_t>(from)].links[static_cast<node_id>(to)] = link;
+  };
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
+    const auto& edge = scenario.link_overrides[i];
+    auto key = fmt::format("edge[{}]", i);
+    now = i;
+    auto link = make_link(edge.link, key, locations);
+    set(edge.from, edge.to, link);
+    if (edge.bidirectional && !topology.directed && edge.from != edge.to)
+      set(edge.to, edge.from, link);
+  }
+}
+
+/// Staggers the start offsets of edges that share a trace.
+void stagger_link_traces(const link_model& common,
+                         std::vector<node_config>& nodes) {
+  if (!common.trace_latencies)
+    return;
+  std::vector<link_model*> sharing;
+  for (auto& node : nodes)
+    for (auto& [to, link] : node.links)
+      if (link.trace == common.trace)
+        sharing.push_back(&link);
+  for (size_t i = 0; i < sharing.size(); ++i)
+    sharing[i]->trace_start
+      = i * common.trace_latencies->size() / sharing.size();
+}
+
+/// Returns the duties of a node that is not a server, in a run with servers.
+node_duties worker_duties(const run_plan& plan,
+                          const server_requirements& needs, node_id id) {
+  auto workers = plan.scenario.nodes;
+  auto idles = needs.rounds.has_value();
+  auto is_result = plan.result.includes(id);
+  return {.has_data = id < workers, // the others aggregate a site
+          .applies_optimizer = needs.workers_update,
+          .reports_model = false,
+          .reports_own_model = is_result,
+          .reports_every_round
+          = is_result && idles && plan.scenario.stopping.is_enabled(),
+          .idles = idles,
+          .has_personal_model
+          = is_result && idles && needs.rounds->personal_models,
+          .budget_workers = needs.shared_steps && !idles ? workers : 1};
+}
+
+void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
+  const auto& e = plan.training;
+  if (e.servers.empty())
+    return;
+  auto workers = plan.scenario.nodes;
+  auto needs = plan.scenario.protocol.factory()->servers();
+  for (auto& node : nodes) {
+    node.role = node_role::worker;
+    node.duties = worker_duties(plan, needs, node.id);
+  }
+  for (const auto& server : e.servers) {
+    auto& node = nodes[static_cast<size_t>(server.server)];
+    node.role = node_role::parameter_server;
+    node.part = server.part;
+    node.duties
+      = {.has_data = false, .applies_optimizer = !needs.workers_update};
+    node.updates_per_step = needs.update_per_gradient ? workers : 1;
+  }
+}
+
+std::vector<node_config> make_nodes(const run_plan& plan,
+                                    const source_map& locations) {
+  const auto& x = plan.scenario;
+  std::vector<node_config> result(static_cast<size_t>(plan.topology.nodes()));
+  auto link = make_link(x.link, "link", locations);
+  for (size_t i = 0; i < result.size(); ++i) {
+    auto& node = result[i];
+    node.id = static_cast<node_id>(i);
+    for (size_t k = 0; k < plan.mixing.graph[i].size(); ++k)
+      node.in_neighbors.push_back(
+        {static_cast<node_id>(plan.mixing.graph[i][k]),
+         plan.mixing.neighbors[i][k]});
+    node.new_link = link;
+    for (auto to : plan.topology.out[i]) {
+      node.out_neighbors.push_back(static_cast<node_id>(to));
+      if (!link.ideal())
+        node.links[static_cast<node_id>(to)] = link;
+    }
+    node.self_weight = plan.mixing.self[i];
+    if (i >= plan.node_shards.size())
+      continue; // a server or a site
+    node.shard = plan.node_shards[i];
+  }
+  make_servers(plan, result);
+  if (x.protocol.factory()->program())
+    for (auto& node : result)
+      node.duties.reports_model = node.duties.applies_optimizer = false;
+  override_links(x, plan.topology, locations, result);
+  stagger_link_traces(link, result);
+  return result;
+}
+
+void check_protocol(const run_plan& plan, const source_map& locations) {
+  auto learning_rate = probe_optimizer(plan, locations)->learning_rate();
+  auto check = [&](const node_config& node, double rate) {
+    plan.scenario.protocol.factory()->check(setting_of(plan, node, rate));
+  };
+  locations.locate("protocol", [&] {
+    for (const auto& node : plan.nodes)
+      check(node, learning_rate);
+  });
+  // All nodes share the schedule, whose minimum is at the start or the end.
+  locations.locate("lr_schedule", [&] {
+    const auto& rates = *plan.training.rates;
+    for (auto position : {int64_t{0}, schedule_units(plan, rates.unit()) - 1})
+      check(plan.nodes.front(), rates.rate(learning_rate, position));
+  });
+}
+
+/// @throws input_error if augmentation is enabled for data other than images
+augmentation plan_augmentation(const run_plan& plan,
+                               const source_map& locations) {
+  augmentation result{plan.scenario.crop_padding, plan.scenario.flip};
+  if (result.enabled() && plan.data.train->shape().sample.size() != 3) {
+    auto key = result.flip ? "data.flip" : "data.crop_padding";
+    throw input_error(
+      fmt::format("{}: {}: requires image data; remove this key",
+                  locations.location(key), key));
+  }
+  return result;
+}
+
+/// Refuses a run in which a node would make more than `count_max` steps.
+void check_step_count(const scenario& x, int64_t steps_per_epoch,
+                      const source_map& locations) {
+  auto check = [&](const std::string& key, int64_t count, int64_t steps_each) {
+    locations.locate(key, [&] {
+      checked_product({count, steps_each}, key + ": the number of steps");
+    });
+  };
+  if (x.steps == 0 && x.rounds == 0)
+    check("training.epochs", x.epochs, steps_per_epoch);
+  if (auto rounds = x.protocol.factory()->servers().rounds) {
+    if (rounds->local_steps == 0)
+      check("protocol.local_epochs", rounds->local_epochs, steps_per_epoch);
+    check("training.rounds", x.rounds, rounds->local_steps_of(steps_per_epoch));
+  }
+}
+
+/// Makes a federated protocol's round the unit of all lengths and intervals.
+void count_rounds(const scenario& scenario, const federated_rounds& rounds,
+                  training_config& training) {
+  auto per_round = rounds.local_steps_of(training.steps_per_epoch);
+  training.steps = scenario.rounds > 0
+                     ? scenario.rounds
+                     : (training.steps_total() - 1) / per_round + 1;
+  training.steps_per_epoch = 1;
+}
+
+training_config plan_training(const run_plan& plan,
+                              const source_map& locations) {
+  const auto& x = plan.scenario;
+  training_config result;
+  result.nodes = static_cast<node_id>(plan.topology.nodes());
+  result.seed = static_cast<uint64_t>(x.seed);
+  result.model = plan.model;
+  result.start = x.initialization == "he" ? initialization::he
+                                          : initialization::uniform_fan_in;
+  result.shared_init = x.shared_init;
+  const auto& start = plan.model->describe().start;
+  result.start_weights = start.weights;
+  result.start_buffers = start.buffers;
+  auto device
+    = locations.locate("model.device", [&] { return find_device(x.device); });
+  result.options
+    = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
+  result.train = plan.data.train;
+  result.augmentation = plan_augmentation(plan, locations);
+  result.epochs = x.epochs;
+  result.steps = x.steps;
+  result.accumulation_steps = x.accumulation_steps;
+  result.max_grad_norm = x.max_grad_norm;
+  result.sampling = {.batch_size = x.batch_size,
+                     .samples_per_node = x.samples_per_node,
+                     .drop_last = x.drop_last,
+                     .merge_single_sample
+                     = plan.model->layout().unsharded().buffer_numel() > 0};
+  result.steps_per_epoch = steps_per_epoch(plan, result.sampling);
+  check_step_count(x, result.steps_per_epoch, locations);
+  for (const auto& shard : plan.node_shards)
+    result.shard_sizes.push_back(
+      sampler{shard, result.sampling, random_stream{0}}.samples_per_epoch());
+  // Unknown sizes stay equal; `check_data_loading` refuses to weight by them.
+  if (const auto& loading = result.train->loading();
+      !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
+    result.shard_sizes = loading.stream_sizes;
+  result.unit = x.unit();
+  if (auto rounds = x.protocol.factory()->servers().rounds)
+    count_rounds(x, *rounds, result);
+  else if (!has_known_epochs(*result.train))
+    result.steps_per_epoch = count_max;
+  result.report_every = x.rounds_every;
+  result.network = plan_network(x.network, result.nodes, locations);
+  if (x.network.connections > 1 && x.clock == "real"
+      && result.network->is_ideal())
+    throw input_error(fmt::format(
+      "{}: network.connections: only the simulated network has parallel TCP "
+      "streams; remove this key, or emulate a [network] on one machine",
+      locations.location("network.connections")));
+  result.optimizer = x.optimizer.factory();
+  result.protocol = x.protocol.factory();
+  return result;
+}
+
+/// Tries a training step on one sample. Batch normalization over a
+/// single value throws, or in a traced model makes the running variance NaN.
+bool trains_on_single_sample(training_config training, const dataset& data) {
+  int64_t sample = 0;
+  training.options = training.options.device(at::kCPU);
+  const auto& model = *training.model;
+  auto start = initial_weights{}.of(training, 0);
+  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
+  try {
+    model.gradient(tensors, {data, {&sample, 1}});
+  } catch (const std::exception&) {
+    return false;
+  }
+  return buffers_are_finite(model, start.buffers);
+}
+
+/// Refuses batches of one sample that the sampler cannot merge and the model
+/// cannot train on.
+void check_batch_size(const run_plan& plan, const source_map& locations) {
+  const auto& sampling = plan.training.sampling;
+  const auto& loading = plan.data.train->loading();
+  if (!sampling.merge_single_sample || loading.has_batch_sampler
+      || !loading.stream_sizes.empty())
+    return;
+  const auto& all = plan.node_shards;
+  auto single = std::ranges::find_if(all, [&](const auto& shard) {
+    return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
+  });
+  if (single == all.end()
+      || trains_on_single_sample(plan.training, *probe_data(plan.data)))
+    return;
+  throw input_error(fmt::format(
+    "{}: node {} would train on batches of one sample, but batch normalization "
+    "needs at least two; {}",
+    locations.location(sampling.batch_size == 1 ? "training.batch_size"
+                                                : "model"),
+    single - all.begin(),
+    sampling.batch_size == 1 ? "increase training.batch_size"
+                             : "give every node at least two samples"));
+}
+
+/// @param samples the training samples that were partitioned
+void warn_of_unassigned_classes(run_plan& plan,
+                                std::span<const int64_t> samples) {
+  const auto& data = *plan.data.train;
+  if (data.labels().empty())
+    return;
+  auto unassigned = class_histogram(data, samples);
+  for (const auto& shard : plan.node_shards)
+    for (auto i : shard)
+      unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]
+        = 0;
+  std::vector<size_t> classes;
+  for (size_t c = 0; c < unassigned.size(); ++c)
+    if (unassigned[c] > 0)
+      classes.push_back(c);
+  if (!classes.empty())
+    plan.warnings.push_back(
+      fmt::format("partition '{}' assigns the classes {} to no node",
+                  plan.scenario.partition.name(), fmt::join(classes, ", ")));
+}
+
+/// Unlike a linear model, an MLP needs a learning rate that suits the unit of
+/// its targets. Estimates their magnitude from evenly spaced samples.
+void warn_of_large_targets(run_plan& plan) {
+  constexpr int64_t probes_max = 64;
+  constexpr double magnitude_max = 30;
+  auto source = probe_data(plan.data);
+  const auto& data = *source;
+  if (!plan.scenario.task.python.empty() || plan.scenario.model.name() != "mlp"
+      || data.shape().classes > 0)
+    return;
+  std::vector<int64_t> probes;
+  for (int64_t i = 0; i < data.size(); i += data.size() / probes_max + 1)
+    probes.push_back(i);
+  auto magnitude
+    = data.gather(probes, at::kDouble).target.abs().mean().item().toDouble();
+  if (magnitude > magnitude_max)
+    plan.warnings.push_back(fmt::format(
+      "the regression targets have a magnitude of about {:.3g} and are not "
+      "standardized; if mlp does not converge, rescale them or tune "
+      "optimizer.lr",
+      magnitude));
+}
+
+void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
+  for (const auto& x : plan.data.warnings)
+    plan.warnings.push_back(x);
+  warn_of_unassigned_classes(plan, samples);
+  warn_of_large_targets(plan);
+  warn_of_inexact_epochs(plan);
+  // Not an error: fine-tuning on other classes or features is legitimate.
+  if (const auto& file = plan.scenario.init_from; !file.empty())
+    if (auto mismatch = weights_mismatch(file, plan.data); !mismatch.empty())
+      plan.warnings.push_back(mismatch);
+}
+
+bool loses_messages(const run_plan& plan) {
+  auto has_lossy_link = [](const node_config& x) {
+    return std::ranges::any_of(
+      x.links, [](const auto& link) { return link.second.drop > 0; });
+  };
+  return std::ranges::any_of(plan.nodes, has_lossy_link)
+         || (plan.membership != nullptr && !plan.membership->faults.empty());
+}
+
+/// Throws if portable arithmetic is requested but not active in this process.
+void check_arithmetic(const scenario& scenario, const source_map& locations) {
+  locations.locate("cpu_kernels", [&] {
+    if (scenario.cpu_kernels == "portable"
+        && current_cpu_kernels() != portable_cpu_kernels())
+      throw input_error(fmt::format(
+        "cpu_kernels = \"portable\" requires {}, but this process uses {}",
+        portable_cpu_kernels().text(), current_cpu_kernels().text()));
+  });
+}
+
+void add_thread_warnings(run_plan& plan, const source_map& locations) {
+  auto requested = plan.scenario.intra_op_threads;
+  auto warn = [&](const std::string& text) {
+    plan.warnings.push_back(fmt::format("{}: intra_op_threads: is {}, but {}",
+                                        locations.location("intra_op_threads"),
+                                        requested, text));
+  };
+  if (requested != intra_op_threads())
+    warn(fmt::format("this process uses {}", intra_op_threads()));
+  else if (auto cores = available_cores(); std::cmp_greater(requested, cores))
+    warn(fmt::format("the number of cores is {}", cores));
+}
+
+/// Throws `input_error` if the parameters and gradients of all CPU nodes exceed
+/// the memory. `check_memory` needs the finished plan, and planning for a huge
+/// number of nodes is too slow to wait for.
+void check_node_count(const run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (x.clock != "virtual") // the nodes may run on other hosts
+    return;
+  auto numel = plan.model->layout().numel();
+  auto width = x.dtype == "float64" ? 8 : 4;
+  auto is_cpu = [](const std::string& device) {
+    return device == "cpu"
+           || (device == "auto" && find_device(device).is_cpu());
+  };
+  auto here = is_cpu(x.device) ? x.nodes : 0;
+  for (const auto& own : x.node_overrides)
+    if (!own.device.empty() && is_cpu(own.device) != is_cpu(x.device))
+      here += is_cpu(own.device) ? 1 : -1;
+  if (auto rounds = x.protocol.factory()->servers().rounds)
+    here = std::min(here, rounds->concurrency_of(x.nodes));
+  auto needed
+    = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
+  locations.locate("nodes.count", [&] {
+    require_memory(
+      needed,
+      fmt::format("nodes.count: {} nodes with {} parameters", here, numel));
+  });
+}
+
+/// Every process lists all samples, even those that it never loads.
+void check_sample_count(const run_plan& plan, const source_map& locations) {
+  // The split, the shards, the nodes' configurations and their samplers.
+  constexpr double bytes_per_sample = 4 * sizeof(int64_t);
+  auto samples = plan.data.train->size();
+  auto key = plan.scenario.node_sizes.empty() ? "data" : "data.node_sizes";
+  locations.locate(key, [&] {
+    require_memory(bytes_per_sample * static_cast<double>(samples),
+                   fmt::format("{}: the indices of {} samples", key, samples));
+  });
+}
+
+/// Assigns each node its compute device.
+/// @throws input_error if a device is unavailable
+void assign_devices(run_plan& plan, const source_map& locations) {
+  const auto& common = plan.training.options;
+  for (auto& node : plan.nodes)
+    node.device = common.device();
+  const auto& overrides = plan.scenario.node_overrides;
+  for (size_t i = 0; i < overrides.size(); ++i) {
+    if (overrides[i].device.empty())
+      continue;
+    locations.locate(fmt::format("node[{}].device", i), [&] {
+      plan.nodes[static_cast<size_t>(overrides[i].id)].device
+        = find_device(overrides[i].device);
+    });
+  }
+}
+
+} // namespace
+
+node_setting setting_of(const run_plan& plan, const node_config& node,
+                        double learning_rate) {
+  node_setting result;
+  result.id = node.id;
+  result.role = node.role;
+  for (const auto& x : node.in_neighbors)
+    result.in_neighbors.push_back(x.id);
+  result.out_neighbors = node.out_neighbors;
+  result.directed = plan.topology.directed;
+  result.shared_init = plan.scenario.shared_init;
+  result.communication = &plan.training.communication;
+  result.mixing = &plan.mixing;
+  result.nodes = plan.training.nodes;
+  result.steps = plan.training.steps_total();
+  result.learning_rate = learning_rate;
+  return result;
+}
+
+run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
+  auto begin = [setup](std::string_view description) {
+    if (setup != nullptr)
+      setup->begin(description);
+  };
+  const auto& locations = loaded.locations;
+  run_plan result{
+    std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
+  auto& x = result.scenario;
+  check_arithmetic(x, locations);
+  begin(x.task.python.empty() ? "loading the data" : "loading the task");
+  auto runs_program = x.protocol.factory()->program().has_value();
+  auto [model, data, needs_float64, optimizers, privacy, directions]
+    = runs_program ? load_program(x, locations) : load_task(x, locations);
+  result.model = std::move(model);
+  result.data = std::move(data);
+  result.optimizers = std::move(optimizers);
+  if (privacy)
+    adopt_task_privacy(result, *privacy);
+  resolve_privacy(x, locations);
+  plan_timing_only(result, locations);
+  auto requested_dtype = x.dtype;
+  if (needs_float64)
+    x.dtype = "float64";
+  check_data_loading(result, locations);
+  check_node_count(result, locations);
+  check_sample_count(result, locations);
+  allow_payloads_of(result.model->layout());
+  // Refuses more nodes than samples before their graph is built.
+  begin("partitioning the data");
+  auto split = locations.locate("data.validation", [&] {
+    return validation_split(x, result.data.train->size());
+  });
+  result.validation_samples = std::move(split.validation);
+  result.node_shards
+    = partition_samples(x, result.data, split.train, locations);
+  auto servers = x.protocol.factory()->servers().servers;
+  begin("building the topology");
+  exchange_plan communication;
+  std::tie(result.topology, communication) = plan_communication(x, locations);
+  auto used = x.protocol.factory()->uses(communication);
+  begin("computing the mixing matrix");
+  result.mixing = servers > 0
+                    ? uniform_mixing(result.topology.in())
+                    : make_mixing(x, result.topology, used.mixing, locations);
+  begin("computing the spectral gap");
+  if (servers == 0)
+    result.mixing_properties = analyze_mixing(result.mixing);
+  plan_client_test_sets(result, locations);
+  result.training = plan_training(result, locations);
+  if (runs_program)
+    plan_open_ended_training(result.training);
+  result.training.evaluation_intervals = evaluation_intervals(result);
+  result.training.evaluates_at_start = x.evaluation_at_start;
+  auto whole_tensors = servers > 0 && shards_whole_tensors(result, locations);
+  result.training.servers
+    = shard_parameters(result, servers, whole_tensors, locations);
+  plan_target(result, whole_tensors, locations);
+  result.training.communication = std::move(communication);
+  result.training.averages_buffers
+    = used.buffers && result.model->layout().averaged_numel() > 0;
+  result.training.rates = locations.locate(
+    "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
+  plan_result(result);
+  begin("configuring the nodes");
+  result.nodes = make_nodes(result, locations);
+  result.training.has_idle_nodes = std::ranges::any_of(
+    result.nodes, [](const node_config& own) { return own.duties.idles; });
+  adopt_task_optimizers(result, locations);
+  check_clipping(result, locations);
+  assign_devices(result, locations);
+  plan_membership(result, locations);
+  result.training.communication.loses_messages = loses_messages(result);
+  check_batch_size(result, locations);
+  check_protocol(result, locations);
+  plan_privacy(result, locations);
+  plan_metrics(result, directions, locations);
+  plan_compute(result, locations);
+  for (const auto& text : find_ineffective_keys(result, locations))
+    result.warn_of_scenario(text);
+  add_data_warnings(result, split.train);
+  add_thread_warnings(result, locations);
+  // A study recognizes its runs by their saved scenario, so leave it as given.
+  x.dtype = std::move(requested_dtype);
+  return result;
+}
+
+} // namespace caps

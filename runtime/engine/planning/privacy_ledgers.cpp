@@ -1,0 +1,131 @@
+#include "runtime/engine/planning/privacy_ledgers.hpp"
+
+#include "messages/base/checksums.hpp"
+#include "messages/base/files.hpp"
+#include "runtime/engine/planning/privacy_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+namespace caps {
+
+namespace {
+
+/// Steps compose only if they protect the same unit from the same observer.
+std::string guarantee_prefix(const privacy_options& options) {
+  return (options.level == "client" ? options.noise_at : options.level) + "-";
+}
+
+/// Covers what decides which samples a node has, but none of their values.
+std::string partition_name(const run_plan& plan) {
+  const auto& x = plan.scenario;
+  auto digest = hash_ranges(
+    std::array{x.task.python.empty() ? 0 : x.seed}, x.data_name(), x.node_path,
+    entry_point_name(x.task.python), x.task.digest.text(), x.task.arguments);
+  for (const auto& shard : plan.node_shards)
+    digest = hash_ranges(std::array{digest}, shard);
+  return guarantee_prefix(x.privacy) + checksum_text(digest);
+}
+
+/// Another partition counts with its busiest node. That needs the steps of all
+/// nodes, and is no bound for a client whose samples were on several.
+void check_composable(const run_plan& plan, const privacy_ledger& ledger) {
+  const auto& options = plan.scenario.privacy;
+  const auto& privacy = *plan.training.privacy;
+  auto has_all_nodes = std::ranges::all_of(plan.nodes, [&](const auto& node) {
+    return !privacy.adds_noise(node.id)
+           || ledger.accounts.contains(privacy.run.account_of(node.id));
+  });
+  auto refuse = [&](std::string_view difference) {
+    throw input_error(fmt::format(
+      "privacy.ledger: '{}' has steps that cannot be composed with this run's; "
+      "keep {} as they were",
+      options.ledger, difference));
+  };
+  for (const auto& [account, events] : ledger.accounts) {
+    if (account.partition == privacy.run.partition
+        || std::ranges::max(events, {}, &privacy_event::steps).steps == 0)
+      continue;
+    if (!account.partition.starts_with(guarantee_prefix(options)))
+      refuse("privacy.level and privacy.noise_at");
+    if (options.level == "client" || !has_all_nodes)
+      refuse("the nodes, the data or task, the partition and the seed");
+  }
+}
+
+/// A run that continues may have spent its budget, and still has to finish.
+void check_budget_left(const run_plan& plan, const privacy_ledger& ledger,
+                       node_id id, bool continues) {
+  const auto& privacy = *plan.training.privacy;
+  const auto& run = privacy.run;
+  auto spent = ledger.events_of(run.account_of(id));
+  auto next = spent;
+  add_steps(next, privacy.event_of(id, continues ? 0 : 1));
+  if (!run.spare_steps || run.spare_steps(next))
+    return;
+  if (steps_of(spent, unknown_privacy_steps) > 0)
+    throw input_error(fmt::format(
+      "{}: lacks earlier steps of node {}, so its budget cannot be enforced; "
+      "copy this ledger from the host that ran the node",
+      run.ledger.string(), id));
+  auto accounts = accountant_of(plan.scenario);
+  throw input_error(fmt::format(
+    "privacy.ledger: node {} has spent epsilon {:.4g} in '{}', and its next "
+    "step would raise that to {:.4g}, beyond the budget; set a larger "
+    "privacy.noise_multiplier with privacy.max_epsilon, or raise the budget",
+    id, accounts.epsilon(spent), plan.scenario.privacy.ledger,
+    accounts.epsilon(next)));
+}
+
+} // namespace
+
+privacy_scope run_privacy_scope(const run_plan& plan) {
+  const auto& options = plan.scenario.privacy;
+  privacy_scope result;
+  if (options.budget() > 0)
+    result.spare_steps = accountant_of(plan.scenario).limit(options.budget());
+  if (plan.scenario.clock != "real")
+    return result;
+  result.partition = partition_name(plan);
+  result.ledger = state_folder() / "privacy" / (options.ledger + ".ledger");
+  if (result.ledger.is_relative())
+    throw input_error("privacy.ledger: needs a directory; set HOME or "
+                      "XDG_STATE_HOME");
+  return result;
+}
+
+void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
+                          bool continues) {
+  const auto& privacy = plan.training.privacy;
+  if (privacy == nullptr || privacy->is_simulated())
+    return;
+  std::vector<node_id> noising;
+  std::ranges::copy_if(nodes, std::back_inserter(noising),
+                       [&](node_id id) { return privacy->adds_noise(id); });
+  if (noising.empty())
+    return;
+  if (privacy->run.spare_steps) // its start must not delay a step
+    accountant::start();
+  privacy_ledger::update(privacy->run.ledger, [&](privacy_ledger& ledger) {
+    for (auto id : noising) {
+      auto& own = ledger.accounts[privacy->run.account_of(id)];
+      if (continues && own.empty())
+        add_steps(own, unknown_privacy_steps);
+      add_steps(own, privacy->event_of(id, 0));
+    }
+    check_composable(plan, ledger);
+    for (auto id : noising)
+      check_budget_left(plan, ledger, id, continues);
+  });
+  if (const auto& host = privacy->host)
+    privacy_ledger::update(host->ledger, [&](privacy_ledger& ledger) {
+      for (auto id : noising)
+        add_steps(ledger.accounts[host->account_of(id)],
+                  privacy->event_of(id, 0));
+    });
+}
+
+} // namespace caps

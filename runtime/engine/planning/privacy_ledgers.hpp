@@ -1,0 +1,24 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+#include <span>
+
+namespace caps {
+
+/// Returns the ledger and the limit that the scenario gives a private run.
+/// @pre the shards are planned
+/// @throws input_error if there is no directory for the ledger
+privacy_scope run_privacy_scope(const run_plan& plan);
+
+/// Opens the accounts of the nodes that run on this machine; without one, a
+/// node takes no step. Does nothing unless the run is private and real.
+/// @param continues whether the nodes have run before. If the ledger does not
+///   know one of them, its epsilon is then unknown.
+/// @throws error if a ledger is corrupt or not writable
+/// @throws input_error if it has steps that cannot be composed with the run's,
+///   or if they leave no budget
+void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
+                          bool continues);
+
+} // namespace caps

@@ -1,0 +1,303 @@
+#include "runtime/engine/planning/privacy_plan.hpp"
+
+#include "actors/protocols/presets/federated_algorithm.hpp"
+#include "models/data/preprocessing.hpp"
+#include "models/data/published_data.hpp"
+#include "models/training/gaussian_mechanism.hpp"
+#include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/node_data.hpp"
+#include "runtime/engine/planning/privacy_ledgers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+
+namespace caps {
+
+namespace {
+
+/// Throws `input_error` for a key that would void the guarantee.
+struct privacy_refusal {
+  const source_map& locations;
+
+  void operator()(bool applies, const std::string& key,
+                  std::string_view reason) const {
+    if (applies)
+      throw input_error(
+        fmt::format("{}: {}: {}", locations.location(key), key, reason));
+  }
+};
+
+privacy_mode mode_of(const privacy_options& options) {
+  if (options.level == "sample")
+    return privacy_mode::gradients;
+  return options.noise_at == "server" ? privacy_mode::server
+                                      : privacy_mode::clients;
+}
+
+void resolve_client_level(scenario& x, const source_map& locations) {
+  privacy_refusal refuse_if{locations};
+  const auto* algorithm
+    = dynamic_cast<const federated_algorithm*>(x.protocol.factory().get());
+  refuse_if(
+    algorithm == nullptr || algorithm->traits().asynchronous
+      || algorithm->traits().upload_vectors != 1,
+    "privacy.level",
+    fmt::format("\"client\" needs synchronous rounds whose upload is "
+                "one update, which {} does not have; use fedavg, "
+                "fedprox or a FederatedProtocol, or the level \"sample\"",
+                x.protocol.name()));
+  const auto& options = algorithm->common_options();
+  refuse_if(
+    !options.aggregation.is_mean(), "protocol.aggregation",
+    "the noise of [privacy] is calibrated for the mean; remove this key");
+  refuse_if(options.weighting != "uniform"
+              && locations.is_set("protocol.weighting"),
+            "protocol.weighting",
+            "with weights by shard size, a client's influence would exceed the "
+            "clipping norm of [privacy]; use \"uniform\"");
+  x.protocol.decorate([](std::shared_ptr<protocol_factory> factory) {
+    dynamic_cast<federated_factory&>(*factory).weight_uniformly();
+    return factory;
+  });
+  if (release_policy_of(x).allows(disclosure::trace))
+    return;
+  refuse_if(
+    x.recording == "payloads", "recording.level",
+    "would reveal the updates that [privacy] protects; use \"metrics\"");
+  if (x.recording == "events")
+    x.recording = "metrics";
+}
+
+void check_private_task(const run_plan& plan, const source_map& locations) {
+  privacy_refusal refuse_if{locations};
+  const auto& model = plan.model->describe();
+  auto is_per_sample = plan.scenario.privacy.level == "sample";
+  for (const auto& buffer : model.layout->buffers())
+    refuse_if(
+      !is_per_sample || buffer.policy != tensor_policy::personal,
+      "privacy.level",
+      fmt::format("the model's '{}' depends on the data, and would be released "
+                  "without noise; {}",
+                  buffer.name,
+                  buffer.policy == tensor_policy::personal
+                    ? "share it, or use the level \"sample\""
+                    : "replace batch normalization with group normalization, "
+                      "and remove other running statistics"));
+  const auto& loading = plan.data.train->loading();
+  if (!is_per_sample) {
+    refuse_if(plan.result.are_personal, "privacy.level",
+              "personal models would be released without noise; use the level "
+              "\"sample\"");
+    refuse_if(plan.scenario.privacy.noise_at == "clients"
+                && (loading.has_sampler || !loading.stream_sizes.empty()),
+              "privacy.noise_at",
+              "a client reports the number and size of its batches without "
+              "noise; use a map-style dataset, and remove Task.sampler and "
+              "batch_sampler");
+    return;
+  }
+  refuse_if(model.has_custom_step, "privacy.level",
+            "DP-SGD cannot clip the gradients inside Task.step; use Task.loss "
+            "and Task.optimizer");
+  refuse_if(loading.has_sampler || !loading.stream_sizes.empty()
+              || loading.lookahead > 0,
+            "privacy.level",
+            "DP-SGD draws its batches by Poisson sampling; use a map-style "
+            "dataset, and remove Task.sampler, batch_sampler and prefetch");
+}
+
+/// Each node accounts only for its own steps.
+void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
+  std::vector<bool> is_taken(static_cast<size_t>(plan.data.train->size()));
+  for (const auto& shard : plan.node_shards)
+    for (auto sample : shard) {
+      privacy_refusal{locations}(
+        is_taken.at(static_cast<size_t>(sample)), "partition.kind",
+        "a sample on several nodes would spend the budgets of all of them; use "
+        "a partition with disjoint shards");
+      is_taken[static_cast<size_t>(sample)] = true;
+    }
+  // Otherwise, the files are compared where they are loaded.
+  if (plan.scenario.node_sizes.empty())
+    locations.locate("data", [&] { load_all_node_data(plan); });
+}
+
+/// As in Opacus, the sampling rate is one over the steps of a pass.
+node_mechanism gradient_mechanism(const run_plan& plan,
+                                  const node_config& node) {
+  const auto& training = plan.training;
+  auto batches = batches_per_pass(plan, training.sampling, node.id);
+  auto per_pass = (batches - 1) / training.accumulation_steps + 1;
+  auto steps = static_cast<double>(training.steps_total());
+  if (auto rounds = training.protocol->servers().rounds)
+    steps *= static_cast<double>(rounds->local_steps_of(per_pass));
+  return {.sampling_rate = 1 / static_cast<double>(per_pass),
+          .planned_steps = static_cast<int64_t>(
+            std::min(steps, static_cast<double>(count_max)))};
+}
+
+node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
+                            const node_config& node) {
+  auto rounds = plan.training.steps_total();
+  if (privacy.mode == privacy_mode::gradients)
+    return gradient_mechanism(plan, node);
+  // Sampling does not hide a client from the server that samples it.
+  return {.sampling_rate = node.duties.has_data ? 1 : privacy.client_rate,
+          .planned_steps = rounds};
+}
+
+void plan_noise(const scenario& x, privacy_config& privacy, node_id id) {
+  const auto& options = x.privacy;
+  auto& own = privacy.nodes[static_cast<size_t>(id)];
+  own.noise_multiplier = options.noise_multiplier;
+  if (options.target_epsilon > 0) {
+    own.noise_multiplier
+      = privacy.sensitivity()
+        * accountant_of(x).noise_multiplier(
+          options.target_epsilon, own.sampling_rate, own.planned_steps);
+  } else if (options.max_epsilon > 0) {
+    auto spare = privacy.run.spare_steps({privacy.event_of(id, 1)});
+    if (!spare)
+      throw input_error(fmt::format("the first step of node {} would exceed "
+                                    "privacy.max_epsilon; increase it or "
+                                    "privacy.noise_multiplier",
+                                    id));
+    own.planned_steps = std::min(own.planned_steps, 1 + *spare);
+  }
+}
+
+adaptive_clipping plan_adaptive_clipping(const scenario& x,
+                                         const privacy_config& privacy) {
+  const auto& options = x.privacy;
+  if (options.clip_quantile == 0)
+    return {};
+  auto noise
+    = std::ranges::max(privacy.nodes, {}, &node_mechanism::noise_multiplier)
+        .noise_multiplier;
+  auto counted = privacy.mode == privacy_mode::server
+                   ? privacy.client_rate * static_cast<double>(x.nodes)
+                   : 1;
+  auto count_noise = options.clip_count_noise > 0
+                       ? options.clip_count_noise
+                       : std::max(counted / 20, noise);
+  if (2 * count_noise <= noise)
+    throw input_error(fmt::format(
+      "privacy.clip_count_noise: must exceed {}, half the noise multiplier, or "
+      "the count would spend the whole budget",
+      noise / 2));
+  return {options.clip_quantile, options.clip_lr, count_noise};
+}
+
+/// Preprocessing that is fitted on the training data shapes the model and is
+/// saved with it, and it lets one sample change the gradients of all others.
+void check_fitted_preprocessing(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (plan.data.transform == nullptr || plan.data.train->is_private()
+      || !x.data.factory()->reads_files()
+      || published_datasets().contains(x.data.name()))
+    return;
+  std::string reason
+    = "the classes, statistics, categories and vocabulary that are fitted on "
+      "the training data have no noise; use data.node_path, which fits them on "
+      "the test set";
+  privacy_refusal{locations}(x.clock == "real", "data.path", reason);
+  plan.warn_of_scenario("privacy: " + reason);
+}
+
+} // namespace
+
+release_policy release_policy_of(const scenario& x) {
+  if (!x.privacy.is_enabled())
+    return {};
+  return {mode_of(x.privacy), x.clock != "real"};
+}
+
+void resolve_privacy(scenario& x, const source_map& locations) {
+  auto& options = x.privacy;
+  if (!options.is_enabled())
+    return;
+  privacy_refusal refuse_if{locations};
+  refuse_if(options.noise_multiplier == 0 && options.target_epsilon == 0,
+            "privacy.level",
+            "needs noise; set privacy.target_epsilon or "
+            "privacy.noise_multiplier");
+  refuse_if(x.departed_data != "keep", "membership.data",
+            "a sample that moves would spend the budgets of several nodes; use "
+            "\"keep\"");
+  refuse_if(compressor_name(x) == "caps", "protocol.compressor",
+            "\"caps\" adapts to the training loss, which [privacy] withholds; "
+            "use another compressor");
+  refuse_if(x.stopping.metric.starts_with("train_"), "stopping.metric",
+            "[privacy] withholds training metrics; use a test metric");
+  refuse_if(x.drop_last && options.level == "sample", "training.drop_last",
+            "Poisson batches have no last one; remove this key");
+  refuse_if(x.client_holdout > 0, "evaluation.client_holdout",
+            "would release metrics of the nodes' samples without noise; remove "
+            "this key");
+  if (options.level == "client")
+    resolve_client_level(x, locations);
+  auto is_allowed = [](unsigned char c) { return std::isalnum(c) || c == '_'; };
+  refuse_if(options.ledger.size() > 64
+              || !std::ranges::all_of(options.ledger, is_allowed),
+            "privacy.ledger", "expected up to 64 letters, digits and '_'");
+  if (x.clock == "real" && options.ledger.empty())
+    options.ledger = fmt::format("{:016x}", private_random{}.next());
+}
+
+void adopt_task_privacy(run_plan& plan, const task_privacy& requested) {
+  auto& options = plan.scenario.privacy;
+  if (!options.is_enabled()) {
+    options.level = "sample";
+    options.noise_multiplier = requested.noise_multiplier;
+    options.clip_norm = requested.clip_norm;
+  } else if (options.level != "sample"
+             || options.noise_multiplier != requested.noise_multiplier
+             || options.clip_norm != requested.clip_norm) {
+    plan.warn_of_scenario(fmt::format(
+      "[privacy] replaces the noise multiplier {} and the clipping norm {} "
+      "that the task gave to Opacus",
+      requested.noise_multiplier, requested.clip_norm));
+  }
+}
+
+void plan_privacy(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  const auto& options = x.privacy;
+  if (!options.is_enabled())
+    return;
+  check_private_task(plan, locations);
+  check_disjoint_shards(plan, locations);
+  check_fitted_preprocessing(plan, locations);
+  privacy_config result{.mode = mode_of(options),
+                        .clip_norm = options.clip_norm};
+  if (options.level == "client") {
+    auto sampled = x.protocol.factory()->servers().rounds->uploads_of(x.nodes);
+    result.client_rate
+      = static_cast<double>(sampled) / static_cast<double>(x.nodes);
+  }
+  if (x.clock != "real" && !options.ledger.empty())
+    plan.warn_of_scenario(
+      "privacy.ledger: has no effect, because a simulation keeps no ledger");
+  locations.locate("privacy", [&] {
+    result.run = run_privacy_scope(plan);
+    for (const auto& node : plan.nodes) {
+      auto& own = result.nodes.emplace_back();
+      if (node.duties.has_data == (result.mode == privacy_mode::server))
+        continue;
+      own = mechanism_of(plan, result, node);
+      plan_noise(x, result, node.id);
+    }
+    result.adaptive = plan_adaptive_clipping(x, result);
+  });
+  plan.training.disclosures = release_policy_of(x);
+  if (!plan.training.disclosures.allows(disclosure::participation))
+    plan.warn_of_scenario(
+      "privacy: bytes, messages and samples are reported as "
+      "0, because they would count the sampled clients");
+  plan.training.privacy = std::make_shared<privacy_config>(std::move(result));
+}
+
+} // namespace caps

@@ -1,0 +1,176 @@
+#include "runtime/engine/planning/program_plan.hpp"
+
+#include "runtime/bridge/program_factory.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+namespace {
+
+[[noreturn]] void refuse_model_access() {
+  throw input_error("this needs the model and the data of the run, but only "
+                    "the launched program knows them");
+}
+
+task_description describe_placeholder() {
+  auto layout = std::make_shared<parameter_layout>();
+  layout->add("unused", {1}, parameter_role::bias);
+  return {.layout = std::move(layout), .is_fork_safe = false};
+}
+
+class placeholder_task final : public task {
+public:
+  placeholder_task() : task(describe_placeholder()) {}
+
+  void initialize(initialization, const at::Generator&,
+                  const at::Tensor& weights, const at::Tensor&) const override {
+    weights.zero_();
+  }
+
+  gradient_summary gradient(gradient_tensors&,
+                            const gradient_request&) const override {
+    refuse_model_access();
+  }
+
+  evaluation_sum evaluate(const at::Tensor&, const at::Tensor&, const dataset&,
+                          std::span<const int64_t>, int64_t) const override {
+    refuse_model_access();
+  }
+
+  model_prediction predict(const at::Tensor&, const at::Tensor&,
+                           const batch&) const override {
+    refuse_model_access();
+  }
+
+  tensor_file state_dict(const at::Tensor&, const at::Tensor&) const override {
+    refuse_model_access();
+  }
+
+  void load_state_dict(const tensor_file&, const std::string&,
+                       const at::Tensor&, const at::Tensor&) const override {
+    refuse_model_access();
+  }
+};
+
+/// One sample for each node, because no shard may be empty.
+class placeholder_data final : public dataset {
+public:
+  explicit placeholder_data(int64_t nodes) : size_(nodes) {}
+
+  int64_t size() const override { return size_; }
+  data_shape shape() const override { return {.sample = {1}}; }
+  std::span<const int64_t> labels() const override { return {}; }
+  uint64_t digest() const override { return 0; }
+
+  batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
+               random_stream*) const override {
+    refuse_model_access();
+  }
+
+private:
+  int64_t size_;
+};
+
+/// Refuses the keys that a program would ignore.
+class program_key_check {
+public:
+  program_key_check(const scenario& x, const source_map& locations)
+    : scenario_(x), locations_(locations) {}
+
+  void run() const {
+    for (auto table : {"task", "data", "partition", "model", "target",
+                       "training", "optimizer", "lr_schedule", "topology",
+                       "stopping", "privacy", "checkpoint"})
+      refuse_changed(table, "the program decides this");
+    for (const auto& key : locations_.changed_in("evaluation"))
+      if (key != "evaluation.every_steps")
+        refuse(key, "the program evaluates its own model");
+    for (const auto& key : locations_.changed_in("recording"))
+      if (key.starts_with("recording.snapshot"))
+        refuse(key, "the state of a program cannot be saved");
+    if (scenario_.clock != "virtual")
+      refuse("clock.kind", "programs run only on the virtual clock");
+    check_compute("compute", scenario_.compute);
+    for (size_t i = 0; i < scenario_.node_overrides.size(); ++i)
+      check_compute(fmt::format("node[{}]", i),
+                    scenario_.node_overrides[i].compute);
+    if (scenario_.protocol.factory()->servers().rounds)
+      check_client_faults();
+    else
+      check_rank_faults();
+  }
+
+private:
+  [[noreturn]] void refuse(const std::string& key,
+                           std::string_view reason) const {
+    throw input_error(fmt::format(
+      "{}: {}: is not supported with {}, because {}; remove it",
+      locations_.location(key), key, scenario_.protocol.name(), reason));
+  }
+
+  void refuse_changed(const std::string& key, std::string_view reason) const {
+    for (const auto& name : locations_.changed_in(key))
+      refuse(name, reason);
+  }
+
+  void check_compute(const std::string& table, const compute_model& x) const {
+    for (auto key : {".peak_tflops", ".mfu", ".flops", ".memory_bandwidth",
+                     ".measured_step_time", ".device"})
+      refuse_changed(table + key, "the runtime does not know the model");
+    if (x.measure != scenario_.compute.measure)
+      refuse(table + ".measure", "it must be the same for all nodes");
+    if (!x.measure)
+      return;
+    for (auto key : {".step_time_std", ".delay", ".delay_std"})
+      refuse_changed(table + key, "compute times are measured");
+    if (scenario_.is_elastic())
+      refuse("compute.measure", "the nodes may restart");
+  }
+
+  void check_client_faults() const {
+    for (size_t i = 0; i < scenario_.faults.size(); ++i)
+      if (scenario_.faults[i].is_byzantine())
+        refuse(fmt::format("fault[{}].kind", i),
+               "the runtime cannot corrupt a program's gradients");
+    for (auto key : {"membership.data", "membership.state_from"})
+      refuse_changed(key, "the program has its own data and state");
+  }
+
+  void check_rank_faults() const {
+    auto is_static = "a process group does not survive failures";
+    if (!scenario_.faults.empty())
+      refuse("fault[0]", is_static);
+    for (auto table : {"membership", "availability"})
+      refuse_changed(table, is_static);
+    for (const auto& key : locations_.changed_in("communication"))
+      if (key != "communication.mode" || scenario_.mode != "sync") // as saved
+        refuse(key, "the program decides this");
+    auto is_tcp = "TCP loses no messages (see network.packet_loss)";
+    refuse_changed("link.message_loss", is_tcp);
+    for (size_t i = 0; i < scenario_.link_overrides.size(); ++i)
+      refuse_changed(fmt::format("edge[{}].message_loss", i), is_tcp);
+  }
+
+  const scenario& scenario_;
+  const source_map& locations_;
+};
+
+} // namespace
+
+loaded_task load_program(const scenario& x, const source_map& locations) {
+  program_key_check{x, locations}.run();
+  locations.locate("protocol", [&] {
+    dynamic_cast<const program_factory&>(*x.protocol.factory()).check_files();
+  });
+  return {std::make_shared<placeholder_task>(),
+          {std::make_shared<placeholder_data>(x.nodes), nullptr}};
+}
+
+void plan_open_ended_training(training_config& training) {
+  training.steps = count_max;
+  // A program has no epochs, so this is just the default interval of reports.
+  training.steps_per_epoch = training.unit == progress_unit::round ? 1 : 10;
+}
+
+} // namespace caps

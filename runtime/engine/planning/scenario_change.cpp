@@ -1,0 +1,290 @@
+#include "runtime/engine/planning/scenario_change.hpp"
+
+#include "messages/base/errors.hpp"
+#include "runtime/engine/planning/network_plan.hpp"
+#include "runtime/engine/planning/plan.hpp"
+#include "runtime/engine/planning/ring_plan.hpp"
+#include "runtime/scenario/node_count.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+
+namespace caps {
+
+namespace {
+
+constexpr std::array<std::string_view, 11> changeable{
+  "compute", "edge", "fault",     "host",     "link", "lr_schedule",
+  "network", "node", "optimizer", "protocol", "site"};
+
+bool changes_table(const std::string& setting, std::string_view table) {
+  return std::ranges::count(tables_of_setting(setting), table) > 0;
+}
+
+void check(const std::vector<std::string>& settings) {
+  auto can_change = [](std::string_view table) {
+    return std::ranges::count(changeable, table) > 0;
+  };
+  for (const auto& setting : settings)
+    if (!std::ranges::all_of(tables_of_setting(setting), can_change))
+      throw input_error(
+        fmt::format("{}: cannot change during a run; only keys of [{}] can",
+                    setting, fmt::join(changeable, "], [")));
+  // Changes also come from recordings, which must not name further code to run.
+  reject_settings(
+    settings, {"protocol.python"},
+    "the protocol cannot change during a run; only its options can");
+  reject_settings(settings, {"protocol.compressor_class"},
+                  "the code of a compressor cannot change during a run; only "
+                  "its options can");
+}
+
+void check_program_change(const scenario& original,
+                          const std::vector<std::string>& settings) {
+  if (!original.protocol.factory()->program())
+    return;
+  for (const auto& setting : settings)
+    if (changes_table(setting, "protocol"))
+      throw input_error(fmt::format(
+        "{}: a running program cannot change; launch it again", setting));
+    else if (changes_table(setting, "compute")
+             || changes_table(setting, "node")) {
+      if (original.compute.measure || setting.find("measure") != setting.npos)
+        throw input_error(fmt::format("{}: measured compute times cannot "
+                                      "change during a run; launch it again",
+                                      setting));
+    }
+}
+
+/// Extracts the mutable parts of each node's configuration.
+std::shared_ptr<const std::vector<node_config>>
+changed_nodes(const run_plan& plan) {
+  auto result = std::make_shared<std::vector<node_config>>();
+  for (const auto& x : plan.nodes) {
+    auto& own = result->emplace_back();
+    own.id = x.id;
+    own.compute = x.compute;
+    own.links = x.links;
+    own.crash_at = x.crash_at;
+    own.attacks = x.attacks;
+  }
+  return result;
+}
+
+/// Returns the reconfigured protocol, or null if it is unchanged. Throws
+/// `input_error` for unsupported changes.
+std::shared_ptr<const protocol_factory>
+changed_protocol(const scenario& original, const run_plan& plan,
+                 const std::vector<std::string>& settings) {
+  auto is_protocol_key
+    = [](const std::string& x) { return changes_table(x, "protocol"); };
+  if (std::ranges::none_of(settings, is_protocol_key))
+    return nullptr;
+  const auto& own = plan.training.protocol;
+  auto has_personal_models = [](const protocol_factory& factory) {
+    auto rounds = factory.servers().rounds;
+    return rounds && rounds->personal_models;
+  };
+  if (plan.scenario.protocol.name() != original.protocol.name())
+    throw input_error("protocol.name: cannot change during a run; only the "
+                      "protocol's options can");
+  if (own->servers().servers != original.protocol.factory()->servers().servers)
+    throw input_error("protocol.servers: cannot change during a run");
+  if (count_sites(plan.scenario) != count_sites(original))
+    throw input_error("protocol.sites: cannot change during a run");
+  if (own->servers().shared_steps
+      != original.protocol.factory()->servers().shared_steps)
+    throw input_error("protocol.shared_steps: cannot change during a run");
+  if (has_personal_models(*own)
+      != has_personal_models(*original.protocol.factory()))
+    throw input_error("protocol: the new options add or remove personal "
+                      "models; set them from the start of a run");
+  if (own->servers().servers > 1 && own->needs_whole_tensors()
+      && !original.protocol.factory()->needs_whole_tensors())
+    throw input_error("protocol: the new compressor or outer optimizer needs "
+                      "whole tensors, but the servers' shards may split them; "
+                      "set it from the start of a run");
+  if (own->forms_ring() != original.protocol.factory()->forms_ring())
+    throw input_error("protocol.collective: cannot change during a run");
+  auto before = original.protocol.factory()->fixed_options();
+  for (const auto& [key, value] : own->fixed_options())
+    if (before[key] != value)
+      throw input_error(fmt::format("protocol.{}: cannot change during a run "
+                                    "of {}, whose messages depend on it",
+                                    key, original.protocol.name()));
+  return own;
+}
+
+std::string device_of(const scenario& x, int64_t node) {
+  const auto& all = x.node_overrides;
+  auto own = std::ranges::find(all, node, &node_override::id);
+  return own == all.end() || own->device.empty() ? x.device : own->device;
+}
+
+/// Throws `input_error` if a node's device would change.
+void check_devices(const scenario& original, const scenario& changed) {
+  for (int64_t i = 0; i < original.nodes; ++i)
+    if (device_of(original, i) != device_of(changed, i))
+      throw input_error("node.device: cannot change during a run");
+}
+
+/// Throws `input_error` if nodes would move while the network has connections
+/// between their hosts.
+void check_placement(const network_topology& before,
+                     const network_topology& after) {
+  if (before.description().host_of_node != after.description().host_of_node)
+    throw input_error("host.nodes: cannot change during a run with a network; "
+                      "list the same hosts in the same order");
+}
+
+/// Throws `input_error` if the nodes would get other neighbors in their ring.
+void check_ring(const loaded_scenario& original, const run_plan& plan) {
+  if (!plan.training.protocol->forms_ring())
+    return;
+  auto before = plan_ring(original.scenario, original.locations);
+  const auto& after = plan.training.communication.ring;
+  if (before.positions != after.positions || before.sites != after.sites)
+    throw input_error("the ring cannot be rearranged during a run; keep "
+                      "protocol.ring_order, protocol.allreduce, and the sites "
+                      "and latencies that determine its order");
+}
+
+/// Throws `input_error` for faults that must be known from the start of a run.
+void check_changed_faults(const scenario& original, const scenario& changed) {
+  if (changed.is_elastic() && !original.is_elastic())
+    throw input_error(
+      "fault: a run with fixed membership can only gain "
+      "crashes of single nodes and Byzantine faults; record it with "
+      "membership.elastic = true");
+  for (const auto& fault : changed.faults)
+    if (fault.kind == "join" || !fault.rate.empty())
+      throw input_error("fault: a join or a rate cannot be set during a run; "
+                        "list faults with fixed times");
+}
+
+} // namespace
+
+std::string to_json(const std::vector<scenario_change>& changes) {
+  auto result = nlohmann::json::array();
+  for (const auto& x : changes)
+    result.push_back({{"after", x.after}, {"set", x.settings}});
+  return result.dump();
+}
+
+std::vector<scenario_change> parse_changes(std::string_view json) {
+  try {
+    std::vector<scenario_change> result;
+    for (const auto& x : nlohmann::json::parse(json))
+      result.push_back({x.at("after").get<int64_t>(),
+                        x.at("set").get<std::vector<std::string>>()});
+    return result;
+  } catch (const nlohmann::json::exception& e) {
+    throw data_error(
+      fmt::format("malformed list of scenario changes: {}", e.what()));
+  }
+}
+
+change_schedule::change_schedule(const std::string& scenario_text,
+                                 const std::vector<scenario_change>& changes,
+                                 const components& registry) {
+  auto original
+    = parse_recorded_scenario(scenario_text, "scenario", {}, registry);
+  std::vector<std::string> settings;
+  if (original.scenario.is_elastic()) // also without the faults that imply it
+    settings.emplace_back("membership.elastic=true");
+  std::shared_ptr<const membership_rules> rules;
+  auto nodes = count_all_nodes(original.scenario);
+  // The first network that is not ideal fixes the placement.
+  auto used_network
+    = plan_network(original.scenario.network, nodes, original.locations);
+  for (const auto& change : changes) {
+    check(change.settings);
+    check_program_change(original.scenario, change.settings);
+    if (original.scenario.privacy.level == "client")
+      reject_settings(change.settings, {"protocol.clients_per_round"},
+                      "the sampling rate of [privacy] cannot change during a "
+                      "run");
+    settings.insert(settings.end(), change.settings.begin(),
+                    change.settings.end());
+    auto plan = make_plan(
+      parse_recorded_scenario(scenario_text, "scenario", settings, registry));
+    if (plan.scenario.optimizer.name() != original.scenario.optimizer.name())
+      throw input_error("optimizer.name: cannot change during a run; only the "
+                        "optimizer's options can");
+    if ((plan.scenario.optimizer_groups == "[]")
+        != (original.scenario.optimizer_groups == "[]"))
+      throw input_error("optimizer.groups: cannot be added or removed during a "
+                        "run; start it with at least one group");
+    check_devices(original.scenario, plan.scenario);
+    if (std::ranges::any_of(change.settings, [](const std::string& y) {
+          return changes_table(y, "fault");
+        })) {
+      check_changed_faults(original.scenario, plan.scenario);
+      rules = plan.membership;
+    }
+    auto protocol = changed_protocol(original.scenario, plan, settings);
+    check_ring(original, plan);
+    const auto& network = plan.training.network;
+    if (used_network->is_ideal())
+      used_network = network;
+    check_placement(*used_network, *network);
+    changes_[change.after] = {plan.training.optimizer,
+                              plan.training.rates,
+                              std::move(protocol),
+                              changed_nodes(plan),
+                              rules,
+                              network,
+                              plan.training.communication.loses_messages};
+    warnings_ = std::move(plan.warnings);
+  }
+  std::erase_if(warnings_,
+                [](const std::string& x) { return !x.starts_with("--set"); });
+}
+
+void change_schedule::up_to(int64_t sequence,
+                            node_environment& environment) const {
+  for (const auto& [position, x] : changes_)
+    if (position <= sequence)
+      after(position, environment);
+}
+
+const change_schedule::ready_change*
+change_schedule::applied_to(const node_environment& environment) const {
+  for (const auto& [sequence, x] : changes_)
+    if (x.nodes == environment.updated_config)
+      return &x;
+  return nullptr;
+}
+
+std::shared_ptr<const membership_rules>
+change_schedule::rules_in(const node_environment& environment) const {
+  auto x = applied_to(environment);
+  return x != nullptr ? x->rules : nullptr;
+}
+
+std::shared_ptr<const network_topology>
+change_schedule::network_in(const node_environment& environment) const {
+  auto x = applied_to(environment);
+  return x != nullptr ? x->network : nullptr;
+}
+
+void change_schedule::after(int64_t sequence,
+                            node_environment& environment) const {
+  auto i = changes_.find(sequence);
+  if (i == changes_.end())
+    return;
+  environment.optimizer = i->second.optimizer;
+  environment.rates = i->second.rates;
+  if (i->second.protocol)
+    environment.protocol = i->second.protocol;
+  environment.updated_config = i->second.nodes;
+  // A message that was lost before the change may still be awaited.
+  environment.communication.loses_messages |= i->second.loses_messages;
+}
+
+} // namespace caps

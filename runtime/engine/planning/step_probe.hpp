@@ -1,0 +1,21 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+#include <functional>
+
+namespace caps {
+
+/// Returns the mean wall-clock seconds per call of `f`, over 100 ms after one
+/// warm-up call. If that call takes longer, its time is the result.
+double mean_seconds_of(const std::function<void()>& f);
+
+/// Returns the initial parameters and buffers of node 0, and room for a
+/// gradient.
+gradient_tensors probe_tensors(const run_plan& plan);
+
+/// Measures the forward and backward pass of one mini-batch on this thread.
+/// @param tensors from `probe_tensors`; receives the gradient
+double gradient_seconds(const run_plan& plan, gradient_tensors& tensors);
+
+} // namespace caps

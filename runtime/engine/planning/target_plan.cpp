@@ -1,0 +1,173 @@
+#include "runtime/engine/planning/target_plan.hpp"
+
+#include "actors/node/message_projection.hpp"
+#include "models/compression/selection.hpp"
+#include "models/training/timing_task.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/engine/planning/parameter_shards.hpp"
+#include "runtime/scenario/target_reader.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns a key of [protocol], or `fallback` if the protocol has no such key.
+template <class T>
+T protocol_key(const scenario& x, std::string_view key, T fallback) {
+  return parse_toml(to_toml(x), "scenario")["protocol"][key].value_or(
+    std::move(fallback));
+}
+
+std::map<node_id, message_projection::part>
+pair_shards(const run_plan& plan, const target_model& target,
+            bool whole_tensors) {
+  const auto& servers = plan.training.servers;
+  if (servers.empty())
+    return {};
+  auto offsets = shard_boundaries(target.layout, std::ssize(servers),
+                                  whole_tensors && target.has_shapes);
+  std::map<node_id, message_projection::part> result;
+  for (size_t i = 0; i < servers.size(); ++i) {
+    auto [offset, numel] = servers[i].part;
+    result[servers[i].server]
+      = {part_of(plan.model->layout(), offset, numel),
+         part_of(target.layout, offsets[i], offsets[i + 1] - offsets[i])};
+  }
+  return result;
+}
+
+/// The chunks of an all-reduce differ by one element, which is projected too.
+void warn_of_coarse_chunks(run_plan& plan) {
+  constexpr int64_t chunk_numel_min = 50;
+  auto numel = plan.model->layout().numel();
+  auto nodes = plan.scenario.nodes;
+  const auto& protocol = *plan.training.protocol;
+  auto buckets = std::max<int64_t>(1, protocol.fixed_options()["buckets"]);
+  auto chunks = nodes * buckets;
+  if (protocol.forms_ring() && numel % chunks != 0
+      && numel < chunk_numel_min * chunks)
+    plan.warn_of_scenario(fmt::format(
+      "a ring of {} nodes cannot divide the proxy's {} parameters evenly, so "
+      "projected times may be too long; use a proxy with at least {}",
+      nodes, numel, chunk_numel_min * chunks));
+}
+
+/// A sparsifier rounds its number of elements, which is projected too.
+void warn_of_coarse_ratio(run_plan& plan) {
+  constexpr double error_max = 0.02;
+  auto ratio = protocol_key(plan.scenario, "ratio", 1.0);
+  if (!(ratio > 0 && ratio < 1))
+    return;
+  const auto& servers = plan.training.servers;
+  auto numel
+    = servers.empty() ? plan.model->layout().numel() : servers[0].part.numel;
+  auto count = count_for_ratio(ratio, numel);
+  auto deviation = std::abs(
+    static_cast<double>(count) / (ratio * static_cast<double>(numel)) - 1);
+  if (deviation > error_max)
+    plan.warn_of_scenario(fmt::format(
+      "protocol.ratio selects {} of {} elements of the proxy, so projected "
+      "traffic is off by {:.0f} %; use a larger proxy",
+      count, numel, 100 * deviation));
+}
+
+/// The target stands for the proxy's shared parameters, and for nothing else.
+void warn_of_other_tensors(run_plan& plan) {
+  constexpr double buffer_share_max = 0.02;
+  const auto& layout = plan.model->layout();
+  if (plan.model->describe().personal)
+    plan.warn_of_scenario(
+      "target: personal tensors do not shrink the projected messages; describe "
+      "only the shared tensors in [target], and set compute.flops");
+  auto share = static_cast<double>(layout.averaged_numel())
+               / static_cast<double>(layout.numel());
+  if (plan.training.protocol->forms_ring() && share > buffer_share_max)
+    plan.warn_of_scenario(fmt::format(
+      "target: an all-reduce scales the proxy's buffers with its parameters, "
+      "which adds {:.0f} % to the projected traffic; use a proxy with fewer "
+      "buffers",
+      100 * share));
+}
+
+} // namespace
+
+void plan_timing_only(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (!x.target.timing_only)
+    return;
+  auto refuse_if = [&](bool conflicts, std::string_view what) {
+    if (conflicts)
+      throw input_error(fmt::format(
+        "{}: target.timing_only: computes no gradients, but {}; set it to "
+        "false to train the proxy",
+        locations.location("target.timing_only"), what));
+  };
+  auto compressor = compressor_name(x);
+  refuse_if(compressor == "caps" || compressor == "python",
+            fmt::format("the message sizes of protocol.compressor = \"{}\" "
+                        "depend on their values",
+                        compressor));
+  refuse_if(x.stopping.is_enabled(), "[stopping] depends on the loss");
+  refuse_if(x.validation > 0 || x.folds > 0 || x.evaluation_per_client
+              || x.evaluation_metric != "auto",
+            "data.validation, data.folds, evaluation.per_client and "
+            "evaluation.metric need a trained model");
+  refuse_if(x.checkpoint_every > 0 || x.checkpoint_every_steps > 0
+              || x.checkpoint_best,
+            "[checkpoint] needs a trained model");
+  refuse_if(plan.model->describe().has_custom_step,
+            "the task defines its own step");
+  if (names_python_protocol(x.protocol.name()) || !x.plugins.empty())
+    plan.warn_of_scenario(
+      "target.timing_only: gradients are random and losses are 0, so the "
+      "prediction is wrong if the messages or decisions of your protocol "
+      "depend on their values");
+  plan.model = make_timing_task(plan.model);
+  plan.data.test = nullptr;
+}
+
+void plan_target(run_plan& plan, bool whole_tensors,
+                 const source_map& locations) {
+  const auto& x = plan.scenario;
+  if (!x.target.is_set())
+    return;
+  locations.locate("target", [&] {
+    if (x.clock != "virtual")
+      throw input_error(
+        "target: needs the virtual clock in one process, because real links "
+        "would carry only the proxy; remove [target], or clock.kind = "
+        "\"real\", --clock real, --processes and --hosts");
+    auto target = std::make_shared<const target_model>(make_target(x.target));
+    if (!target->has_shapes && compressor_name(x) == "powersgd")
+      throw input_error(
+        "target: the message size of PowerSGD depends on the matrix shapes; "
+        "set target.config, python or shapes instead of parameters");
+    plan.training.projection = std::make_shared<message_projection>(
+      plan.model->layout(), *target, pair_shards(plan, *target, whole_tensors),
+      *plan.training.protocol);
+    plan.training.target = std::move(target);
+  });
+  plan.training.is_timing_only = x.target.timing_only;
+  warn_of_coarse_chunks(plan);
+  warn_of_coarse_ratio(plan);
+  warn_of_other_tensors(plan);
+  if (auto name = compressor_name(x); name == "caps")
+    plan.warn_of_scenario(
+      "target: the compressor is assumed to skip the same fraction of the "
+      "target as of the proxy");
+  else if (name == "python")
+    plan.warn_of_scenario(
+      "target: the compressor's tensors are assumed to grow in proportion to "
+      "the number of parameters");
+}
+
+} // namespace caps

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+namespace caps {
+
+/// Replaces the loaded model and test data if `target.timing_only` is set.
+/// @throws input_error if the scenario needs the values of gradients or losses
+void plan_timing_only(run_plan& plan, const source_map& locations);
+
+/// Sets the target and the projection of `plan.training`, if the scenario has a
+/// target.
+/// @param whole_tensors whether the servers' shards end at tensor boundaries
+/// @throws input_error if the run cannot be projected
+void plan_target(run_plan& plan, bool whole_tensors,
+                 const source_map& locations);
+
+} // namespace caps

@@ -1,0 +1,396 @@
+#include "runtime/engine/snapshots/distributed_snapshot.hpp"
+
+#include "messages/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+
+#include <caf/actor_clock.hpp>
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Whether the in-flight map holds the only reference: the link dropped the
+/// message, or its receiver has exited.
+bool is_lost(const in_flight& x) {
+  return x.msg.content.empty() || x.msg.content.cvals()->unique();
+}
+
+bool duplicates(const run_plan& plan) {
+  return std::ranges::any_of(plan.nodes, [](const node_config& x) {
+    return std::ranges::any_of(
+      x.links, [](const auto& link) { return link.second.duplicate > 0; });
+  });
+}
+
+void append(tensor_file& to, tensor_file file) {
+  std::ranges::move(file.tensors, std::back_inserter(to.tensors));
+  for (auto& [key, value] : file.metadata) {
+    auto& all = to.metadata[key];
+    all += (all.empty() ? "" : "\n") + value;
+  }
+}
+
+} // namespace
+
+distributed_snapshot::distributed_snapshot(event_sink& next,
+                                           const run_plan& plan,
+                                           caf::actor_system& system,
+                                           const local_actors& share)
+  : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
+    local_node_count_(share.nodes.size()), submit_(share.submit),
+    // A duplicated message would be tracked only once.
+    enabled_(!duplicates(plan)) {
+  for (auto id : share.nodes)
+    is_local_[static_cast<size_t>(id)] = true;
+  if (share.observer == nullptr)
+    return;
+  for (auto log : {&coordinator_log_, &evaluator_log_, &membership_log_}) {
+    log->emplace(*share.observer);
+    if (!enabled_)
+      (*log)->stop();
+  }
+}
+
+void distributed_snapshot::install_hooks(coordinator_config& x) {
+  x.observer = &*coordinator_log_;
+  x.save_state = [this](coordinator_state& state) {
+    save_head_actor("coordinator", state, *coordinator_log_);
+  };
+}
+
+void distributed_snapshot::install_hooks(evaluator_config& x) {
+  x.observer = &*evaluator_log_;
+  x.save_state = [this](evaluator_state& state) {
+    save_head_actor("evaluator", state, *evaluator_log_);
+  };
+}
+
+void distributed_snapshot::install_hooks(membership_config& x) {
+  x.observer = &*membership_log_;
+  x.save_state = std::bind_front(&distributed_snapshot::save_membership, this);
+}
+
+event_ticket distributed_snapshot::begin(const event_begin& event) {
+  event_ticket result;
+  {
+    std::lock_guard lock{mutex_};
+    result = next_.begin(event);
+    if (!enabled_)
+      return result;
+    // The snapshot could wait forever for a node that has left.
+    if (event_kind::is_membership_event(event.origin.kind))
+      abandon_current();
+    auto before = result.sequence - 1;
+    if (event.origin.states > states_)
+      open(event.origin.states, before);
+    else if (!state_ && !submitting_ && next_.wants_run_snapshot())
+      open(states_ + 1, before);
+    position_ = result.sequence;
+    time_ = result.time;
+    result.states = states_;
+    in_flight_.erase(in_flight_key_of(event.node, event.origin));
+    if (!state_ || event.origin.stamp.source == no_node
+        || is_local_node(event.origin.stamp.source))
+      return result;
+    record_remote_message(event);
+    if (!is_complete())
+      return result;
+  }
+  finish();
+  return result;
+}
+
+void distributed_snapshot::record_remote_message(const event_begin& event) {
+  auto from = event.origin.stamp.source;
+  if (event.origin.states >= state_->number) {
+    state_->edges.erase({from, event.node});
+    state_->drained.emplace(from, event.node);
+  } else {
+    state_->in_flight_messages[in_flight_key_of(event.node, event.origin)]
+      = {{event.content, event.origin}, {}};
+  }
+}
+
+void distributed_snapshot::open(int64_t number, int64_t position) {
+  prune_dropped_messages();
+  states_ = number;
+  auto& x = state_.emplace(partial_snapshot{});
+  x.number = number;
+  x.position = position;
+  x.time = time_;
+  x.in_flight_messages = in_flight_;
+  x.nodes.resize(plan_.nodes.size());
+  x.views.resize(plan_.nodes.size(), inactive_view);
+  x.nodes_missing = local_node_count_;
+}
+
+void distributed_snapshot::abandon_current() {
+  if (std::exchange(state_, std::nullopt))
+    next_.count_run_snapshot(0);
+}
+
+void distributed_snapshot::prune_dropped_messages() {
+  std::erase_if(in_flight_,
+                [](const auto& entry) { return is_lost(entry.second); });
+  prune_threshold_ = std::max<size_t>(1024, 2 * in_flight_.size());
+}
+
+bool distributed_snapshot::take(node_id to, const observed_message& message,
+                                std::chrono::nanoseconds delay) {
+  if (next_.take(to, message, delay))
+    return true;
+  std::lock_guard lock{mutex_};
+  if (!enabled_ || !is_local_node(to))
+    return false;
+  auto key = in_flight_key_of(to, message.origin);
+  // Events that started before the cut may still be sending.
+  if (state_ && message.origin.cause <= state_->position)
+    state_->in_flight_messages[key] = {message, delay};
+  in_flight_[key] = {message, delay};
+  if (in_flight_.size() > prune_threshold_)
+    prune_dropped_messages();
+  return false;
+}
+
+void distributed_snapshot::save_node(saved_node saved) {
+  {
+    std::lock_guard lock{mutex_};
+    if (enabled_ && saved.number > states_)
+      open(saved.number, position_);
+    if (!state_ || state_->number != saved.number)
+      return;
+    if (!saved.is_settled) {
+      abandon_current();
+      return;
+    }
+    state_->nodes[static_cast<size_t>(saved.id)] = std::move(saved.state);
+    state_->views[static_cast<size_t>(saved.id)] = saved.view;
+    --state_->nodes_missing;
+    if (saved.computes)
+      state_->computing.push_back(saved.id);
+    for (auto from : saved.senders)
+      if (edge in{from, saved.id}; !is_local_node(from)
+                                   && !state_->drained.contains(in)
+                                   && !ended_edges_.contains(in))
+        state_->edges.insert(in);
+  }
+  finish();
+}
+
+bool distributed_snapshot::end_node(node_id node) {
+  {
+    std::lock_guard lock{mutex_};
+    if (state_)
+      std::erase_if(state_->edges,
+                    [node](const edge& x) { return x.second == node; });
+  }
+  finish();
+  return enabled_ && local_node_count_ < plan_.nodes.size();
+}
+
+void distributed_snapshot::end_edge(node_id from, node_id to) {
+  {
+    std::lock_guard lock{mutex_};
+    ended_edges_.emplace(from, to);
+    if (state_)
+      state_->edges.erase({from, to});
+  }
+  finish();
+}
+
+void distributed_snapshot::drain_edge(node_id from, node_id to,
+                                      int64_t number) {
+  {
+    std::lock_guard lock{mutex_};
+    if (!state_ || state_->number != number)
+      return;
+    state_->edges.erase({from, to});
+    state_->drained.emplace(from, to);
+  }
+  finish();
+}
+
+void distributed_snapshot::save_membership(membership_state& x,
+                                           int64_t number) {
+  {
+    std::lock_guard lock{mutex_};
+    if (!state_ || state_->number != number)
+      return;
+    if (!x.is_settled()) {
+      abandon_current();
+      return;
+    }
+    state_writer own;
+    own.enter("membership");
+    x.visit_state(own, system_, plan_.nodes.size());
+    own.leave();
+    state_->heads.push_back(own.contents());
+    state_writer log;
+    membership_log_->visit_state(log, system_);
+    membership_log_->clear();
+    observed_.push_back(to_safetensors(log.contents()));
+    for (node_id id = 0; auto status : x.nodes) {
+      auto view = status == member_status::member ? x.number : inactive_view;
+      auto is_down
+        = x.unreachable.contains(id) || x.ended_and_down.contains(id);
+      state_->expected_views.push_back(is_down ? unreachable_view : view);
+      ++id;
+    }
+  }
+  finish();
+}
+
+template <class Head>
+void distributed_snapshot::save_head_actor(const char* name, Head& x,
+                                           observation_log& observations) {
+  if (!enabled_) {
+    observations.stop();
+    return;
+  }
+  try {
+    state_writer own;
+    own.enter(name);
+    int64_t elapsed = 0;
+    if constexpr (std::is_same_v<Head, evaluator_state>) {
+      x.visit_state(own, system_);
+    } else {
+      // Snapshots use the virtual clock's time base.
+      auto started = std::exchange(x.started, virtual_start);
+      x.visit_state(own);
+      x.started = started;
+      elapsed = (system_.clock().now().time_since_epoch() - started).count();
+    }
+    own.leave();
+    state_writer log;
+    observations.visit_state(log, system_);
+    auto observed = to_safetensors(log.contents());
+    std::lock_guard lock{mutex_};
+    auto number = x.gate.number();
+    // A process without nodes first learns of a snapshot here. The evaluator
+    // may lag by several snapshots, so the coordinator skips those.
+    constexpr auto is_evaluator = std::is_same_v<Head, evaluator_state>;
+    if (local_node_count_ == 0 && number > states_
+        && (is_evaluator || !state_ || state_->has_evaluator))
+      open(number, 0);
+    if (!state_ || state_->number != number)
+      return;
+    state_->heads.push_back(own.contents());
+    state_->has_evaluator |= is_evaluator;
+    observed_.push_back(std::move(observed));
+    if (local_node_count_ == 0)
+      state_->time = std::max(state_->time, elapsed);
+  } catch (const std::exception&) {
+    abandon_snapshots();
+    return;
+  }
+  observations.clear();
+  finish();
+}
+
+bool distributed_snapshot::is_complete() const {
+  size_t head_actors = plan_.membership != nullptr ? 3 : 2;
+  return state_ && state_->nodes_missing == 0 && state_->edges.empty()
+         && state_->heads.size() == (coordinator_log_ ? head_actors : 0);
+}
+
+void distributed_snapshot::finish() {
+  std::optional<partial_snapshot> whole;
+  std::vector<std::string> observed;
+  {
+    std::lock_guard lock{mutex_};
+    if (!is_complete())
+      return;
+    if (!submit_ && plan_.membership != nullptr
+        && state_->views != state_->expected_views) {
+      abandon_current();
+      return;
+    }
+    whole = std::exchange(state_, std::nullopt);
+    observed = std::exchange(observed_, {});
+    submitting_ = true;
+  }
+  try {
+    auto views = coordinator_log_ ? whole->expected_views : whole->views;
+    auto result = translate_snapshot(std::move(*whole));
+    result.observed = std::move(observed);
+    if (submit_) {
+      next_.count_run_snapshot(result.size_bytes());
+      result.views = std::move(views);
+      submit_(std::move(result));
+    } else {
+      next_.add_run_snapshot(std::move(result));
+    }
+  } catch (const std::exception&) {
+    abandon_snapshots(); // an unregistered attachment
+  }
+  std::lock_guard lock{mutex_};
+  submitting_ = false;
+}
+
+run_snapshot
+distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
+  auto on_clock = [](int64_t time) {
+    return virtual_start + std::chrono::nanoseconds{time};
+  };
+  auto now = on_clock(snapshot.time);
+  std::vector<due_delivery> due;
+  for (auto& [key, item] : snapshot.in_flight_messages) {
+    auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer
+                  ? on_clock(item.msg.origin.sent) + item.delay
+                  : now;
+    due.push_back({std::max(time, now),
+                   std::get<0>(key),
+                   due_delivery::kind::message,
+                   std::move(item.msg),
+                   {}});
+  }
+  for (auto id : snapshot.computing)
+    due.push_back({now, id, due_delivery::kind::computation, {}, {}});
+  for (const auto& own : plan_.nodes)
+    if (own.crash_at
+        && snapshot.views[static_cast<size_t>(own.id)] != inactive_view)
+      due.push_back({std::max(virtual_start + *own.crash_at, now),
+                     own.id,
+                     due_delivery::kind::crash,
+                     {},
+                     *own.crash_at});
+  state_writer run;
+  visit_value(run, "now", now);
+  visit_due(run, system_, due);
+  // Link state is not saved, so links resample their delays.
+  std::vector<int64_t> hosted_nodes;
+  for (const auto& own : plan_.nodes)
+    if (is_local_node(own.id))
+      hosted_nodes.push_back(own.id);
+  if (submit_ && !hosted_nodes.empty())
+    run.integers("hosted_nodes", hosted_nodes);
+  auto contents = run.contents();
+  for (auto& head : snapshot.heads)
+    append(contents, std::move(head));
+  run_snapshot result;
+  result.position = snapshot.position;
+  if (submit_) {
+    result.number = snapshot.number;
+    result.elapsed = snapshot.time;
+  }
+  result.run = to_safetensors(contents);
+  result.nodes = std::move(snapshot.nodes);
+  return result;
+}
+
+void distributed_snapshot::abandon_snapshots() {
+  enabled_ = false;
+  std::lock_guard lock{mutex_};
+  state_.reset();
+  observed_.clear();
+  in_flight_.clear();
+}
+
+} // namespace caps

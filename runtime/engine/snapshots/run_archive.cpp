@@ -1,0 +1,179 @@
+#include "runtime/engine/snapshots/run_archive.hpp"
+
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/membership/membership_record.hpp"
+#include "actors/node/serialized_state.hpp"
+#include "messages/base/errors.hpp"
+#include "models/tensor/state_values.hpp"
+#include "runtime/engine/snapshots/observation_log.hpp"
+
+#include <ATen/ops/from_blob.h>
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
+                           due_delivery& x) {
+  auto& [content, origin] = x.msg;
+  visit_serialized(system, visitor, "content", content);
+  if (content.empty())
+    throw input_error("snapshot field 'content' is empty");
+  visit_serialized(system, visitor, "stamp", origin.stamp);
+  visit_value(visitor, "versioned", origin.versioned);
+  visit_value(visitor, "bytes", origin.bytes);
+  visit_value(visitor, "digest", origin.digest);
+  visit_value(visitor, "cause", origin.cause);
+  visit_value(visitor, "sent", origin.sent);
+  origin.kind
+    = origin.stamp.source == x.to ? event_kind::timer : message_kind(content);
+}
+
+std::string name_of(const run_snapshot& state, std::string_view description) {
+  return fmt::format("run snapshot after event {}: {}", state.position,
+                     description);
+}
+
+} // namespace
+
+tensor_file to_tensor_file(const run_snapshot& snapshot) {
+  state_writer writer;
+  auto add_integer = [&](std::string_view name, auto value) {
+    visit_value(writer, name, value);
+  };
+  // The states can be as large as the memory allows, so they are not copied.
+  auto add_state = [&](std::string_view name, const std::string& bytes) {
+    auto view = at::from_blob(const_cast<char*>(bytes.data()),
+                              {std::ssize(bytes)}, at::kByte);
+    writer.tensor(name, view);
+  };
+  add_integer("position", snapshot.position);
+  add_integer("number", snapshot.number);
+  add_integer("elapsed", snapshot.elapsed);
+  add_state("run", snapshot.run);
+  add_integer("nodes.size", snapshot.nodes.size());
+  for (size_t i = 0; i < snapshot.nodes.size(); ++i)
+    add_state(fmt::format("nodes.{}", i), snapshot.nodes[i]);
+  add_integer("processes.size", snapshot.processes.size());
+  for (size_t i = 0; const auto& process : snapshot.processes) {
+    writer.enter(fmt::format("processes.{}", i++));
+    add_integer("process", process.process);
+    add_integer("position", process.position);
+    add_integer("time", process.time);
+    add_state("run", process.run);
+    writer.leave();
+  }
+  auto views = snapshot.views;
+  writer.integers("views", views);
+  return writer.contents();
+}
+
+run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
+  run_snapshot result;
+  state_reader reader{std::move(contents), origin};
+  visit_value(reader, "position", result.position);
+  visit_value(reader, "number", result.number);
+  visit_value(reader, "elapsed", result.elapsed);
+  reader.bytes("run", result.run);
+  visit_list(reader, "nodes", result.nodes, {},
+             [&](const std::string& name, std::string& bytes) {
+               reader.bytes(name, bytes);
+             });
+  visit_list(
+    reader, "processes", result.processes, {},
+    [&](const std::string& name, run_snapshot::process_state& process) {
+      reader.enter(name);
+      visit_value(reader, "process", process.process);
+      visit_value(reader, "position", process.position);
+      visit_value(reader, "time", process.time);
+      reader.bytes("run", process.run);
+      reader.leave();
+    });
+  reader.integers("views", result.views);
+  reader.finish();
+  return result;
+}
+
+void visit_due(state_visitor& visitor, caf::actor_system& system,
+               std::vector<due_delivery>& due) {
+  visit_list(visitor, "due", due, {},
+             [&](const std::string& name, due_delivery& x) {
+               visitor.enter(name);
+               visit_value(visitor, "time", x.time);
+               visit_value(visitor, "to", x.to);
+               visit_value(visitor, "what", x.what);
+               if (x.has_message())
+                 visit_pending_message(visitor, system, x);
+               if (x.what == due_delivery::kind::crash)
+                 visit_value(visitor, "crash_at", x.crash_at);
+               if (x.what == due_delivery::kind::transfer)
+                 visit_value(visitor, "ticket", x.ticket);
+               visitor.leave();
+             });
+}
+
+void visit_head(state_visitor& visitor, caf::actor_system& system,
+                coordinator_state& coordinator, evaluator_state& evaluator,
+                membership_record* membership, size_t nodes) {
+  visit_nested(visitor, "coordinator", coordinator);
+  visitor.enter("evaluator");
+  evaluator.visit_state(visitor, system);
+  visitor.leave();
+  if (membership == nullptr)
+    return;
+  visitor.enter("membership");
+  membership->visit_state(visitor, system, nodes);
+  visitor.leave();
+}
+
+state_reader reader_of_run(const run_snapshot& state) {
+  auto name = name_of(state, "the global state");
+  return {from_safetensors(state.run, name), name, at::kCPU};
+}
+
+std::vector<due_delivery> deliveries_of(const run_snapshot& state,
+                                        caf::actor_system& system) {
+  std::vector<due_delivery> result;
+  auto reader = reader_of_run(state);
+  visit_due(reader, system, result);
+  return result;
+}
+
+void replay_observations(const run_snapshot& state, caf::actor_system& system,
+                         run_observer& observer) {
+  observation_log log{observer};
+  auto name = name_of(state, "the observation log");
+  for (const auto& x : state.observed) {
+    state_reader reader{from_safetensors(x, name), name, at::kCPU};
+    log.visit_state(reader, system);
+    reader.finish();
+    log.report();
+  }
+}
+
+void restore(node& x, const run_snapshot& state) {
+  const auto& bytes = state.nodes.at(static_cast<size_t>(x.id()));
+  if (bytes == absent_node_state) {
+    x.mark_absent();
+    return;
+  }
+  auto name = name_of(state, fmt::format("node {}", x.id()));
+  state_reader reader{from_safetensors(bytes, name), name, x.device()};
+  x.visit_state(reader);
+  reader.finish();
+  x.mark_config_applied();
+}
+
+void check_nodes(const run_snapshot& state, size_t nodes) {
+  if (state.nodes.size() != nodes)
+    throw input_error(fmt::format("{} for {} nodes, expected {}",
+                                  name_of(state, "is"), state.nodes.size(),
+                                  nodes));
+}
+
+} // namespace caps

@@ -1,0 +1,205 @@
+#include "runtime/engine/snapshots/sim_snapshotter.hpp"
+
+#include "actors/clock/virtual_scheduler.hpp"
+#include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluator.hpp"
+#include "actors/network/network_injector.hpp"
+#include "actors/node/actor_object.hpp"
+#include "messages/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+#include <type_traits>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the state of an actor whose self pointer has type `Pointer`.
+template <class Pointer>
+auto& state_of(const caf::actor& handle) {
+  return actor_object<std::remove_pointer_t<Pointer>>(handle).state;
+}
+
+coordinator_state& coordinator_of(const cluster& actors) {
+  using pointer = coordinator_actor::stateful_pointer<coordinator_state>;
+  return state_of<pointer>(actors.coordinator);
+}
+
+evaluator_state& evaluator_of(const cluster& actors) {
+  using pointer = evaluator_actor::stateful_pointer<evaluator_state>;
+  return state_of<pointer>(actors.evaluator);
+}
+
+} // namespace
+
+membership_state& membership_of(const cluster& actors) {
+  using pointer = membership_actor::stateful_pointer<membership_state>;
+  return state_of<pointer>(actors.membership);
+}
+
+void visit_network(state_visitor& visitor, const cluster& actors) {
+  visitor.enter("links");
+  for (size_t i = 0; i < actors.nodes.size(); ++i) {
+    visitor.enter(fmt::format("of {}", i));
+    actor_object<node>(actors.nodes[i]).visit_links(visitor);
+    visitor.leave();
+  }
+  visitor.leave();
+  // Snapshots of real-clock runs lack the network.
+  visit_added(visitor, "network", [&] {
+    actor_object<network_injector>(actors.network).visit_state(visitor);
+  });
+}
+
+sim_snapshotter::sim_snapshotter(const cluster& actors,
+                                 caf::actor_system& system,
+                                 virtual_clock& clock)
+  : actors_(actors), system_(system), clock_(clock) {
+  for (const auto& x : actors.nodes)
+    ids_.emplace(x.id(), static_cast<node_id>(ids_.size()));
+}
+
+node& sim_snapshotter::at(size_t i) const {
+  return actor_object<node>(actors_.nodes.at(i));
+}
+
+network_injector& sim_snapshotter::network() const {
+  return actor_object<network_injector>(actors_.network);
+}
+
+std::optional<run_snapshot>
+sim_snapshotter::capture(observation_log& observed) {
+  if (coordinator_of(actors_).stopping || !network().is_settled()
+      || (actors_.membership && !membership_of(actors_).is_settled()))
+    return std::nullopt;
+  for (size_t i = 0; i < actors_.nodes.size(); ++i)
+    if (!at(i).is_config_current() || !at(i).is_settled())
+      return std::nullopt;
+  auto due = deliveries();
+  if (!due)
+    return std::nullopt;
+  run_snapshot result;
+  state_writer run;
+  auto now = clock_.now().time_since_epoch();
+  visit_value(run, "now", now);
+  visit_due(run, system_, *due);
+  visit_network(run, actors_);
+  visit_head(run, system_, coordinator_of(actors_), evaluator_of(actors_),
+             actors_.membership ? &membership_of(actors_) : nullptr,
+             actors_.nodes.size());
+  result.run = to_safetensors(run.contents());
+  state_writer measured;
+  observed.visit_state(measured, system_);
+  result.observed.push_back(to_safetensors(measured.contents()));
+  for (size_t i = 0; i < actors_.nodes.size(); ++i) {
+    state_writer writer;
+    at(i).visit_state(writer);
+    result.nodes.push_back(to_safetensors(writer.contents()));
+  }
+  observed.clear();
+  return result;
+}
+
+void sim_snapshotter::begin(run_observer& observer) {
+  coordinator_of(actors_).started = clock_.now().time_since_epoch();
+  observer.notify(run_started{});
+  if (actors_.membership)
+    membership_of(actors_).start(actors_.coordinator, {});
+  virtual_scheduler::of(system_)->run_ready();
+}
+
+void sim_snapshotter::readmit_absent_nodes() {
+  if (!actors_.membership)
+    return;
+  process_rejoined all;
+  for (const auto& [id, x] : membership_of(actors_).unreachable)
+    all.nodes.push_back(id);
+  caf::anon_send(actors_.membership, std::move(all));
+}
+
+void sim_snapshotter::change_faults(
+  const std::shared_ptr<const membership_rules>& rules) {
+  if (rules == nullptr || rules == membership_of(actors_).config.rules)
+    return;
+  auto& state = membership_of(actors_);
+  state.config.rules = rules;
+  state.faults.emplace(rules->faults, state.config.seed);
+  state.injected_faults = 0;
+  state.arm();
+}
+
+void sim_snapshotter::change_network(
+  const std::shared_ptr<const network_topology>& next,
+  node_environment& environment) {
+  if (next == nullptr || next == environment.network || !network().is_settled())
+    return;
+  environment.network = next;
+  network().change(next);
+}
+
+std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
+  std::vector<due_delivery> result;
+  for (const auto* event : clock_.pending_deliveries()) {
+    auto x = delivery_of(*event);
+    if (!x)
+      return std::nullopt;
+    result.push_back(std::move(*x));
+  }
+  for (const auto& [ticket, x] : network().held()) {
+    if (!x.content.match_elements<observed_message>())
+      return std::nullopt;
+    result.push_back({.time = clock_.now().time_since_epoch() + x.delay,
+                      .to = ids_.at(x.destination.id()),
+                      .what = due_delivery::kind::transfer,
+                      .msg = x.content.get_as<observed_message>(0),
+                      .ticket = ticket});
+  }
+  return result;
+}
+
+std::optional<due_delivery>
+sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
+  due_delivery result;
+  result.time = x.due.time_since_epoch();
+  if (actors_.membership && x.to->id() == actors_.membership.id()) {
+    result.what = due_delivery::kind::membership_tick;
+    return result;
+  }
+  if (x.to->id() == actors_.network.id()) {
+    result.what = due_delivery::kind::network_tick;
+    return result;
+  }
+  auto to = ids_.find(x.to->id());
+  if (to == ids_.end())
+    return std::nullopt;
+  result.to = to->second;
+  const auto& content = x.element->content();
+  if (content.match_elements<observed_message>()) {
+    result.msg = content.get_as<observed_message>(0);
+  } else if (content.match_elements<computed>()) {
+    result.what = due_delivery::kind::computation;
+  } else if (content.match_elements<crash_due>()) {
+    result.what = due_delivery::kind::crash;
+    result.crash_at = content.get_as<crash_due>(0).at;
+  } else {
+    return std::nullopt;
+  }
+  return result;
+}
+
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+                       const caf::actor& to, caf::message content) {
+  auto receiver = caf::actor_cast<caf::strong_actor_ptr>(to);
+  clock.schedule_message(virtual_clock::time_point{time}, receiver,
+                         caf::make_mailbox_element(receiver,
+                                                   caf::make_message_id(), {},
+                                                   std::move(content)));
+}
+
+} // namespace caps

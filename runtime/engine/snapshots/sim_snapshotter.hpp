@@ -1,0 +1,71 @@
+#pragma once
+
+#include "actors/clock/virtual_clock.hpp"
+#include "actors/membership/membership.hpp"
+#include "actors/observation/run_snapshot.hpp"
+#include "runtime/engine/execution/run_actors.hpp"
+#include "runtime/engine/snapshots/observation_log.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+class network_injector;
+
+/// Schedules a message for delivery to `to` at the simulated `time`.
+void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
+                       const caf::actor& to, caf::message content);
+
+/// Returns the state of the membership actor, which must exist and be idle.
+membership_state& membership_of(const cluster& actors);
+
+/// Saves or restores the simulated links and transfers of idle actors.
+void visit_network(state_visitor& visitor, const cluster& actors);
+
+/// Takes run snapshots on the virtual clock; `resumed_run` restores them.
+class sim_snapshotter {
+public:
+  /// All arguments must outlive this object.
+  sim_snapshotter(const cluster& actors, caf::actor_system& system,
+                  virtual_clock& clock);
+
+  /// Takes a snapshot after waiting for running computations. Call it when no
+  /// actor is ready. Returns `nullopt` while the run is stopping or
+  /// configuration changes are pending.
+  /// @param observed metrics since the previous snapshot; cleared on success
+  /// @throws error if a pending message has an unregistered attachment
+  std::optional<run_snapshot> capture(observation_log& observed);
+
+  /// Marks the start of a run whose nodes are started by the caller.
+  void begin(run_observer& observer);
+
+  /// Lets the nodes rejoin whose process was down at the restored snapshot.
+  void readmit_absent_nodes();
+
+  /// Replaces the faults that have not been injected yet, unless `rules` is
+  /// null or already in effect. Call it when no actor is ready.
+  void change_faults(const std::shared_ptr<const membership_rules>& rules);
+
+  /// Makes `next` the network of `environment`, unless it is null or the rates
+  /// of new transfers are still to be computed. Call it when no actor is ready.
+  void change_network(const std::shared_ptr<const network_topology>& next,
+                      node_environment& environment);
+
+private:
+  node& at(size_t i) const;
+  network_injector& network() const;
+  std::optional<std::vector<due_delivery>> deliveries() const;
+  std::optional<due_delivery>
+  delivery_of(const virtual_clock::delivery& x) const;
+
+  const cluster& actors_;
+  caf::actor_system& system_;
+  virtual_clock& clock_;
+  std::map<caf::actor_id, node_id> ids_;
+};
+
+} // namespace caps

@@ -1,0 +1,133 @@
+#include "runtime/engine/snapshots/snapshot_assembler.hpp"
+
+#include "models/io/safetensors.hpp"
+#include "runtime/engine/snapshots/run_archive.hpp"
+
+#include <iterator>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+std::string with_negated_causes(const std::string& bytes) {
+  if (bytes == absent_node_state)
+    return bytes;
+  auto file = from_safetensors(bytes, "the run snapshot");
+  for (auto& tensor : file.tensors)
+    if (tensor.name == "pending.cause"
+        || (tensor.name.starts_with("due.") && tensor.name.ends_with(".cause")))
+      tensor.value = tensor.value.neg();
+  return to_safetensors(file);
+}
+
+bool is_reachable_in(const run_snapshot& head, node_id id) {
+  return head.views.empty()
+         || head.views[static_cast<size_t>(id)] != unreachable_view;
+}
+
+} // namespace
+
+std::string serialize_share(const run_snapshot& share) {
+  return to_safetensors(to_tensor_file(share));
+}
+
+run_snapshot deserialize_share(const std::string& bytes) {
+  constexpr auto origin = "a process's share of a run snapshot";
+  return to_run_snapshot(from_safetensors(bytes, origin), origin);
+}
+
+run_snapshot share_to_resume(const run_snapshot& whole,
+                             const std::vector<node_id>& nodes) {
+  run_snapshot result;
+  result.position = whole.position;
+  result.run = with_negated_causes(whole.run);
+  result.nodes.resize(whole.nodes.size());
+  for (auto id : nodes)
+    result.nodes[static_cast<size_t>(id)]
+      = with_negated_causes(whole.nodes[static_cast<size_t>(id)]);
+  return result;
+}
+
+snapshot_assembler::snapshot_assembler(
+  std::vector<std::vector<node_id>> nodes_by_process,
+  std::function<void(run_snapshot)> on_complete)
+  : nodes_by_process_(std::move(nodes_by_process)),
+    on_complete_(std::move(on_complete)) {
+  for (const auto& nodes : nodes_by_process_)
+    node_count_ += nodes.size();
+}
+
+void snapshot_assembler::add(size_t process, run_snapshot share) {
+  std::lock_guard lock{mutex_};
+  auto number = share.number;
+  auto is_head = process == nodes_by_process_.size();
+  if (is_head) {
+    for (auto& bytes : std::exchange(share.observed, {}))
+      observed_.emplace(number, std::move(bytes));
+    // Only the head's last two snapshots may still complete.
+    auto previous = std::exchange(head_number_, number);
+    std::erase_if(pending_, [&](const auto& entry) {
+      return entry.first < number && entry.first != previous;
+    });
+  }
+  if (number <= completed_ || share.nodes.size() != node_count_
+      || (!is_head && share.views.size() != node_count_))
+    return;
+  auto& shares = pending_[number];
+  shares[process] = std::move(share);
+  if (is_complete(shares)) {
+    completed_ = number;
+    on_complete_(assemble(std::move(shares)));
+    // The head has skipped the snapshots that began in the meantime.
+    std::erase_if(pending_, [&](const auto& entry) {
+      return entry.first == number || entry.first != head_number_;
+    });
+  } else if (pending_.size() > pending_max) {
+    pending_.erase(std::prev(pending_.end()));
+  }
+}
+
+bool snapshot_assembler::is_complete(const share_map& shares) const {
+  auto head = shares.find(nodes_by_process_.size());
+  if (head == shares.end())
+    return false;
+  const auto& expected = head->second.views;
+  for (size_t process = 0; process < nodes_by_process_.size(); ++process)
+    for (auto id : nodes_by_process_[process]) {
+      auto i = static_cast<size_t>(id);
+      auto share = shares.find(process);
+      if (is_reachable_in(head->second, id)
+          && (share == shares.end()
+              || (!expected.empty() && share->second.views[i] != expected[i])))
+        return false;
+    }
+  return true;
+}
+
+run_snapshot snapshot_assembler::assemble(share_map shares) {
+  auto result = std::move(shares.at(nodes_by_process_.size()));
+  result.nodes.assign(node_count_, std::string{absent_node_state});
+  for (size_t process = 0; process < nodes_by_process_.size(); ++process) {
+    auto is_up = false;
+    for (auto id : nodes_by_process_[process]) {
+      if (!is_reachable_in(result, id))
+        continue;
+      is_up = true;
+      auto i = static_cast<size_t>(id);
+      result.nodes[i] = std::move(shares.at(process).nodes[i]);
+    }
+    if (!is_up)
+      continue;
+    auto& x = shares.at(process);
+    result.processes.push_back(
+      {process, x.position, x.elapsed, std::move(x.run)});
+  }
+  result.views.clear();
+  while (!observed_.empty() && observed_.begin()->first <= result.number)
+    result.observed.push_back(
+      std::move(observed_.extract(observed_.begin()).mapped()));
+  return result;
+}
+
+} // namespace caps
