@@ -11,13 +11,14 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-// Runs roles on a complete graph, without actors, data or models.
+// Runs roles on a complete graph or a star, without actors, data or models.
 
 namespace caps::test {
 
@@ -31,7 +32,7 @@ class fake_node final : public node_topology,
 public:
   fake_node(fake_network& network, node_id id, node_id nodes)
     : network_(network), id_(id), nodes_(nodes),
-      parameters_(two_parameters(), at::kDouble) {
+      parameters_(bias_layout(2), at::kDouble) {
     for (node_id other = 0; other < nodes; ++other)
       if (other != id) {
         in.push_back({other, 1.0 / nodes});
@@ -43,13 +44,18 @@ public:
 
   node_id nodes() const noexcept override { return nodes_; }
 
-  node_role role() const noexcept override { return node_role::peer; }
-
-  const std::vector<server_shard>& servers() const noexcept override {
-    return no_servers_;
+  node_role role() const noexcept override {
+    if (shards.empty())
+      return node_role::peer;
+    return id_ < shards.front().server ? node_role::worker
+                                       : node_role::parameter_server;
   }
 
-  std::vector<int64_t> shard_weights() const override { return {}; }
+  const std::vector<server_shard>& servers() const noexcept override {
+    return shards;
+  }
+
+  std::vector<int64_t> shard_weights() const override { return samples; }
 
   const std::vector<neighbor>& in_neighbors() const noexcept override {
     return in;
@@ -89,12 +95,14 @@ public:
 
   void recover(int64_t, const at::Tensor&) override {}
 
-  int64_t round() const noexcept override { return 0; }
+  int64_t round() const noexcept override {
+    return role() == node_role::parameter_server ? step_ : round_;
+  }
 
   bool has_data() const noexcept override { return true; }
   int64_t steps_per_pass() const override { return 1; }
 
-  void begin_round(int64_t) override {}
+  void begin_round(int64_t begun) override { round_ = begun; }
 
   void end_round() override {}
 
@@ -136,6 +144,13 @@ public:
     is_running = false;
   }
 
+  void resize_parameters(int64_t numel) {
+    parameters_ = parameter_vector{bias_layout(numel), at::kDouble};
+  }
+
+  std::vector<server_shard> shards;
+  /// The training samples of each worker or peer.
+  std::vector<int64_t> samples;
   std::vector<neighbor> in;
   std::vector<node_id> out;
   std::optional<int64_t> view_number;
@@ -150,20 +165,20 @@ public:
   std::unique_ptr<caps::role> behavior;
 
 private:
-  static std::shared_ptr<const parameter_layout> two_parameters() {
+  static std::shared_ptr<const parameter_layout> bias_layout(int64_t numel) {
     auto layout = std::make_shared<parameter_layout>();
-    layout->add("bias", {2}, parameter_role::bias);
+    layout->add("bias", {numel}, parameter_role::bias);
     return layout;
   }
 
   fake_network& network_;
   node_id id_;
   node_id nodes_;
-  std::vector<server_shard> no_servers_;
   parameter_vector parameters_;
   sgd optimizer_{sgd_options{.learning_rate = 1}};
   random_stream stream_{1};
   int64_t step_ = 0;
+  int64_t round_ = 0;
   uint64_t sequence_ = 0;
 };
 
@@ -181,6 +196,24 @@ public:
 
   fake_node& operator[](node_id id) {
     return *nodes_.at(static_cast<size_t>(id));
+  }
+
+  /// Makes a star. The first nodes become workers with the given numbers of
+  /// samples, and the remaining one or two become servers with equal shards.
+  void connect_to_servers(const std::vector<int64_t>& samples) {
+    auto workers = static_cast<node_id>(samples.size());
+    auto numel = 2 / (std::ssize(nodes_) - workers);
+    for (auto& node : nodes_) {
+      auto is_server = node->id() >= workers;
+      auto is_alike = [&](node_id id) { return (id >= workers) == is_server; };
+      std::erase_if(node->out, is_alike);
+      std::erase_if(node->in, [&](neighbor from) { return is_alike(from.id); });
+      for (auto id = workers; id < node->nodes(); ++id)
+        node->shards.push_back({id, {(id - workers) * numel, numel}});
+      node->samples = samples;
+      if (is_server)
+        node->resize_parameters(numel);
+    }
   }
 
   /// Starts the nodes and handles events until none is left.
@@ -282,6 +315,19 @@ inline void fake_node::set_timer(duration delay) {
 
 inline caf::actor_system& fake_node::system() noexcept {
   return network_.system();
+}
+
+/// Drops a third of all messages and duplicates a sixth.
+inline void make_unreliable(fake_network& network, uint64_t seed) {
+  network.plan.loses_messages = true;
+  network.copies
+    = [stream = random_stream{seed}](const protocol_message&, node_id) mutable {
+        return std::array{0, 0, 1, 1, 1, 2}[stream.below(6)];
+      };
+}
+
+inline double first_weight(fake_node& node) {
+  return node.parameters().weights().read()[0].item<double>();
 }
 
 } // namespace caps::test

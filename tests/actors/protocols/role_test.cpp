@@ -13,6 +13,8 @@ using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
 using test::fake_network;
 using test::fake_node;
+using test::first_weight;
+using test::make_unreliable;
 
 /// Makes the roles of a network from a function that declares their handlers.
 /// The handler "begin" starts a node.
@@ -27,19 +29,6 @@ fake_network::role_maker scripted(std::function<void(role&)> declare) {
     declare(*result);
     return result;
   };
-}
-
-/// Drops a third of all messages and duplicates a sixth.
-void make_unreliable(fake_network& network, uint64_t seed) {
-  network.plan.loses_messages = true;
-  network.copies
-    = [stream = random_stream{seed}](const protocol_message&, node_id) mutable {
-        return std::array{0, 0, 1, 1, 1, 2}[stream.below(6)];
-      };
-}
-
-double first_weight(fake_node& node) {
-  return node.parameters().weights().read()[0].item<double>();
 }
 
 /// In each of its steps, node 0 has all others train and adds up their weights.
