@@ -1,9 +1,9 @@
-"""Records ByzFL's aggregation rules for tests/runtime/python/test_robust.py.
+"""Records ByzFL's aggregation rules for tests/runtime/python/methods/test_robust.py.
 
 Node i has the loss |w - x_i|^2 / 2. All nodes start at w = 0 and take STEPS steps of SGD.
 
     pip install byzfl==0.0.11
-    python3 tests/peer/byzfl_rules.py > tests/runtime/python/byzfl_rules.json
+    python3 tests/peer/byzfl_rules.py > tests/runtime/python/methods/byzfl_rules.json
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Records three rounds of Flower's strategies for tests/runtime/python/test_federated.py.
+"""Records three rounds of Flower's strategies for tests/runtime/python/methods/test_federated.py.
 
 Flower's server loop and strategies run in this process, with the PyTorch clients and the
 SCAFFOLD server of its niid_bench baseline. Needs flwr and hydra-core:

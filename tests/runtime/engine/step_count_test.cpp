@@ -1,5 +1,5 @@
-// Tests runs that count steps. python/test_steps.py checks their output files
-// and compares accumulation, clipping and schedules with PyTorch.
+// Tests runs that count steps. python/training/test_steps.py checks their
+// output files and compares accumulation, clipping and schedules with PyTorch.
 
 #include "tests/support/catch.hpp"
 

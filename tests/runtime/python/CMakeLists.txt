@@ -35,75 +35,54 @@ caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cac
 caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
-set(names
-  bootstrap
-  calibrate
-  checkpoints loss_scaling
-  federated_data
-  data_loading data_order
-  availability
-  diagnosis
-  download
-  landscape_figures
-  python_commands
-  edge_list
-  evaluation stopping
-  feature_table
-  fork_server old_kernel
-  kept_sources
-  launch
-  losses
-  non_interference
-  robust
-  tensor_policies result_models
-  per_tensor gradients
-  ringmaster server_faults
-  federated
-  allreduce allreduce_variants
-  low_communication
-  dsgd
-  primal_dual
-  resume_locks
-  network
-  real_network
-  transport
-  memory
-  intra_op_threads
-  client gpt install late_start metrics private_data recovery rejoin steps
-  compressors protocol_model protocols
-  replay
-  report report_figures
-  study study_file study_rules
-  time_breakdown compute_time target target_scale
-  optimizer_state task_optimizers
-  task_failures task_recordings task_semantics worker)
-foreach(name IN LISTS names)
-  caps_pytest(${name} ${bin}/python ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py
-    REQUIRES python.pip_install)
-endforeach()
+# caps_pytest_folder(folder names...): python.<name> runs <folder>/test_<name>.py.
+function(caps_pytest_folder folder)
+  foreach(name IN LISTS ARGN)
+    caps_pytest(${name} ${bin}/python ${here}/${folder}/test_${name}.py
+      REQUIRES python.pip_install)
+  endforeach()
+endfunction()
+
+caps_pytest_folder(commands
+  bootstrap client download install new_protocol python_commands)
+caps_pytest_folder(costs
+  calibrate compute_time memory target target_scale time_breakdown)
+caps_pytest_folder(extensions
+  compressors edge_compression example_protocols launch peer_algorithm
+  protocol_model protocols)
+caps_pytest_folder(faults
+  availability late_start losses recovery rejoin resume_locks server_faults)
+caps_pytest_folder(methods
+  allreduce allreduce_variants dsgd feature_table federated low_communication
+  per_tensor primal_dual ringmaster robust)
+caps_pytest_folder(networks
+  edge_list network real_network transport)
+caps_pytest_folder(recordings
+  checkpoints diagnosis kept_sources replay result_models task_recordings)
+caps_pytest_folder(reports
+  landscape_figures report report_figures study study_file study_rules)
+caps_pytest_folder(security
+  approval non_interference policy privacy private_data)
+caps_pytest_folder(training
+  data_loading evaluation federated_data gpt gradients loss_scaling metrics
+  steps stopping task_optimizers task_semantics tensor_policies)
+caps_pytest_folder(workers
+  data_order fork_server intra_op_threads old_kernel optimizer_state
+  task_failures worker)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)
-caps_pytest(large_payloads ${bin}/python ${here}/test_large_payloads.py
+caps_pytest(large_payloads ${bin}/python ${here}/networks/test_large_payloads.py
   LABELS long REQUIRES python.pip_install)
 set_tests_properties(python.large_payloads PROPERTIES RUN_SERIAL ON)
 caps_pytest(hostile_directories ${bin}/python
-  "${here}/test_hostile_directories.py;-k;not test_matrix" REQUIRES python.pip_install)
+  "${here}/security/test_hostile_directories.py;-k;not test_matrix"
+  REQUIRES python.pip_install)
 caps_pytest(hostile_directories_matrix ${bin}/python
-  ${here}/test_hostile_directories.py::test_matrix LABELS long REQUIRES python.pip_install)
-caps_pytest(new_protocol ${bin}/python ${here}/test_new_protocol.py
-  REQUIRES python.pip_install)
-caps_pytest(example_protocols ${bin}/python ${here}/test_example_protocols.py
-  REQUIRES python.pip_install)
+  ${here}/security/test_hostile_directories.py::test_matrix
+  LABELS long REQUIRES python.pip_install)
 set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_RELAY_SGD=set:$<TARGET_FILE:relay_sgd>)
-caps_pytest(edge_compression ${bin}/python ${here}/test_edge_compression.py
-  REQUIRES python.pip_install)
-caps_pytest(peer_algorithm ${bin}/python ${here}/test_peer_algorithm.py
-  REQUIRES python.pip_install)
-caps_pytest(policy ${bin}/python ${here}/test_policy.py REQUIRES python.pip_install)
-caps_pytest(approval ${bin}/python ${here}/test_approval.py REQUIRES python.pip_install)
-caps_pytest(privacy ${bin}/python ${here}/test_privacy.py REQUIRES python.pip_install)
-caps_pytest(policy_variants ${bin}/python ${here}/test_policy_variants.py
+caps_pytest(policy_variants ${bin}/python ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   python.approval APPEND PROPERTY ENVIRONMENT_MODIFICATION
@@ -134,11 +113,11 @@ caps_test_without_shortcuts(python.checkpoints)
 if(NOT CAPS_CONDA_PREFIX AND NOT CAPS_SANITIZE)
   caps_python_test(current_pytorch COMMAND bash ${here}/with_current_pytorch.sh
     ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch -m pytest
-    ${here}/test_task_semantics.py::test_ten_steps_match_a_pytorch_loop
-    ${here}/test_task_optimizers.py::test_groups_and_a_scheduler_match_ddp
-    ${here}/test_data_loading.py::test_one_node_equals_a_data_loader_loop
-    ${here}/test_launch.py::test_every_call_has_the_right_result
-    ${here}/test_launch.py::test_replay_and_fork_repeat_the_run)
+    ${here}/training/test_task_semantics.py::test_ten_steps_match_a_pytorch_loop
+    ${here}/training/test_task_optimizers.py::test_groups_and_a_scheduler_match_ddp
+    ${here}/training/test_data_loading.py::test_one_node_equals_a_data_loader_loop
+    ${here}/extensions/test_launch.py::test_every_call_has_the_right_result
+    ${here}/extensions/test_launch.py::test_replay_and_fork_repeat_the_run)
   set_tests_properties(python.current_pytorch PROPERTIES SKIP_RETURN_CODE 77
     ENVIRONMENT_MODIFICATION CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
   caps_test_without_shortcuts(python.current_pytorch)

@@ -1,0 +1,147 @@
+"""How bootstrap provides dependencies. A script stands in for micromamba."""
+
+import ast
+import hashlib
+import importlib
+import os
+import platform
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[4]
+
+MICROMAMBA = """#!/bin/bash
+[[ $1 == --version ]] && exec echo 2.9.0
+[[ $* == *--dry-run* ]] && exit ${SOLVE_STATUS:-0}
+echo "${@:9}" >>installs
+mkdir -p "$5/conda-meta"
+exit ${INSTALL_STATUS:-0}
+"""
+
+
+@pytest.fixture
+def shell(tmp_path):
+    """Runs commands with the functions of a copy of bootstrap."""
+    shutil.copytree(ROOT / "cmake", tmp_path / "cmake")
+    for name in ("bootstrap", "environment.yml"):
+        shutil.copy(ROOT / name, tmp_path)
+    (tmp_path / "micromamba").write_text(MICROMAMBA)
+    (tmp_path / "micromamba").chmod(0o755)
+
+    def run(commands, code=0):
+        result = subprocess.run(
+            ["bash", "-c", f"source ./bootstrap; {commands}"],
+            cwd=tmp_path,
+            env={"PATH": f"{tmp_path}:{os.environ['PATH']}"},
+            capture_output=True,
+            text=True,
+        )
+        assert result.returncode == code, result.stderr
+        return (result.stderr if code else result.stdout).strip()
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("debian", "root", "missing", "before", "expected"),
+    [
+        ("true", "true", "cmake", "", "system"),
+        ("true", "false", "", "", "system"),
+        ("true", "false", "cmake", "", "conda"),
+        ("false", "true", "", "", "conda"),
+        ("true", "true", "", "CAPS_DEPENDENCIES=conda", "conda"),
+        ("true", "true", "", "record_dependencies build 'conda 1'", "conda"),
+        ("false", "false", "", "record_dependencies build system", "system"),
+        ("true", "true", "", "record_dependencies build conda; CAPS_DEPENDENCIES=system", "system"),
+    ],
+)
+def test_source_of_dependencies(shell, debian, root, missing, before, expected):
+    system = f"is_supported_debian() {{ {debian}; }}; can_be_root() {{ {root}; }}"
+    packages = f"missing_packages() {{ echo {missing}; }}"
+    assert shell(f"{system}; {packages}; {before}\ndependency_source") == expected
+
+
+def test_unknown_source_is_refused(shell):
+    assert "found 'apt'" in shell("CAPS_DEPENDENCIES=apt ./bootstrap run", code=1)
+
+
+@pytest.mark.parametrize(
+    ("cores", "gigabytes", "jobs"), [(2, 24, 3), (128, 8, 4), (128, 512, 16), (4, 1, 1)]
+)
+def test_jobs_fit_the_machine(shell, cores, gigabytes, jobs):
+    machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
+    assert shell(f"{machine}; job_count") == str(jobs)
+
+
+def test_only_other_dependencies_reset_the_build(shell):
+    shell("mkdir build; touch build/{CMakeCache.txt,notes}")
+    assert "CMakeCache.txt" in shell("record_dependencies build system; ls build")
+    assert shell("record_dependencies build conda; ls build").split() == ["dependencies", "notes"]
+
+
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
+def test_environment_follows_its_file(shell):
+    create = "setup_script conda_environment build/conda --only zlib zstd --add zstd=7"
+    shell("sed -i 's/zlib=.*/zlib=1 # comment/' environment.yml")
+    assert "cannot create" in shell(f"INSTALL_STATUS=1 {create}", code=1)
+    assert shell(f"{create}; {create}; cat installs").splitlines() == ["zlib=1 zstd=7"] * 2
+    shell("touch build/conda/old; sed -i s/zlib=1/zlib=2/ environment.yml")
+    shell(f"SOLVE_STATUS=1 {create}", code=1)
+    assert "old" in shell("ls build/conda")
+    assert "old" not in shell(f"{create}; ls build/conda")
+    assert shell("tail -n 1 installs") == "zlib=2 zstd=7"
+    assert "not a conda environment" in shell("setup_script conda_environment cmake", code=1)
+
+
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
+def test_pip_keeps_the_pytorch_of_the_environment(shell):
+    create = "setup_script conda_environment 'my env'"
+    shell(f"{create}; touch 'my env'/conda-meta/pytorch-2.1.0-cpu_0.json; {create}")
+    assert shell("cat 'my env/pip.conf'").endswith("/my%20env/pip-constraints.txt")
+    assert shell("cat 'my env/pip-constraints.txt'") == "torch==2.1.0.*"
+
+
+def test_stale_configurations_are_discarded(shell):
+    cmake = "cmake() { ls build >found; touch build/CMakeCache.txt; false; }"
+    shell("mkdir build; touch build/build.ninja")
+    shell("echo CMAKE_HOME_DIRECTORY:INTERNAL=$PWD >build/CMakeCache.txt")
+    shell(f"{cmake}; configure release build")
+    shell("echo CMAKE_HOME_DIRECTORY:INTERNAL=/ >build/CMakeCache.txt")
+    assert "has moved" in shell(f"{cmake}; configure release build", code=1)
+    assert shell("cat found; ls build") == ""
+
+
+def test_concurrent_calls_take_turns(shell):
+    work = "work() { mkdir busy; sleep 0.2; rmdir busy; echo done; }"
+    assert shell(f"{work}; locked work & locked work; wait").split() == ["done"] * 2
+    assert shell(f"{work}; flock() {{ false; }}; locked work") == "done"
+
+
+def test_path_with_spaces_is_refused(shell):
+    assert "without spaces" in shell("use_conda 'a b/conda'", code=1)
+
+
+def test_archives_are_verified(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "cmake")
+    monkeypatch.setenv("CAPS_ARCHIVES", str(tmp_path))
+    module = importlib.import_module("release_archives")
+    remote, local = tmp_path / "site/x.tar.gz", tmp_path / "copy.tar.gz"
+    archive = module.Archive(remote.as_uri(), [hashlib.sha256(b"good").hexdigest()], None)
+    monkeypatch.setitem(module.ARCHIVES, "x", archive)
+    remote.parent.mkdir()
+    remote.write_text("bad")
+    local.write_text("bad")
+    with pytest.raises(module.SetupError, match=r"wrong checksum.*CAPS_ARCHIVES"):
+        module.fetch("x", tmp_path / "cache")
+    remote.write_text("good")
+    assert module.fetch("x", tmp_path / "cache").read_text() == "good"
+    local.write_text("good")
+    assert module.fetch("x", tmp_path / "other").samefile(local)
+
+
+@pytest.mark.parametrize("name", ["conda_environment", "release_archives"])
+def test_scripts_have_the_syntax_of_python_3_6(name):
+    ast.parse((ROOT / f"cmake/{name}.py").read_text(), feature_version=(3, 6))

@@ -1,0 +1,73 @@
+"""The installed package, and how it finds the executable."""
+
+import os
+import shutil
+import subprocess
+import sys
+from importlib import metadata
+from pathlib import Path
+
+import pytest
+
+import caps_runtime as caps
+
+ROOT = Path(__file__).resolve().parents[4]
+
+
+def python(*arguments, **options):
+    return subprocess.check_output([sys.executable, *arguments], text=True, **options).strip()
+
+
+def fake_program(folder):
+    folder.mkdir()
+    program = folder / "caps_runtime"
+    program.write_text(f"#!/bin/sh\necho {folder.name} $CAPS_PYTHON\n")
+    program.chmod(0o755)
+    return program
+
+
+def test_the_distribution_has_all_sources_and_the_version_of_the_executable():
+    source = ROOT / "runtime/python"
+    files = (file for file in source.glob("caps_runtime/**/*") if file.is_file())
+    expected = {str(file.relative_to(source)) for file in files if file.suffix != ".pyc"}
+    assert "caps_runtime/py.typed" in expected
+    assert expected <= set(map(str, metadata.files("caps-runtime")))
+    version = subprocess.check_output([os.environ["CAPS_RUNTIME"], "--version"], text=True)
+    assert version.split()[1] == metadata.version("caps-runtime")
+
+
+def test_importing_loads_no_large_library():
+    modules = python("-c", "import sys, caps_runtime; print(*sys.modules)").split()
+    assert not {"cloudpickle", "jinja2", "matplotlib", "numpy", "optuna", "pandas", "torch"} & set(
+        modules
+    )
+
+
+def test_search_order_of_the_executable(tmp_path, capfd):
+    clone = tmp_path / "my clone"
+    shutil.copytree(ROOT / "runtime/python", clone / "runtime/python")
+    for name in ("CMakeLists.txt", "pyproject.toml"):
+        shutil.copy(ROOT / name, clone)
+    offline = ["--no-index", "--no-deps", "--no-build-isolation"]
+    python("-m", "pip", "install", *offline, "--target", tmp_path / "site", clone)
+
+    def run(**variables):
+        env = {"PYTHONPATH": tmp_path / "site", "PATH": tmp_path / "path", **variables}
+        return python("-c", "import caps_runtime; caps_runtime.run({})", env=env, cwd=tmp_path)
+
+    with pytest.raises(subprocess.CalledProcessError):
+        run()
+    assert "cannot find the caps_runtime executable" in capfd.readouterr().err
+    fake_program(clone / "build")
+    assert run() == f"build {sys.executable}"
+    fake_program(tmp_path / "path")
+    assert run() == f"path {sys.executable}"
+    fake_program(tmp_path / "site/caps_runtime/bin")
+    assert run() == f"bin {sys.executable}"
+    assert run(CAPS_RUNTIME=fake_program(tmp_path / "env"), CAPS_PYTHON="mine") == "env mine"
+
+
+def test_a_wrong_executable_is_not_ignored(monkeypatch, tmp_path):
+    monkeypatch.setenv("CAPS_RUNTIME", str(tmp_path))
+    with pytest.raises(FileNotFoundError, match=r"CAPS_RUNTIME=.*not an executable"):
+        caps.run("scenario.toml", out=tmp_path)

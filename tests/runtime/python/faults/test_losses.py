@@ -1,0 +1,160 @@
+"""Runs that lose Python workers, nodes, or a part of their recording."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import sqlite3
+import time
+
+import pandas as pd
+import pytest
+
+from faults.test_recovery import (
+    in_processes,
+    query,
+    results,
+    running,
+    summary,
+    wait_for_events,
+    wait_for_snapshots,
+    workers_of,
+)
+
+MORTAL = "task.python=mortal.py:task", "training.accumulation_steps=2", "training.batch_size=2"
+
+
+def test_replaced_workers_change_no_bit(sandbox):
+    settings = *MORTAL, "protocol.python=mortal.py:Protocol"
+    sandbox.train("ring", *settings, out="reference")
+    for places, flags in [
+        (["load", "evaluate", "update", "later", "idle"], []),
+        (["gradient"], ["--processes=2"]),
+    ]:
+        for place in places:
+            (sandbox.path / f"die-{place}").touch()
+        output = sandbox.train("ring", *settings, flags=[*flags, "--force"], threads=1)
+        assert output.count("repeating the request in a new worker") == len(places)
+        assert summary(sandbox)["status"] == "ok"
+        assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
+        assert summary(sandbox)["mean_test_loss"] == summary(sandbox, "reference")["mean_test_loss"]
+
+
+@pytest.mark.long
+def test_a_run_that_failed_by_accident_is_verified(sandbox):
+    (sandbox.path / "die-memory").touch()
+    sandbox.train("ring", *MORTAL, code=1)
+    (events,) = query(sandbox.path / "out/run.caps", "SELECT count(*) FROM event")
+    output = sandbox.command("replay", "out/run.caps", "--verify", "--trust")
+    assert f"{events} events, all as recorded" in output
+    assert "ends early, because the run failed: node 0 at step 2" in output
+    (sandbox.path / "diverge").touch()
+    assert "differs" in sandbox.command("replay", "out/run.caps", "--verify", "--trust", code=1)
+
+
+SLOW = ["training.epochs=30", "compute.delay=10ms"]
+
+
+@pytest.fixture(scope="module")
+def killed(shared_sandbox):
+    """The shards of a killed run in out/, and the results of an undisturbed one."""
+    shared_sandbox.train("tiny", *SLOW, out="reference")
+    with running(shared_sandbox, *in_processes(SLOW)) as run:
+        wait_for_snapshots(shared_sandbox, run, 3)
+        wait_for_events(shared_sandbox, run)
+        for pid in [run.pid, *(workers := workers_of(run))]:
+            os.kill(pid, signal.SIGSTOP)
+        for pid in workers:
+            os.kill(pid, signal.SIGKILL)
+    return shared_sandbox
+
+
+def drop_log(shard):
+    os.remove(f"{shard}-wal")
+
+
+def cut(shard):
+    drop_log(shard)
+    os.truncate(shard, 20_000)
+
+
+def end_early(shard):
+    """Keeps the first transaction with events, as a full disk does."""
+    with contextlib.closing(sqlite3.connect(shard)) as database, database:
+        seal, events = database.execute(
+            "SELECT id, events FROM seal WHERE events > 0 ORDER BY id"
+        ).fetchone()
+        database.execute("DELETE FROM seal WHERE id > ?", [seal])
+        for table in "event", "note", "snapshot", "payload":
+            database.execute(f"DELETE FROM {table} WHERE sequence > ?", [events])
+    for log in shard.parent.glob(f"{shard.name}-last*"):
+        log.unlink()
+
+
+@pytest.mark.parametrize(
+    ("damage", "remark"),
+    [
+        (drop_log, "process 0 of 3: shard is truncated after event 0"),
+        (cut, "part-0.caps: skipped, because it is cut off"),
+        (end_early, "process 0 of 3: shard is truncated after event"),
+    ],
+)
+@pytest.mark.matrix(3)
+def test_a_damaged_shard_blocks_nothing(killed, damage, remark):
+    out = damage.__name__
+    folder = shutil.copytree(killed.path / "out", killed.path / out)
+    damage(folder / "part-0.caps")
+    shards = sorted(folder.glob("part-?.caps"))
+    assert remark in killed.command("merge", *shards, f"--out={out}.caps")
+    assert "all as recorded" in killed.command("replay", f"{out}.caps", "--verify")
+    assert remark in killed.command("resume", out)
+    assert results(killed, out)[0] == results(killed, "reference")[0]
+    output = killed.command("replay", f"{out}/run.caps", "--verify")
+    assert "all as recorded; skipped" in output
+    assert "a shard is missing or ends early" in output
+
+
+def test_a_single_shard_is_not_replayed(killed):
+    assert "'merge'" in killed.command("replay", "out/part-1.caps", "--verify", code=2)
+
+
+def assert_final_means(sandbox, output, excluded):
+    last = pd.read_csv(sandbox.path / "out/metrics.csv").groupby("node").tail(1)
+    last = last[~last.node.isin(excluded)]
+    expected = {
+        "mean_test_acc": last.test_acc.mean(),
+        "worst_test_loss": last.test_loss.max(),
+        "mean_train_loss": (last.train_loss * last.train_samples).sum() / last.train_samples.sum(),
+    }
+    assert summary(sandbox)["excluded_nodes"] == excluded
+    reports = [sandbox.command("report-data", x, "--metrics-only") for x in ["out", "out/run.caps"]]
+    reports = [json.loads(x)["final"] for x in reports]
+    for figures in summary(sandbox), *reports:
+        assert {key: figures[key] for key in expected} == pytest.approx(expected)
+    (line,) = [x for x in output.splitlines() if x.startswith("final mean")]
+    assert f"test accuracy {100 * expected['mean_test_acc']:.2f} %" in line
+
+
+def test_final_means_exclude_nodes_that_left_or_crashed(sandbox):
+    faults = "{kind='leave', node=1, at='60ms'}, {node=3, at='120ms'}, {node=0, at='220ms'}"
+    assert_final_means(sandbox, sandbox.train("tiny", f"fault=[{faults}]"), [0, 1, 3])
+
+
+@pytest.mark.parametrize(("elastic", "code"), [("true", 0), ("false", 5)])
+@pytest.mark.matrix(2)
+def test_final_means_exclude_the_nodes_of_a_lost_process(sandbox, elastic, code):
+    with sandbox.start(*in_processes([*SLOW, f"membership.elastic={elastic}"])) as run:
+        try:
+            wait_for_snapshots(sandbox, run, 3)
+            *others, _ = workers_of(run)
+            while run.poll() is None:  # an elastic run restarts the process
+                for pid in set(workers_of(run)) - set(others):
+                    with contextlib.suppress(ProcessLookupError):
+                        os.kill(pid, signal.SIGKILL)
+                time.sleep(0.02)
+            output = run.stdout.read()
+        finally:
+            run.kill()
+    assert run.returncode == code, output
+    assert_final_means(sandbox, output, [2])

@@ -1,0 +1,45 @@
+"""`resume` while another program has the recording open."""
+
+import contextlib
+import os
+import sqlite3
+
+import psutil
+import pytest
+
+from faults.test_recovery import in_processes, running, wait_for, wait_for_snapshots
+
+
+@pytest.fixture
+def shard(sandbox):
+    """The head's shard of a killed run."""
+    with running(sandbox, *in_processes(["training.epochs=40", "compute.delay=20ms"])) as run:
+        wait_for_snapshots(sandbox, run, 3)
+    return (sandbox.path / "out" / "part-3.caps").resolve()
+
+
+def reading(shard, mode):
+    database = sqlite3.connect(f"file:{shard}?mode={mode}", uri=True)
+    database.execute("SELECT count(*) FROM snapshot").fetchall()
+    return contextlib.closing(database)
+
+
+def has_open(process, file):
+    with contextlib.suppress(psutil.NoSuchProcess):
+        return any(x.path == str(file) for x in psutil.Process(process.pid).open_files())
+    return False
+
+
+@pytest.mark.parametrize(("mode", "code"), [("ro", 0), ("rw", 1)])
+def test_resume_waits_for_a_reader_but_not_for_a_writer(sandbox, shard, mode, code):
+    # Like a run that ends, a writable connection checkpoints the WAL when it closes.
+    with reading(shard, mode) as database, running(sandbox, "resume", "out") as run:
+        wait_for(lambda: has_open(run, shard), run)
+        database.close()
+        assert run.wait(120) == code, run.stdout.read()
+
+
+def test_resume_names_a_reader_that_stays(sandbox, shard):
+    with reading(shard, "ro"):
+        output = sandbox.command("resume", "out", code=1)
+    assert f"part-3.caps: in use by process {os.getpid()};" in output

@@ -1,0 +1,93 @@
+"""Parameter servers under message loss, long rounds, crashes and restarts."""
+
+import pytest
+
+from faults.test_recovery import log_of, summary
+
+SHORT = ["training.epochs=4", "checkpoint.every_steps=0"]
+SERVER = 5
+
+
+def version(sandbox):
+    return summary(sandbox)["protocol_metrics"][str(SERVER)]["server_version"]
+
+
+def server_weights(sandbox, out):
+    return (sandbox.path / out / f"{SERVER}.safetensors").read_bytes()
+
+
+@pytest.mark.parametrize(
+    "protocol",
+    [
+        "name='sync_sgd'",
+        "name='sync_sgd', servers=2, compressor='top_k', compress_pulls=true",
+        "name='local_sgd', servers=1, local_steps=3",
+        "name='diloco', servers=2, local_steps=3",
+        "name='streaming_diloco', servers=3, local_steps=3",
+    ],
+)
+@pytest.mark.matrix(3)
+def test_message_loss_changes_only_the_time(sandbox, protocol):
+    settings = [*SHORT, f"protocol={{{protocol}}}"]
+    sandbox.train("tiny", *settings, out="lossless")
+    sandbox.train("tiny", *settings, "link.message_loss=0.2")
+    assert summary(sandbox)["status"] == "ok"
+    assert summary(sandbox)["virtual_seconds"] > summary(sandbox, "lossless")["virtual_seconds"]
+    assert server_weights(sandbox, "out") == server_weights(sandbox, "lossless")
+
+
+@pytest.mark.parametrize(
+    "protocol",
+    [
+        "name='async_sgd'",
+        "name='async_sgd', shared_steps=true",
+        "name='sync_sgd', backup_workers=2",
+    ],
+)
+@pytest.mark.matrix(2)
+def test_message_loss_loses_no_worker_and_no_update(sandbox, protocol):
+    sandbox.train("tiny", *SHORT, f"protocol={{{protocol}}}", "link.message_loss=0.2")
+    assert summary(sandbox)["status"] == "ok"
+    assert version(sandbox) == (100 if "async" in protocol else 20)
+
+
+def test_round_may_take_longer_than_the_timeout(sandbox):
+    settings = [*SHORT, "protocol={name='diloco', servers=1}", "compute.step_time=50ms"]
+    sandbox.train("tiny", *settings, out="patient")
+    sandbox.train("tiny", *settings, "communication.timeout=20ms")
+    assert summary(sandbox)["status"] == "ok"
+    assert summary(sandbox)["virtual_seconds"] == summary(sandbox, "patient")["virtual_seconds"]
+    assert server_weights(sandbox, "out") == server_weights(sandbox, "patient")
+
+
+def test_streaming_diloco_drops_only_the_crashed_worker(sandbox):
+    sandbox.train(
+        "tiny",
+        *SHORT,
+        "protocol={name='streaming_diloco', min_workers=1}",
+        "fault=[{kind='crash', node=1, at='15ms'}]",
+    )
+    assert summary(sandbox)["status"] == "degraded"
+    assert version(sandbox) == 20
+    assert log_of(sandbox).count("continues without worker") == 4
+    assert log_of(sandbox).count("continues without worker 1") == 4
+
+
+@pytest.mark.parametrize(
+    "protocol",
+    [
+        "name='sync_sgd', compressor='top_k', ef21=true",
+        "name='easgd', local_steps=2, compressor='top_k', compress_pulls=true",
+    ],
+)
+def test_restarted_server_gets_new_streams_of_deltas(sandbox, protocol):
+    """With ratio 1, a delta on top of a wrong replica is the only source of a difference."""
+    settings = [*SHORT, f"fault=[{{kind='restart', node={SERVER}, at='65ms', duration='40ms'}}]"]
+    settings += ["membership.failure_timeout=30ms"]
+    uncompressed = protocol.split(", compressor")[0]
+    sandbox.train("tiny", *settings, f"protocol={{{uncompressed}}}", out="plain")
+    sandbox.train("tiny", *settings, f"protocol={{{protocol}, ratio=1}}")
+    assert "recovered version" in log_of(sandbox)
+    for name, expected in sandbox.weights("plain", SERVER).items():
+        assert sandbox.weights("out", SERVER)[name].allclose(expected, atol=1e-5)
+    sandbox.command("replay", "out/run.caps", "--verify")

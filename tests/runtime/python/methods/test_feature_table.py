@@ -1,0 +1,234 @@
+"""Runs every built-in protocol with every cross-cutting feature.
+
+A pair works, or is refused for a reason given in `REFUSALS`. To regenerate the published table,
+run this file as a script with CAPS_RUNTIME set.
+"""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+import torch
+from safetensors.torch import load_file
+
+TABLE = Path(__file__).parents[4] / "actors/protocols/features.md"
+
+#: Settings that a protocol needs on six nodes, and variants that use another group.
+SETTINGS = {
+    "d_squared": ["topology.lazy=true"],
+    "admm_isvr": ["communication={kind='round', steps=4}"],
+    "pdmm_isvr": ["communication={kind='round', steps=4}"],
+    "dsgd": ["protocol.mix='fresh'"],
+    "fedbuff": ["protocol.buffer_size=3"],
+    "streaming_diloco": ["protocol.servers=2"],
+    "noloco": ["topology.kind='full'", "communication.kind='random_matching'"],
+    "diloco, ring": ["protocol.collective='ring'"],
+    "diloco, servers": ["protocol.servers=2"],
+}
+
+FEDERATED = {"fedavg", "fedprox", "scaffold", "fedbuff", "hierarchical_fedavg"}
+
+#: With lost messages, these end with the weights of the lossless run.
+LOSSLESS = {
+    *(FEDERATED - {"fedbuff"}),
+    *("sync_sgd", "allreduce_sgd", "diloco, ring", "diloco, servers", "streaming_diloco"),
+    *("demo", "sparseloco", "noloco"),
+}
+
+
+def program(*arguments):
+    return subprocess.check_output([os.environ["CAPS_RUNTIME"], *arguments], text=True)
+
+
+#: These run a user's program; see test_launch.py.
+PROGRAMS = {"flower", "torch_distributed"}
+
+
+def protocols():
+    listed = json.loads(program("list", "protocols", "--json"))["components"]
+    return sorted({*(entry["name"] for entry in listed), *SETTINGS} - PROGRAMS)
+
+
+class Trial:
+    """Trains one protocol for 40 steps or 4 rounds."""
+
+    def __init__(self, sandbox, protocol):
+        self.sandbox, self.protocol = sandbox, protocol
+
+    def train(self, *settings, out="out", length=4, **options):
+        name = self.protocol.partition(",")[0]
+        duration = f"rounds={length}" if name in FEDERATED else f"steps={10 * length}"
+        self.sandbox.train(
+            "tiny",
+            "nodes.count=6",
+            f"training={{batch_size=20, {duration}}}",
+            "checkpoint={}",
+            f"protocol.name='{name}'",
+            *SETTINGS.get(self.protocol, ()),
+            *settings,
+            out=out,
+            **options,
+        )
+        return self.weights(out)
+
+    def weights(self, out):
+        files = sorted((self.sandbox.path / out).glob("*.safetensors"))
+        result = {(file.name, k): v for file in files for k, v in load_file(file).items()}
+        assert all(tensor.isfinite().all() for tensor in result.values())
+        return result
+
+    def bytes_sent(self, out):
+        last = {row["node"]: int(row["bytes_sent"]) for row in self.sandbox.metrics(out)}
+        return sum(last.values())
+
+
+def are_equal(a, b):
+    return bool(a) and a.keys() == b.keys() and all(torch.equal(a[key], b[key]) for key in a)
+
+
+def compression(trial, **options):
+    large = ["model.hidden=[64]"]
+    if trial.protocol == "noloco":  # the first message to each partner is not compressed
+        large.append("protocol.local_steps=2")
+    if trial.train(*large, "protocol.compressor='top_k'", "protocol.ratio=0.05", **options):
+        trial.train(*large, "protocol.compressor='none'", out="plain")
+        assert trial.bytes_sent("out") < 0.9 * trial.bytes_sent("plain")
+
+
+def robust_aggregation(trial, **options):
+    if robust := trial.train("protocol.aggregation='median'", **options):
+        assert not are_equal(robust, trial.train(out="plain"))
+
+
+def buffers(trial):
+    weights = trial.train("model.batch_norm=true")
+    means = [tensor for (_, key), tensor in weights.items() if "running_mean" in key]
+    assert means
+    assert all(mean.abs().sum() > 0 for mean in means)
+
+
+def personal_layers(trial):
+    """Each node trains and saves a head of its own, and sends less."""
+    model = "model={name='mlp', hidden=[6], batch_norm=true}"
+    trial.train(model, "model.tensors={'fc2.*'='personal', 'role:norm*'='personal'}")
+    models = [trial.sandbox.weights(node=node) for node in range(6)]
+    for name in "fc2.weight", "bn1.weight", "bn1.running_mean":
+        assert len({tuple(x[name].flatten().tolist()) for x in models}) == 6
+    trial.train(model, out="plain")
+    assert trial.bytes_sent("out") < trial.bytes_sent("plain")
+
+
+def message_loss(trial):
+    lossy = trial.train("link.message_loss=0.1")
+    assert lossy
+    if trial.protocol in LOSSLESS:
+        assert are_equal(lossy, trial.train(out="plain"))
+
+
+def restart(trial):
+    minimum = ["protocol.min_workers=1"] if "min_workers" in options_of(trial.protocol) else []
+    assert trial.train("fault=[{kind='restart', node=1, at='55ms', duration='40ms'}]", *minimum)
+    trial.sandbox.command("replay", "out/run.caps", "--verify")
+
+
+def fork(trial):
+    whole = trial.train("recording.snapshot_every=1")
+    trial.sandbox.command("fork", "out/run.caps", "--at=60", "--out=fork")
+    assert are_equal(trial.weights("fork"), whole)
+
+
+def processes(trial):
+    assert trial.train(flags=["--processes=2"])
+    trial.sandbox.command("replay", "out/run.caps", "--verify")
+
+
+FEATURES = [
+    compression,
+    robust_aggregation,
+    buffers,
+    personal_layers,
+    message_loss,
+    restart,
+    fork,
+    processes,
+]
+
+
+#: The reason, the feature, and the protocols that refuse it.
+REFUSALS = [
+    (
+        "A sum over all nodes must stay exact, or the method converges to another point.",
+        compression,
+        "c_admm d_squared exact_diffusion gradient_tracking push_sum scaffold",
+    ),
+    ("The method is itself a compression scheme.", compression, "demo sparseloco sparta"),
+    (
+        "An update combines only two vectors, so none can be rejected.",
+        robust_aggregation,
+        "ad_psgd async_diloco async_sgd easgd gossip_sgd noloco ringmaster_asgd",
+    ),
+    (
+        "The update depends on exact linear combinations of the messages.",
+        robust_aggregation,
+        "admm_isvr admm_sgd c_admm choco_sgd d_squared exact_diffusion gradient_tracking "
+        "pdmm_isvr pdmm_sgd push_sum scaffold",
+    ),
+]
+
+
+def options_of(protocol):
+    if protocol == "diloco, servers":
+        return {"min_workers"}
+    listed = json.loads(program("list", "protocols", "--json"))["components"]
+    keys = [{x["key"] for x in entry["options"]} for entry in listed if entry["name"] == protocol]
+    return keys[0] if keys and "collective" not in keys[0] else set()
+
+
+def footnote(protocol, feature):
+    for number, (_, refused, names) in enumerate(REFUSALS, 1):
+        if refused is feature and protocol in names.split():
+            return number
+    return None
+
+
+def table():
+    names = [feature.__name__.replace("_", " ") for feature in FEATURES]
+    lines = [
+        "# Protocols and features",
+        "",
+        "Generated by [test_feature_table.py]"
+        "(../../tests/runtime/python/methods/test_feature_table.py),",
+        'which runs each pair. "Exact" means the weights of the run without message loss.',
+        "",
+        f"| protocol | {' | '.join(names)} |",
+        "|---" * (len(names) + 1) + "|",
+    ]
+    for protocol in protocols():
+        cells = []
+        for feature in FEATURES:
+            number = footnote(protocol, feature)
+            works = "exact" if feature is message_loss and protocol in LOSSLESS else "yes"
+            cells.append(f"no ({number})" if number else works)
+        lines.append(f"| {protocol} | {' | '.join(cells)} |")
+    notes = [f"{number}. {reason}" for number, (reason, *_) in enumerate(REFUSALS, 1)]
+    return "\n".join([*lines, "", *notes, ""])
+
+
+def test_the_published_table_is_current():
+    assert TABLE.read_text() == table()
+
+
+@pytest.mark.matrix(11)
+@pytest.mark.parametrize("feature", FEATURES)
+@pytest.mark.parametrize("protocol", protocols())
+def test_pair(sandbox, protocol, feature):
+    if footnote(protocol, feature):
+        feature(Trial(sandbox, protocol), code=2)
+    else:
+        feature(Trial(sandbox, protocol))
+
+
+if __name__ == "__main__":
+    TABLE.write_text(table())

@@ -1,0 +1,334 @@
+"""`Run.replay`. PyTorch recomputes the states that the cursor reports."""
+
+import gc
+import os
+import shutil
+import signal
+import sqlite3
+import sys
+import threading
+import time
+import urllib.request
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+import torch
+from torch.testing import assert_close
+
+import caps_runtime as caps
+from tasks.replayed import make_adam, make_task
+
+TASK = f"{Path(__file__).parents[1] / 'tasks/replayed.py'}:make_task"
+PROTOCOLS = Path(__file__).resolve().parents[4] / "scenarios/examples/protocols"
+PEERS = {"nodes": {"count": 3}, "training": {"batch_size": 4, "epochs": 2}}
+CLIENTS = {"nodes": {"count": 3}, "training": {"batch_size": 4, "rounds": 2}}
+BUILT_IN = {
+    **PEERS,
+    "data": {"name": "synthetic", "samples_per_node": 16},
+    "model": {"name": "mlp"},
+}
+GRADIENT = "kind = 'gradient_ready'"
+
+
+@pytest.fixture(scope="module")
+def train(tmp_path_factory):
+    def train(scenario=PEERS, overrides=None, task=TASK, **options):
+        out = tmp_path_factory.mktemp("run")
+        return caps.run(scenario, task, overrides, out=out, threads=1, quiet=True, **options)
+
+    return train
+
+
+@pytest.fixture(scope="module")
+def ring(train):
+    return train(overrides={"optimizer.momentum": 0.9})
+
+
+@pytest.fixture(scope="module")
+def built_in(train):
+    return train(BUILT_IN, task=None)
+
+
+def assert_same_bits(actual, expected):
+    assert_close(actual, expected, atol=0, rtol=0)
+
+
+def debuggers():
+    """Returns the ids of this process's children that serve a cursor."""
+    children = " ".join(x.read_text() for x in Path("/proc/self/task").glob("*/children")).split()
+    return [int(x) for x in children if b"--channel" in Path(f"/proc/{x}/cmdline").read_bytes()]
+
+
+def test_navigation_agrees_with_the_event_table(built_in):
+    events = built_in.events
+    with built_in.replay() as cursor:
+        assert (cursor.position, cursor.event, cursor.time) == (0, None, 0)
+        assert cursor.step(5).sequence == 5
+        assert cursor.back(2).kind == events.kind[3]
+        assert f"({len(events)} events) after event 3 at" in repr(cursor)
+        assert cursor.back(9) is None and cursor.position == 0
+        assert cursor.step(10**6) is None and cursor.position == len(events)
+        own = events[events.destination == 2]
+        assert cursor.goto(step=3, node=2).sequence == own[own.node_step == 3].index[0]
+        assert cursor.goto(time=0.025).sequence == events[events.time <= 25e6].index[-1]
+        assert cursor.goto(epoch=1).node_step == 4
+        assert cursor.goto(0) is None
+        gradients = own[own.kind == "gradient_ready"]
+        found = cursor.until(f"{GRADIENT} and node = 2")
+        assert (found.sequence, found.loss) == (gradients.index[0], gradients.loss.iloc[0])
+        assert cursor.until("loss > 1e9") is None and cursor.event == found
+        assert cursor.goto("end").sequence == len(events)
+        assert cursor.until("node = 2 and norm > 0", backward=True).sequence == gradients.index[-2]
+        assert cursor.goto(found) == found
+        why = cursor.command("why")
+        assert why["command"] == "why" and "gradient_ready" in repr(why)
+
+
+def test_a_function_and_bisect_find_the_same_event(built_in):
+    def norm(cursor):
+        return torch.cat([x.flatten() for x in cursor.weights(1).values()]).double().norm()
+
+    with built_in.replay(threads=1) as cursor:
+        cursor.goto("end")
+        threshold = norm(cursor)
+        cursor.goto("start")
+        threshold = (threshold + norm(cursor)) / 2
+        assert norm(cursor) < threshold
+        found = cursor.until(lambda x: norm(x) > threshold)
+        assert found == cursor.event and found.node == 1
+        assert cursor.until(lambda x: x.goto("end") is None) is None and cursor.event == found
+        before = cursor.until(lambda x: norm(x) <= threshold, backward=True)
+        assert before.sequence == found.sequence - 1
+        assert cursor.bisect(f"norm(1) > {threshold}") == found
+
+
+@pytest.mark.parametrize(
+    ("scenario", "overrides"),
+    [
+        (CLIENTS, {"protocol.name": "fedavg", "model.tensors": {"3.*": "personal"}}),
+        (PEERS, {"protocol.name": "async_sgd"}),
+        (PEERS, {"protocol.name": "gossip_sgd", "clock.kind": "real"}),
+        (PEERS, {"protocol.name": "allreduce_sgd"}),
+        (PEERS, {"protocol.python": f"{PROTOCOLS}/qg_momentum.py:QgMomentumProtocol"}),
+        (PEERS, {}),
+    ],
+)
+@pytest.mark.matrix(2)
+def test_gradients_equal_autograd(train, scenario, overrides):
+    task = make_task()
+    run = train(scenario, {"recording.snapshot_steps": 0, **overrides})
+    with run.replay(threads=2) as cursor:
+        events = list(iter(lambda: cursor.until(f"{GRADIENT} and node = 1"), None))
+        assert len(events) == 8
+        for event in events + events[::-1]:  # backward, they come from the cache and snapshots
+            cursor.goto(event.cause)
+            task.model.load_state_dict(cursor.weights(1))
+            cursor.goto(event)
+            inputs, targets = task.train[cursor.batch()]
+            task.model.zero_grad()
+            loss = torch.nn.functional.cross_entropy(task.model(inputs), targets)
+            loss.backward()
+            assert loss.item() == pytest.approx(event.loss, rel=1e-5)
+            trained = {name: x for name, x in task.model.named_parameters() if x.requires_grad}
+            assert_close(cursor.gradient(), {name: x.grad for name, x in trained.items()})
+
+
+def test_the_prompt_shows_the_gradient_of_an_earlier_event(built_in):
+    """A node's next computation reuses the memory of its gradient."""
+    with built_in.replay(threads=1) as cursor:
+        cursor.command("exact on")
+        cursor.goto("end")
+        cursor.command("show 0 grad")
+        while event := cursor.until(f"{GRADIENT} and node = 0", backward=True):
+            assert cursor.command("show 0 grad")["norm"] == pytest.approx(event.norm, rel=1e-5)
+
+
+def make_sgd(model):
+    return torch.optim.SGD(model.parameters(), lr=0.01, momentum=0.9)
+
+
+@pytest.mark.parametrize(
+    ("overrides", "make_optimizer"),
+    [
+        ({"task.options.adam": True}, make_adam),
+        ({"optimizer": {"name": "adam", "lr": 0.01}}, make_adam),
+        (
+            {"optimizer": {"momentum": 0.9, "groups": [{"parameters": ["3.*"], "lr": 0.1}]}},
+            make_sgd,
+        ),
+    ],
+)
+def test_optimizer_state_equals_torch_optim(train, overrides, make_optimizer):
+    model = make_task().model
+    optimizer, parameters = make_optimizer(model), dict(model.named_parameters())
+    with train(overrides=overrides).replay(threads=1) as cursor:
+        for step in range(1, 6):
+            cursor.goto(step=step, node=2)
+            for name, x in cursor.gradient().items():
+                parameters[name].grad = x
+            optimizer.step()
+        expected = {name: optimizer.state[x] for name, x in parameters.items() if x.requires_grad}
+        assert_close(cursor.optimizer_state(), expected, check_dtype=False)
+
+
+def test_weights_are_exact_in_both_directions(ring):
+    with ring.replay(threads=1) as cursor:
+        assert_same_bits(cursor.weights(0), make_task().model.state_dict())
+        cursor.goto(step=3)
+        early = cursor.weights(1), cursor.optimizer_state(1)
+        cursor.goto("end")
+        for node in range(3):
+            assert_same_bits(cursor.weights(node), ring.state_dict(node))
+        cursor.goto(step=3)
+        assert_same_bits((cursor.weights(1), cursor.optimizer_state(1)), early)
+
+
+def test_the_state_of_a_python_protocol(train):
+    run = train(protocol=f"{PROTOCOLS}/qg_momentum.py:QgMomentumProtocol")
+    with run.replay(threads=1) as cursor:
+        cursor.goto(step=1, node=0)
+        state, weights = cursor.protocol_state(), cursor.weights()
+        initial = {k: x.data for k, x in make_task().model.named_parameters() if x.requires_grad}
+        assert_same_bits(state["previous"], initial)
+        rate = cursor.command("show 0 options")["options"]["optimizer"]["lr"]
+        momentum = {name: 0.1 * (x - weights[name]) / rate for name, x in initial.items()}
+        assert_close(state["momentum"], momentum)
+        assert len(cursor.protocol_state(everything=True)) > len(state)
+
+
+def test_state_per_neighbor(train):
+    with train(BUILT_IN, {"protocol.name": "pdmm_sgd"}, None).replay(threads=1) as cursor:
+        cursor.goto(step=3)
+        duals = cursor.protocol_state(1)["outgoing_dual"]
+        assert duals.keys() == {0, 2} and duals[0].keys() == cursor.gradient(1).keys()
+
+
+def test_servers_and_idle_clients(train):
+    run = train(CLIENTS, {"protocol.name": "scaffold"})
+    with run.replay(threads=1) as cursor:
+        cursor.goto("end")
+        assert_same_bits(cursor.weights(3), run.state_dict())
+        *clients, server = (cursor.protocol_state(node)["control"] for node in range(4))
+        assert_close(server, {name: sum(x[name] for x in clients) / 3 for name in server})
+        with pytest.raises(caps.RunError, match="client between two rounds"):
+            cursor.weights(0)
+        with pytest.raises(caps.RunError, match="node 3 has computed no gradient"):
+            cursor.gradient(3)
+
+
+def test_a_rejected_gradient_is_available(train):
+    with pytest.raises(caps.RunError, match="nan") as failure:
+        train(overrides={"task.options.poison": 7})
+    with failure.value.run.replay(threads=1) as cursor:
+        cursor.until(f"{GRADIENT} and loss is null")
+        assert 7 in cursor.batch()
+        assert cursor.gradient()["0.weight"].isnan().all()
+        assert cursor.weights()["0.weight"].isfinite().all()
+
+
+def test_a_fork_starts_at_the_cursor(built_in, tmp_path):
+    with built_in.replay(threads=1) as cursor:
+        cursor.goto(step=4)
+        fork = cursor.fork({"optimizer.lr": 0.5}, out=tmp_path, threads=1, quiet=True)
+        with fork.replay(threads=1) as branch:
+            branch.goto(cursor.position)
+            assert_same_bits(branch.weights(0), cursor.weights(0))
+            branch.goto("end")
+            assert_same_bits(branch.weights(0), fork.state_dict(0))
+    assert fork.summary["mean_test_loss"] != built_in.summary["mean_test_loss"]
+
+
+def test_a_fork_at_the_start_equals_a_new_run(train, built_in, tmp_path):
+    overrides = {"optimizer.lr": 0.5, "link.latency": "7ms", "compute.step_time": "3ms"}
+    fork = built_in.fork(0, overrides, out=tmp_path, threads=1, quiet=True)
+    expected = train(BUILT_IN, overrides, None)
+    assert fork.events.time.equals(expected.events.time)
+    with fork.replay(threads=1) as cursor:
+        cursor.goto("end")
+        assert_same_bits(cursor.weights(0), expected.state_dict(0))
+
+
+def test_errors_leave_the_cursor_usable(built_in):
+    with built_in.replay() as cursor:
+        with pytest.raises(caps.RunError, match="pass a node"):
+            cursor.weights()
+        cursor.goto(2)
+        for call, message in [
+            (lambda: cursor.goto(10**6), "does not exist"),
+            (lambda: cursor.goto(step=99, node=0), "node 0 did not complete step 99"),
+            (lambda: cursor.goto(step=1, node=9), "node 9 does not exist"),
+            (lambda: cursor.weights(9), "node 9 does not exist"),
+            (lambda: cursor.gradient(0), "no gradient up to event 2"),
+            (lambda: cursor.until("los > 1"), "los"),
+            (lambda: cursor.step(1, "week"), "week"),
+        ]:
+            with pytest.raises(caps.RunError, match=message):
+                call()
+        with pytest.raises(TypeError, match="expected one of"):
+            cursor.goto(1, time=1)
+        with pytest.raises(ZeroDivisionError):
+            cursor.until(lambda _: 1 / 0)
+        assert cursor.step().sequence == 3
+    with pytest.raises(ValueError, match="closed"):
+        cursor.step()
+
+
+def test_tensors_need_trust_but_navigation_does_not(ring):
+    with caps.load(ring.folder).replay() as cursor:
+        assert cursor.until(GRADIENT).loss > 0
+        for read in (cursor.weights, cursor.gradient, cursor.protocol_state, cursor.batch):
+            with pytest.raises(caps.RunError, match=r"load\(folder, trust=True\)"):
+                read()
+
+
+def test_damaged_recordings(built_in, tmp_path):
+    file = Path(shutil.copy(built_in.folder / "run.caps", tmp_path))
+    with closing(sqlite3.connect(file)) as database, database:
+        database.execute("UPDATE event SET loss = 9e999 WHERE loss IS NOT NULL")
+    with caps.load(tmp_path).replay(threads=1) as cursor:
+        assert cursor.until(GRADIENT).loss == float("inf")
+        with pytest.raises(caps.RunError, match="loss"):
+            cursor.weights()
+    file.write_bytes(b"not a recording")
+    with pytest.raises(caps.RunError, match=r"run\.caps") as failure:
+        caps.load(tmp_path).replay()
+    assert failure.value.exit_code == 3
+
+
+def test_the_process_ends_with_the_cursor(built_in):
+    with built_in.replay():
+        assert len(debuggers()) == 1
+    assert not debuggers()
+    cursor = built_in.replay()
+    del cursor
+    gc.collect()
+    assert not debuggers()
+
+
+def test_ctrl_c_during_a_call(built_in):
+    def interrupt():
+        while sys._current_frames()[main].f_code.co_name != "readinto":
+            time.sleep(0.01)
+        signal.pthread_kill(main, signal.SIGINT)
+
+    main = threading.get_ident()
+    with built_in.replay(threads=1) as cursor:
+        cursor.goto(step=2)
+        event, weights = cursor.event, cursor.weights()
+        os.kill(*debuggers(), signal.SIGSTOP)  # makes the next call hang
+        threading.Thread(target=interrupt, daemon=True).start()
+        with pytest.raises(KeyboardInterrupt):
+            cursor.step()
+        assert not debuggers() and cursor.event == event
+        assert_same_bits(cursor.weights(), weights)
+
+
+def test_the_viewer_opens_at_the_cursor_in_a_frame(built_in):
+    with built_in.replay() as cursor:
+        cursor.goto(17)
+        with cursor.view(open_browser=False) as viewer, urllib.request.urlopen(viewer.url) as page:
+            assert viewer.url.endswith("#event=17")
+            assert f'<iframe src="{viewer.url}"' in viewer._repr_html_()
+            ancestors = page.headers["Content-Security-Policy"].partition("frame-ancestors")[2]
+    assert "http://localhost:*" in ancestors.split() and not {"*", "http:"} & {*ancestors.split()}

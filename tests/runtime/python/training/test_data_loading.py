@@ -1,0 +1,229 @@
+"""Runs with samplers, streams and prefetching; test_data_order.py tests the worker alone."""
+
+import json
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from safetensors.torch import load_file
+from torch.testing import assert_close
+
+from faults.test_recovery import log_of, running, wait_for, workers_of
+from tasks import loaders
+
+FEDAVG = "protocol={name='fedavg', local_steps=3, clients_per_round=2}"
+
+
+def task(function, **options):
+    values = ", ".join(f"{name}={json.dumps(x)}" for name, x in options.items())
+    return f"task={{python='loaders.py:{function}', options={{{values}}}}}"
+
+
+def recipe(kind, nodes, prefetch=0):
+    return [
+        task("make_task", kind=kind, prefetch=prefetch),
+        f"nodes.count={nodes}",
+        f"training={{batch_size={loaders.BATCH_SIZE}, epochs={loaders.EPOCHS}}}",
+        f"optimizer={{lr={loaders.LR}, momentum=0}}",
+    ]
+
+
+def seen_by_node_1(sandbox):
+    """Returns the positions in its part of the stream. Trial steps use the part of node 0."""
+    numbers = map(int, (sandbox.path / "seen").read_text().split())
+    return [x // 3 for x in numbers if x % 3 == 1]
+
+
+def assert_same_bits(sandbox, out):
+    assert_close(sandbox.weights(out), sandbox.weights(), atol=0, rtol=0)
+
+
+@pytest.mark.parametrize("kind", loaders.KINDS)
+@pytest.mark.matrix(2)
+def test_one_node_equals_a_data_loader_loop(sandbox, kind):
+    sandbox.train("ring", *recipe(kind, 1))
+    expected = loaders.train(kind)
+    assert_close(sandbox.weights(), expected)
+    samples = {"weighted": 26, "by_length": loaders.SIZE, "stream": loaders.SIZE}[kind]
+    assert [int(x["train_samples"]) for x in sandbox.metrics()] == [samples] * loaders.EPOCHS
+
+
+@pytest.mark.long
+def test_two_nodes_equal_ddp(sandbox):
+    command = [sys.executable, sandbox.path / "loaders.py", sandbox.path, "2"]
+    subprocess.run(command, env={**os.environ, "GLOO_SOCKET_IFNAME": "lo"}, check=True, timeout=200)
+    for kind in loaders.KINDS:
+        settings = recipe(kind, 2, prefetch=1)
+        sandbox.train("ring", *settings, "protocol.name=allreduce_sgd", out=kind, threads=2)
+        assert_close(sandbox.weights(kind), load_file(sandbox.path / f"{kind}-0.safetensors"))
+
+
+@pytest.mark.parametrize("kind", ["by_length", "stream"])
+@pytest.mark.long
+def test_local_epochs_are_passes_over_private_data(sandbox, kind):
+    # The task of a stream has no function of the node id.
+    private = [f"data.node_sizes=[{loaders.SIZE}]"] if kind != "stream" else []
+    protocol = "protocol={name='fedavg', local_epochs=1}"
+    sandbox.train("ring", *recipe(kind, 1), f"training.rounds={loaders.EPOCHS}", protocol, *private)
+    assert_close(sandbox.weights(node=1), loaders.train(kind))
+
+
+@pytest.mark.parametrize(
+    ("sampler", "settings"),
+    [
+        (False, ["training.accumulation_steps=2"]),
+        (True, [FEDAVG, "training.rounds=6"]),
+        (
+            True,
+            [
+                "membership={data='redistribute', failure_timeout='20ms'}",
+                "compute.step_time=10ms",
+                "fault=[{kind='restart', node=1, at='25ms', duration='90ms'}]",
+                "training.epochs=10",
+            ],
+        ),
+    ],
+    ids=["peers", "clients", "resharding"],
+)
+@pytest.mark.matrix(3)
+def test_prefetching_keeps_the_bits_and_leaves_no_process(sandbox, sampler, settings):
+    node = 3 if FEDAVG in settings else 0
+    sandbox.train("ring", task("augmented", sampler=sampler), *settings)
+    sandbox.train(
+        "ring", task("augmented", sampler=sampler, prefetch=2), *settings, out="ahead", threads=2
+    )
+    assert_close(sandbox.weights("ahead", node), sandbox.weights(node=node), atol=0, rtol=0)
+    readers = [x.name.removeprefix("reader-") for x in sandbox.path.glob("reader-*")]
+    assert len(readers) == 1 + 2 * (1 + 2)
+    assert not any(Path("/proc", x).exists() for x in readers)
+
+
+@pytest.mark.parametrize("prefetch", [1, 0])
+@pytest.mark.matrix(2)
+def test_a_resumed_stream_neither_repeats_nor_skips(sandbox, prefetch):
+    settings = task("endless", prefetch=prefetch), "training.accumulation_steps=2"
+    sandbox.train("ring", *settings, "training.steps=8", "recording.snapshot_every_steps=3")
+    (sandbox.path / "seen").unlink()
+    sandbox.command("resume", "out", "--trust", "--threads=2", "--set=training.steps=12")
+    # An extension starts before the last three steps. That snapshot has the gradient of step 4.
+    assert seen_by_node_1(sandbox) == list(range(4 * 2 * 4, 12 * 2 * 4))
+
+
+@pytest.mark.parametrize("kind", loaders.KINDS)
+@pytest.mark.long
+def test_a_fork_continues_within_an_epoch(sandbox, kind):
+    sandbox.train("ring", *recipe(kind, 3, prefetch=1), "recording.snapshot_every_steps=2")
+    sandbox.command("fork", "out/run.caps", "--at=50", "--out=fork", "--trust", "--threads=2")
+    assert_same_bits(sandbox, "fork")
+    sandbox.command("replay", "out/run.caps", "--verify", "--trust")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ["fault=[{kind='restart', node=1, at='35ms', duration='100ms'}]", "training.steps=30"],
+        ["fault=[{kind='join', node=1, at='50ms'}]", "training.steps=30"],
+        [FEDAVG, "training.rounds=10"],
+        # With momentum, the run is unstable, and its diagnosis reads the batches again.
+        ["protocol={name='async_sgd', servers=2}", "training.steps=20", "optimizer.momentum=0"],
+    ],
+    ids=["restart", "join", "clients", "servers"],
+)
+@pytest.mark.matrix(4)
+def test_a_node_continues_its_stream_after_an_absence(sandbox, settings):
+    sandbox.train("ring", task("endless"), "compute.step_time=10ms", *settings, threads=2)
+    seen = seen_by_node_1(sandbox)
+    assert seen == list(range(len(seen)))
+    assert 4 * 4 < len(seen) < 30 * 4
+
+
+@pytest.mark.long
+def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
+    settings = [task("endless"), "training.steps=600", "compute.delay=50ms"]
+    flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
+    (sandbox.path / "seen").touch()
+    with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
+        wait_for(lambda: len(seen_by_node_1(sandbox)) > 40, run)
+        os.kill(workers_of(run)[1], signal.SIGKILL)
+        wait_for(lambda: "node 1 begins in view" in log_of(sandbox), run)
+        count = len(seen_by_node_1(sandbox))
+        wait_for(lambda: len(seen_by_node_1(sandbox)) > count + 40, run)
+    seen = seen_by_node_1(sandbox)
+    assert seen == sorted(set(seen))
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        ([], "stream without __len__; set training.steps instead"),
+        (["protocol.name=fedavg", "training.rounds=2"], "set protocol.local_steps instead"),
+        (["training.steps=2", "data.validation=1"], "data.validation: the samples of a stream"),
+        (["training.steps=2", "membership.data=redistribute"], "a stream cannot move"),
+    ],
+)
+@pytest.mark.matrix(4)
+def test_keys_that_need_a_length_or_indices_are_refused(sandbox, settings, message):
+    assert message in sandbox.train("ring", task("endless"), *settings, code=2)
+
+
+STEPS = "training.steps=2"
+BY_EPOCH = "lr_schedule={kind='exponential', unit='epoch'}"
+PER_NODE = task("endless", per_node=True)
+PRIVATE_SAMPLER = [task("make_task", kind="weighted"), f"data.node_sizes={[loaders.SIZE] * 3}"]
+
+
+@pytest.mark.parametrize(
+    ("settings", "advice"),
+    [
+        ([PER_NODE, FEDAVG, "training.rounds=1"], 'protocol.weighting = "uniform"'),
+        ([PER_NODE, "protocol.name=diloco", "protocol.servers=1", STEPS], "protocol.weighting"),
+        ([task("endless"), STEPS, BY_EPOCH], "lr_schedule.unit"),
+        ([task("scheduled_by_epoch"), STEPS], "Task.scheduler_interval"),
+        ([*PRIVATE_SAMPLER, STEPS, BY_EPOCH], "lr_schedule.unit"),
+        ([task("endless"), STEPS, "checkpoint.every=1"], "checkpoint.every_steps"),
+        ([task("endless"), STEPS, "stopping.patience=1"], "evaluation.every_steps"),
+        ([*PRIVATE_SAMPLER, STEPS, "evaluation.every=2"], "evaluation.every_steps"),
+        ([task("endless"), STEPS, "recording.snapshots_per_epoch=2"], "recording.snapshot_every_"),
+    ],
+)
+@pytest.mark.matrix(3)
+def test_no_result_depends_on_an_unknown_length(sandbox, settings, advice):
+    assert f"set {advice}" in sandbox.train("ring", *settings, code=2)
+
+
+@pytest.mark.long
+def test_streams_without_a_length_can_be_weighted_equally(sandbox):
+    settings = PER_NODE, FEDAVG, "training.rounds=1", "protocol.weighting=uniform"
+    assert "has no effect" not in sandbox.train("ring", *settings)
+
+
+@pytest.mark.parametrize(("kind", "samples"), [("weighted", 26), ("stream", loaders.SIZE)])
+@pytest.mark.long
+def test_batches_beyond_a_pass_get_a_warning(sandbox, kind, samples):
+    settings = "training={batch_size=30, accumulation_steps=2}"
+    output = sandbox.train("ring", *recipe(kind, 1), settings)
+    assert f"no node has more than {samples} samples" in output
+    assert "mini-batches per epoch (1)" in output
+
+
+@pytest.mark.long
+def test_check_describes_streams(sandbox):
+    settings = task("endless"), "training.steps=2", "partition.kind=dirichlet"
+    output = sandbox.command("check", "ring.toml", "--trust", *(f"--set={x}" for x in settings))
+    assert "node 2: a stream of an unknown number of samples" in output
+    assert "has no effect: Task.train is a stream" in output
+    assert "evaluations are 1000 steps apart" in output
+    assert "epochs of" not in output
+
+
+@pytest.mark.long
+def test_epochs_of_different_lengths(sandbox):
+    assert "1 batches in epoch 1 but 2 in epoch 2" in sandbox.train("ring", task("growing"))
+    protocol = "protocol={name='fedavg', local_epochs=1}"
+    sandbox.train("ring", task("growing"), protocol, "training.rounds=3", out="rounds")
+    assert [x["train_samples"] for x in sandbox.metrics("rounds") if x["node"] == "0"] == list(
+        "123"
+    )
