@@ -4,11 +4,15 @@
 #include <caf/actor_control_block.hpp>
 #include <caf/mailbox_element.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
 namespace caps {
+
+/// Simulated time at which a run starts.
+inline constexpr std::chrono::nanoseconds virtual_start{1};
 
 /// A discrete-event clock for CAF actors: simulated time advances only when the
 /// owner delivers the next scheduled message. Messages due at the same time are

@@ -2,15 +2,7 @@
 caps_library(engine OPTIMIZE -O1 PRECOMPILE
   LINK caps::bridge)
 
-caps_sources(engine GROUP engine
-  execution/real_compute.cpp
-  execution/real_process.cpp
-  execution/real_run.cpp
-  execution/resumed_run.cpp
-  execution/run_actors.cpp
-  execution/stall_notice.cpp
-  execution/virtual_compute.cpp
-  execution/virtual_run.cpp
+caps_sources(engine GROUP planning
   planning/accountant.cpp
   planning/built_in_components.cpp
   planning/client_data.cpp
@@ -37,7 +29,17 @@ caps_sources(engine GROUP engine
   planning/scenario_change.cpp
   planning/step_probe.cpp
   planning/target_plan.cpp
-  planning/target_timeout.cpp
+  planning/target_timeout.cpp)
+
+caps_sources(engine GROUP execution
+  execution/real_compute.cpp
+  execution/real_process.cpp
+  execution/real_run.cpp
+  execution/resumed_run.cpp
+  execution/run_actors.cpp
+  execution/stall_notice.cpp
+  execution/virtual_compute.cpp
+  execution/virtual_run.cpp
   snapshots/distributed_snapshot.cpp
   snapshots/observation_log.cpp
   snapshots/run_archive.cpp

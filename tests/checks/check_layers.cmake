@@ -3,6 +3,7 @@
 # - A layer includes only itself and the layers below it, and a module only the
 #   modules that precede it in modules.cmake.
 # - Protocols reach other actors only through actors/node.
+# - Planning does not include the node actor, even indirectly.
 # - messages/ does not use LibTorch. messages/base and models/ do not use CAF, so
 #   they include nothing else of messages/.
 # - LibTorch's umbrella headers, which are slow to parse, are not included.
@@ -106,6 +107,28 @@ function(check_file layer file)
       "the node context")
   endif()
 endfunction()
+
+# Follows the includes of the files in ARGN, which must not lead to `header`.
+function(check_unreachable header reason)
+  set(pending ${ARGN})
+  while(pending)
+    list(POP_FRONT pending file)
+    if(seen_${file} OR NOT EXISTS ${ROOT}/${file})
+      continue()
+    endif()
+    set(seen_${file} TRUE)
+    file(STRINGS ${ROOT}/${file} includes REGEX "^[ \t]*#[ \t]*include \"")
+    list(TRANSFORM includes REPLACE "^[^\"]*\"([^\"]+)\".*" "\\1")
+    if(header IN_LIST includes)
+      message(SEND_ERROR "${file} includes ${header}: ${reason}")
+    endif()
+    list(APPEND pending ${includes})
+  endwhile()
+endfunction()
+
+file(GLOB files RELATIVE ${ROOT} ${ROOT}/runtime/engine/planning/*pp)
+check_unreachable(actors/node/node.hpp
+  "planning must not depend on it, so use node_config.hpp" ${files})
 
 foreach(layer messages models actors runtime)
   file(GLOB_RECURSE files RELATIVE ${ROOT}

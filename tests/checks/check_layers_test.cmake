@@ -25,6 +25,9 @@ file(WRITE ${SCRATCH}/actors/node/node.cpp
   "#include \"actors/node/node.hpp\"\n#include <caf/send.hpp>\n")
 file(WRITE ${SCRATCH}/runtime/engine/execution/run.hpp
   "#include \"actors/node/node.hpp\"\nauto now = steady_clock::now();\n")
+file(WRITE ${SCRATCH}/actors/membership/view.hpp "#include \"actors/node/node.hpp\"\n")
+file(WRITE ${SCRATCH}/runtime/engine/planning/plan.hpp
+  "#include \"models/nets/net.hpp\"\n")
 set(package runtime/python/caps_runtime)
 file(WRITE ${SCRATCH}/runtime/os/name.cpp "#include <sys/prctl.h>\n")
 file(WRITE ${SCRATCH}/${package}/_worker/linux.py "os.stat('/proc/self/cwd')\n")
@@ -37,11 +40,11 @@ expect_violation(messages/base/actor.hpp "#include <caf/actor.hpp>")
 expect_violation(messages/up.hpp "#include \"models/nets/net.hpp\"")
 expect_violation(actors/node/deep/up.hpp "#  include \"runtime/engine/execution/run.hpp\"")
 expect_violation(actors/node/relative.cpp "#include \"node.hpp\"")
-expect_violation(runtime/engine/tests.cpp "#include \"tests/support/catch.hpp\"")
+expect_violation(runtime/run/tests.cpp "#include \"tests/support/catch.hpp\"")
 expect_violation(messages/tensor.hpp "#include <ATen/core/Tensor.h>")
 expect_violation(messages/base/tensor.hpp "#include <ATen/core/Tensor.h>")
 expect_violation(models/nets/actor.hpp "#include <caf/actor.hpp>")
-expect_violation(runtime/engine/slow.cpp "#include <torch/torch.h>")
+expect_violation(runtime/run/slow.cpp "#include <torch/torch.h>")
 expect_violation(models/nets/slow.cpp "#include <ATen/ATen.h>")
 expect_violation(models/nets/net.cpp
   "#include <vector>\n#include \"models/nets/net.hpp\"")
@@ -56,6 +59,12 @@ expect_violation(runtime/recording/store/up.cpp
   "#include \"runtime/cli/options.hpp\"")
 expect_violation(runtime/recording/format/up.cpp
   "#include \"runtime/recording/store/verify.hpp\"")
+expect_violation(runtime/engine/planning/up.cpp
+  "#include \"runtime/engine/snapshots/run_archive.hpp\"")
+expect_violation(runtime/engine/snapshots/up.cpp
+  "#include \"runtime/engine/execution/run.hpp\"")
+expect_violation(runtime/engine/planning/indirect.hpp
+  "#include \"actors/membership/view.hpp\"")
 expect_violation(runtime/cli/name.cpp "#include <sys/prctl.h>")
 expect_violation(runtime/cli/files.cpp "::close_range(3, last, 0)")
 expect_violation(models/nets/limit.cpp "read(\"/sys/fs/cgroup\")")

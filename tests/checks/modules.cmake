@@ -10,14 +10,15 @@ set(modules_actors
   protocols/core
   protocols/groups/neighbors protocols/groups/ring protocols/groups/servers
   protocols/groups/clients protocols/groups protocols/presets
-  protocols/gossip
+  protocols/gossip protocols/allreduce
   protocols/primal_dual protocols/server
   protocols/local_update protocols/sparse protocols/federated protocols)
 
 set(modules_runtime
   os
   scenario/topology scenario/plugin scenario
-  bridge engine
+  bridge
+  engine/planning engine/snapshots engine/execution
   recording/format recording/store recording/debugger recording/merge
   recording/replay
   cluster/pki cluster/transport cluster/election cluster/control cluster/hosts

@@ -114,7 +114,7 @@ remote_actors workers_of(const run_plan& plan, const placement& placement,
 /// null if the simulated network is ideal.
 caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
                          const placement& placement, data_plane& plane,
-                         const cluster& actors) {
+                         const actor_handles& actors) {
   if (plan.training.network->is_ideal())
     return {};
   std::vector<caf::actor> clients;
@@ -127,7 +127,7 @@ caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
 /// @param config the result of `snapshot_exchange`
 caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
                      const process_group& all, data_plane& plane,
-                     const cluster& actors, run_observer& observer,
+                     const actor_handles& actors, run_observer& observer,
                      hub_config config) {
   for (size_t i = 0; i < all.size(); ++i)
     config.processes.push_back({all.name_of(i),

@@ -1,5 +1,6 @@
 #include "runtime/cluster/control/process_group.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"

@@ -25,7 +25,8 @@ public:
   /// the nodes connected but not started, then whenever all actors are idle.
   /// Returns false after handing all pending deliveries to the clock.
   /// @throws error if the next event cannot occur
-  virtual bool dispatch_next(const cluster& actors, virtual_clock& clock) = 0;
+  virtual bool dispatch_next(const actor_handles& actors, virtual_clock& clock)
+    = 0;
 };
 
 } // namespace caps

@@ -23,15 +23,16 @@ real_process::real_process(const run_plan& plan,
   : plan_(plan), local_(std::move(local)), compute_(threads),
     states_(std::move(states)), system_(config) {
   if (recording != nullptr)
-    snapshots_.emplace(*recording, plan, system_, local_);
+    snapshots_.emplace(*recording, plan, system_, local_.nodes, local_.observer,
+                       local_.submit);
   environment_ = make_node_environment(plan, compute_, events(), *states_);
   if (from != nullptr)
     resumed_.emplace(*from, plan, system_);
 }
 
-live_cluster real_process::spawn(const remote_actors& remote) {
-  cluster_services services{environment_, snapshots_ ? &*snapshots_ : nullptr,
-                            resumed()};
+run_actors real_process::spawn(const remote_actors& remote) {
+  actor_services services{environment_, snapshots_ ? &*snapshots_ : nullptr,
+                          resumed()};
   return {system_, plan_, services, local_, remote};
 }
 

@@ -42,7 +42,7 @@ public:
   resumed_run* resumed() noexcept { return resumed_ ? &*resumed_ : nullptr; }
 
   /// Spawns the local actors. Call once, and destroy the result first.
-  live_cluster spawn(const remote_actors& remote = {});
+  run_actors spawn(const remote_actors& remote = {});
 
 private:
   const run_plan& plan_;

@@ -34,7 +34,7 @@ void restore_all_nodes(resumed_run& from, const std::vector<node_handle>& nodes,
     std::rethrow_exception(failure);
 }
 
-run_end supervise_run(completion_observer& watch, const cluster& actors,
+run_end supervise_run(completion_observer& watch, const actor_handles& actors,
                       const run_settings& settings) {
   bool stopping = false;
   while (!watch.wait_for(stop_poll_interval)) {

@@ -1,5 +1,6 @@
 #include "runtime/engine/execution/resumed_run.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/actor_object.hpp"
@@ -148,7 +149,7 @@ void resumed_run::restore_nodes(
   outcome->add(nullptr); // new messages must not overtake the restored ones
 }
 
-void resumed_run::continue_simulation(const cluster& actors,
+void resumed_run::continue_simulation(const actor_handles& actors,
                                       const std::vector<node_handle>& nodes,
                                       event_sequencer* sequencer) {
   auto& scheduler = *virtual_scheduler::of(system_);
@@ -192,7 +193,7 @@ void resumed_run::deliver(due_delivery x, const caf::actor& to,
     caf::anon_send(to, message_for(std::move(x)));
 }
 
-void resumed_run::schedule(due_delivery x, const cluster& actors) const {
+void resumed_run::schedule(due_delivery x, const actor_handles& actors) const {
   auto& clock = virtual_scheduler::of(system_)->clock();
   auto& network = actor_object<network_injector>(actors.network);
   auto time = x.time;

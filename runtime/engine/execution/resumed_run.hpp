@@ -17,7 +17,7 @@
 namespace caps {
 
 class event_sequencer;
-struct cluster;
+struct actor_handles;
 
 /// Restores a run snapshot, on either clock and in any process. The head's
 /// actors are spawned with their saved state. Nodes restore theirs by message,
@@ -52,7 +52,7 @@ public:
   /// @param nodes all nodes, by ascending id
   /// @param sequencer may take over deliveries from the clock; may be null
   /// @throws input_error if the snapshot does not match the run
-  void continue_simulation(const cluster& actors,
+  void continue_simulation(const actor_handles& actors,
                            const std::vector<node_handle>& nodes,
                            event_sequencer* sequencer);
 
@@ -60,7 +60,7 @@ private:
   /// Re-emits the results from before the snapshot.
   void report_history(run_observer& observer) const;
   void deliver(due_delivery x, const caf::actor& to, event_sink* events) const;
-  void schedule(due_delivery x, const cluster& actors) const;
+  void schedule(due_delivery x, const actor_handles& actors) const;
 
   const run_snapshot& state_;
   caf::actor_system& system_;

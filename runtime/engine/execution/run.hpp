@@ -15,9 +15,6 @@ namespace caps {
 class event_sequencer;
 class setup_phase;
 
-/// Simulated time at which a run starts.
-inline constexpr std::chrono::nanoseconds virtual_start{1};
-
 /// Locations of the per-process recording shards.
 struct recording_shard_paths {
   /// The output directory; empty if recording is off.

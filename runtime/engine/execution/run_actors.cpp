@@ -7,6 +7,7 @@
 #include "actors/node/initial_weights.hpp"
 #include "messages/actors.hpp"
 #include "runtime/engine/execution/resumed_run.hpp"
+#include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 
 #include <caf/send.hpp>
@@ -18,11 +19,6 @@
 #include <span>
 
 namespace caps {
-
-stopping_config stopping_of(const run_plan& plan) {
-  return {plan.scenario.stopping, plan.metrics,
-          !plan.validation_samples.empty()};
-}
 
 std::shared_ptr<node_environment>
 make_node_environment(const run_plan& plan, compute_service& compute,
@@ -89,7 +85,7 @@ evaluator_config make_evaluator_config(const run_plan& plan,
 
 /// Configures an actor of the head to take and restore run snapshots.
 template <class Config>
-void install_snapshot_hooks(const cluster_services& services, Config& config) {
+void install_snapshot_hooks(const actor_services& services, Config& config) {
   // In this order, restored results bypass the observation log of `snapshots`.
   if (services.from != nullptr)
     services.from->install_hooks(config);
@@ -107,10 +103,9 @@ caf::actor spawn_evaluator(caf::actor_system& system, evaluator_config config) {
 
 } // namespace
 
-live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
-                           const cluster_services& services,
-                           const local_actors& local,
-                           const remote_actors& remote)
+run_actors::run_actors(caf::actor_system& system, const run_plan& plan,
+                       const actor_services& services,
+                       const local_actors& local, const remote_actors& remote)
   : system_(system), plan_(plan), actors_(remote.head) {
   const auto& environment = *services.environment;
   // If a spawn throws, for example out of memory, the other actors would block
@@ -139,7 +134,7 @@ live_cluster::live_cluster(caf::actor_system& system, const run_plan& plan,
   system.await_actors_before_shutdown(awaits_actors);
 }
 
-live_cluster::~live_cluster() {
+run_actors::~run_actors() {
   for (const auto& own : local_nodes_)
     caf::anon_send_exit(own.handle, caf::exit_reason::user_shutdown);
   for (const auto& handle : owned_)
@@ -148,15 +143,15 @@ live_cluster::~live_cluster() {
     scheduler->run_ready(); // process the exit messages
 }
 
-caf::actor live_cluster::adopt(caf::actor handle) {
+caf::actor run_actors::adopt(caf::actor handle) {
   if (handle)
     owned_.push_back(handle);
   return handle;
 }
 
-void live_cluster::spawn_nodes(const cluster_services& services,
-                               const local_actors& local,
-                               const remote_actors& remote) {
+void run_actors::spawn_nodes(const actor_services& services,
+                             const local_actors& local,
+                             const remote_actors& remote) {
   actors_.nodes.resize(plan_.nodes.size());
   for (auto id : local.nodes) {
     auto config = plan_.nodes[static_cast<size_t>(id)];
@@ -175,9 +170,9 @@ void live_cluster::spawn_nodes(const cluster_services& services,
   };
 }
 
-void live_cluster::spawn_coordination(const cluster_services& services,
-                                      run_observer& observer,
-                                      const remote_actors& remote) {
+void run_actors::spawn_coordination(const actor_services& services,
+                                    run_observer& observer,
+                                    const remote_actors& remote) {
   const auto& training = plan_.training;
   coordinator_config config;
   for (const auto& own : plan_.nodes)
@@ -202,8 +197,7 @@ void live_cluster::spawn_coordination(const cluster_services& services,
   actors_.membership = adopt(caf::actor_cast<caf::actor>(config.membership));
 }
 
-std::vector<std::pair<caf::actor, peer_table>>
-live_cluster::peer_tables() const {
+std::vector<std::pair<caf::actor, peer_table>> run_actors::peer_tables() const {
   std::vector<std::pair<caf::actor, peer_table>> result;
   for (const auto& own : local_nodes_) {
     peer_table table;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/coordination/actor_handles.hpp"
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/node/node.hpp"
 #include "actors/observation/run_snapshot.hpp"
@@ -21,18 +22,6 @@ namespace caps {
 
 class resumed_run;
 class distributed_snapshot;
-
-/// Handles of the actors of a run.
-struct cluster {
-  /// By id; null for the nodes of other processes.
-  std::vector<caf::actor> nodes;
-  caf::actor evaluator;
-  caf::actor coordinator;
-  /// Null if membership is static.
-  caf::actor membership;
-  /// The `network_injector`, or a worker process's client of it.
-  caf::actor network;
-};
 
 /// The actors of a run that one process hosts.
 struct local_actors {
@@ -56,9 +45,6 @@ struct local_actors {
 local_actors all_actors_local(const run_plan& plan, run_observer& observer,
                               const std::atomic<bool>* finish_requested);
 
-/// Returns the scenario's stopping rule.
-stopping_config stopping_of(const run_plan& plan);
-
 /// How a process reaches the actors of other processes. The default suits a
 /// process that hosts the entire run.
 struct remote_actors {
@@ -66,7 +52,7 @@ struct remote_actors {
   /// `no_node` for the head's actors.
   std::function<caf::actor(node_id from, node_id to)> node_proxy{};
   /// In a worker process: stand-ins for the head's actors; `nodes` is unused.
-  cluster head{};
+  actor_handles head{};
   /// At the head: extends `coordinator_config::stop_timeout`.
   std::chrono::nanoseconds transfer_allowance{0};
   /// At the head: see `membership_config`.
@@ -82,7 +68,7 @@ make_node_environment(const run_plan& plan, compute_service& compute,
                       event_sink* events, state_store& states);
 
 /// Services that the actors of a run depend on.
-struct cluster_services {
+struct actor_services {
   std::shared_ptr<const node_environment> environment;
   /// Real clock only: the snapshotter, and the snapshot to resume from. Either
   /// may be null.
@@ -92,23 +78,23 @@ struct cluster_services {
 
 /// Owns the actors of a run in this process. Training begins when the
 /// coordinator receives `start_training`.
-class live_cluster {
+class run_actors {
 public:
   /// Spawns the local actors. If the head is among them, also connects the
   /// nodes; a worker process sends `peer_tables` once all processes have
   /// joined. `plan` must outlive this object, and the services the actors.
-  live_cluster(caf::actor_system& system, const run_plan& plan,
-               const cluster_services& services, const local_actors& local,
-               const remote_actors& remote = {});
+  run_actors(caf::actor_system& system, const run_plan& plan,
+             const actor_services& services, const local_actors& local,
+             const remote_actors& remote = {});
 
   /// Terminates the local actors, because the actor system's destructor waits
   /// for them.
-  ~live_cluster();
+  ~run_actors();
 
-  live_cluster(const live_cluster&) = delete;
-  live_cluster& operator=(const live_cluster&) = delete;
+  run_actors(const run_actors&) = delete;
+  run_actors& operator=(const run_actors&) = delete;
 
-  const cluster& get() const noexcept { return actors_; }
+  const actor_handles& get() const noexcept { return actors_; }
 
   /// Returns the nodes of this process, by ascending id.
   const std::vector<node_handle>& local_nodes() const noexcept {
@@ -122,14 +108,14 @@ public:
   caf::actor adopt(caf::actor handle);
 
 private:
-  void spawn_nodes(const cluster_services& services, const local_actors& local,
+  void spawn_nodes(const actor_services& services, const local_actors& local,
                    const remote_actors& remote);
-  void spawn_coordination(const cluster_services& services,
+  void spawn_coordination(const actor_services& services,
                           run_observer& observer, const remote_actors& remote);
 
   caf::actor_system& system_;
   const run_plan& plan_;
-  cluster actors_;
+  actor_handles actors_;
   std::vector<node_handle> local_nodes_;
   /// Returns the local node `to`, or the proxy through which `from` reaches it.
   std::function<caf::actor(node_id from, node_id to)> resolve_;

@@ -1,3 +1,4 @@
+#include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/node/actor_object.hpp"
 #include "runtime/engine/execution/completion_observer.hpp"
@@ -24,7 +25,7 @@ namespace {
 constexpr int events_per_stop_check = 64;
 
 /// Lists the pending waits when no events remain.
-std::string describe_deadlock(const cluster& actors,
+std::string describe_deadlock(const actor_handles& actors,
                               std::chrono::nanoseconds now) {
   constexpr size_t shown_max = 16;
   std::vector<std::string> lines;
@@ -140,10 +141,10 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
   std::optional<resumed_run> resumed;
   if (settings.from != nullptr)
     resumed.emplace(*settings.from, current_plan, system);
-  live_cluster actors{system,
-                      current_plan,
-                      {environment, nullptr, resumed ? &*resumed : nullptr},
-                      all_actors_local(plan, watch, settings.finish_requested)};
+  run_actors actors{system,
+                    current_plan,
+                    {environment, nullptr, resumed ? &*resumed : nullptr},
+                    all_actors_local(plan, watch, settings.finish_requested)};
   sim_snapshotter states{actors.get(), system, time};
   if (settings.from == nullptr && sequencer == nullptr)
     caf::anon_send(actors.get().coordinator, start_training{});

@@ -4,7 +4,6 @@
 #include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/training/task_evaluation.hpp"
-#include "runtime/engine/execution/run_actors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,6 +13,11 @@
 #include <vector>
 
 namespace caps {
+
+stopping_config stopping_of(const run_plan& plan) {
+  return {plan.scenario.stopping, plan.metrics,
+          !plan.validation_samples.empty()};
+}
 
 metric_names declared_metrics(const run_plan& plan) {
   const auto& shape = plan.data.train->shape();

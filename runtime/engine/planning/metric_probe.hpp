@@ -1,11 +1,15 @@
 #pragma once
 
+#include "actors/evaluation/stopping_rule.hpp"
 #include "actors/observation/metric_set.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
 // Determines before training which metrics a run will report.
 
 namespace caps {
+
+/// Returns the scenario's stopping rule.
+stopping_config stopping_of(const run_plan& plan);
 
 /// Returns the metrics that follow from the kind of data. A task may add
 /// others.

@@ -2,7 +2,7 @@
 
 #include "actors/evaluation/result_models.hpp"
 #include "actors/membership/membership.hpp"
-#include "actors/node/node.hpp"
+#include "actors/node/node_config.hpp"
 #include "actors/observation/metric_set.hpp"
 #include "models/data/partition.hpp"
 #include "models/mixing/mixing.hpp"

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/node/privacy_config.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
 #include <span>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/node/node.hpp"
+#include "actors/node/node_config.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <cstdint>

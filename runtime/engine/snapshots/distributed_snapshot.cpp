@@ -1,14 +1,15 @@
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
-#include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
 
 #include <caf/actor_clock.hpp>
 
 #include <algorithm>
+#include <caf/actor_system.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -39,20 +40,20 @@ void append(tensor_file& to, tensor_file file) {
 
 } // namespace
 
-distributed_snapshot::distributed_snapshot(event_sink& next,
-                                           const run_plan& plan,
-                                           caf::actor_system& system,
-                                           const local_actors& share)
+distributed_snapshot::distributed_snapshot(
+  event_sink& next, const run_plan& plan, caf::actor_system& system,
+  const std::vector<node_id>& local_nodes, run_observer* observer,
+  std::function<void(run_snapshot)> submit)
   : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
-    local_node_count_(share.nodes.size()), submit_(share.submit),
+    local_node_count_(local_nodes.size()), submit_(std::move(submit)),
     // A duplicated message would be tracked only once.
     enabled_(!duplicates(plan)) {
-  for (auto id : share.nodes)
+  for (auto id : local_nodes)
     is_local_[static_cast<size_t>(id)] = true;
-  if (share.observer == nullptr)
+  if (observer == nullptr)
     return;
   for (auto log : {&coordinator_log_, &evaluator_log_, &membership_log_}) {
-    log->emplace(*share.observer);
+    log->emplace(*observer);
     if (!enabled_)
       (*log)->stop();
   }

@@ -4,8 +4,8 @@
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/membership/membership.hpp"
 #include "actors/observation/event_sink.hpp"
+#include "actors/observation/run_snapshot.hpp"
 #include "models/io/safetensors.hpp"
-#include "runtime/engine/execution/run_actors.hpp"
 #include "runtime/engine/planning/plan.hpp"
 #include "runtime/engine/snapshots/in_flight.hpp"
 #include "runtime/engine/snapshots/observation_log.hpp"
@@ -55,8 +55,14 @@ class distributed_snapshot final : public event_sink {
 public:
   /// All referenced objects must outlive this one.
   /// @param next the recorder
+  /// @param observer of the head's actors; null if they run in another process
+  /// @param submit receives this process's share of each snapshot; empty if the
+  ///   process hosts the entire run
   distributed_snapshot(event_sink& next, const run_plan& plan,
-                       caf::actor_system& system, const local_actors& share);
+                       caf::actor_system& system,
+                       const std::vector<node_id>& local_nodes,
+                       run_observer* observer,
+                       std::function<void(run_snapshot)> submit);
 
   /// Configures an actor of the head to participate in snapshots.
   void install_hooks(membership_config& x);

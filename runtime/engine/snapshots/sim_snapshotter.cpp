@@ -13,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include <caf/actor_system.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -26,24 +27,24 @@ auto& state_of(const caf::actor& handle) {
   return actor_object<std::remove_pointer_t<Pointer>>(handle).state;
 }
 
-coordinator_state& coordinator_of(const cluster& actors) {
+coordinator_state& coordinator_of(const actor_handles& actors) {
   using pointer = coordinator_actor::stateful_pointer<coordinator_state>;
   return state_of<pointer>(actors.coordinator);
 }
 
-evaluator_state& evaluator_of(const cluster& actors) {
+evaluator_state& evaluator_of(const actor_handles& actors) {
   using pointer = evaluator_actor::stateful_pointer<evaluator_state>;
   return state_of<pointer>(actors.evaluator);
 }
 
 } // namespace
 
-membership_state& membership_of(const cluster& actors) {
+membership_state& membership_of(const actor_handles& actors) {
   using pointer = membership_actor::stateful_pointer<membership_state>;
   return state_of<pointer>(actors.membership);
 }
 
-void visit_network(state_visitor& visitor, const cluster& actors) {
+void visit_network(state_visitor& visitor, const actor_handles& actors) {
   visitor.enter("links");
   for (size_t i = 0; i < actors.nodes.size(); ++i) {
     visitor.enter(fmt::format("of {}", i));
@@ -57,7 +58,7 @@ void visit_network(state_visitor& visitor, const cluster& actors) {
   });
 }
 
-sim_snapshotter::sim_snapshotter(const cluster& actors,
+sim_snapshotter::sim_snapshotter(const actor_handles& actors,
                                  caf::actor_system& system,
                                  virtual_clock& clock)
   : actors_(actors), system_(system), clock_(clock) {

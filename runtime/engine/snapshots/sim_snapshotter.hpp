@@ -1,9 +1,9 @@
 #pragma once
 
 #include "actors/clock/virtual_clock.hpp"
+#include "actors/coordination/actor_handles.hpp"
 #include "actors/membership/membership.hpp"
 #include "actors/observation/run_snapshot.hpp"
-#include "runtime/engine/execution/run_actors.hpp"
 #include "runtime/engine/snapshots/observation_log.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
 
@@ -21,16 +21,16 @@ void schedule_on_clock(virtual_clock& clock, std::chrono::nanoseconds time,
                        const caf::actor& to, caf::message content);
 
 /// Returns the state of the membership actor, which must exist and be idle.
-membership_state& membership_of(const cluster& actors);
+membership_state& membership_of(const actor_handles& actors);
 
 /// Saves or restores the simulated links and transfers of idle actors.
-void visit_network(state_visitor& visitor, const cluster& actors);
+void visit_network(state_visitor& visitor, const actor_handles& actors);
 
 /// Takes run snapshots on the virtual clock; `resumed_run` restores them.
 class sim_snapshotter {
 public:
   /// All arguments must outlive this object.
-  sim_snapshotter(const cluster& actors, caf::actor_system& system,
+  sim_snapshotter(const actor_handles& actors, caf::actor_system& system,
                   virtual_clock& clock);
 
   /// Takes a snapshot after waiting for running computations. Call it when no
@@ -62,7 +62,7 @@ private:
   std::optional<due_delivery>
   delivery_of(const virtual_clock::delivery& x) const;
 
-  const cluster& actors_;
+  const actor_handles& actors_;
   caf::actor_system& system_;
   virtual_clock& clock_;
   std::map<caf::actor_id, node_id> ids_;

@@ -1,5 +1,6 @@
 #include "runtime/recording/merge/snapshot_translation.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/types.hpp"
 #include "models/io/safetensors.hpp"

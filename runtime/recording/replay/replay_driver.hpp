@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/clock/virtual_clock.hpp"
 #include "actors/compute/compute_service.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "runtime/engine/execution/run.hpp"

@@ -1,5 +1,6 @@
 #include "runtime/recording/replay/replay_prefix.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
@@ -37,7 +38,8 @@ std::optional<event_row> replay_prefix::next_prefix_event() {
   return std::nullopt;
 }
 
-bool replay_prefix::dispatch_next(const cluster& actors, virtual_clock& clock) {
+bool replay_prefix::dispatch_next(const actor_handles& actors,
+                                  virtual_clock& clock) {
   auto event = next_prefix_event();
   if (!event) {
     schedule_pending(actors, clock);
@@ -53,7 +55,7 @@ bool replay_prefix::dispatch_next(const cluster& actors, virtual_clock& clock) {
   return true;
 }
 
-void replay_prefix::schedule_pending(const cluster& actors,
+void replay_prefix::schedule_pending(const actor_handles& actors,
                                      virtual_clock& clock) {
   auto known = recorded_times();
   auto pending = driver_.release();

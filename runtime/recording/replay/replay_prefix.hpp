@@ -39,14 +39,15 @@ public:
     return driver_.held().restore(x);
   }
 
-  bool dispatch_next(const cluster& actors, virtual_clock& clock) override;
+  bool dispatch_next(const actor_handles& actors,
+                     virtual_clock& clock) override;
 
 private:
   using times = std::vector<int64_t>;
 
   /// Returns the next event to replay, or `nullopt` at the end of the prefix.
   std::optional<event_row> next_prefix_event();
-  void schedule_pending(const cluster& actors, virtual_clock& clock);
+  void schedule_pending(const actor_handles& actors, virtual_clock& clock);
   /// Returns the recorded arrival times of the pending deliveries.
   std::map<in_flight_key, times> recorded_times();
 

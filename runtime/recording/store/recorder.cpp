@@ -1,5 +1,6 @@
 #include "runtime/recording/store/recorder.hpp"
 
+#include "actors/clock/virtual_clock.hpp"
 #include "actors/node/node_context.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_columns.hpp"

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <caf/actor.hpp>
+
+#include <vector>
+
+namespace caps {
+
+/// Handles of the actors of a run.
+struct actor_handles {
+  /// By id; null for the nodes of other processes.
+  std::vector<caf::actor> nodes;
+  caf::actor evaluator;
+  caf::actor coordinator;
+  /// Null if membership is static.
+  caf::actor membership;
+  /// The `network_injector`, or a worker process's client of it.
+  caf::actor network;
+};
+
+} // namespace caps
