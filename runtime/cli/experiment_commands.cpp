@@ -103,6 +103,12 @@ void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
     ->type_name("PATH");
   app.add_option("--protocol", options.protocol,
                  "Name of the protocol to test, or module:Class");
+  app
+    .add_option(
+      "--scenario", options.scenario,
+      "A short scenario with your own task and nodes [a least-squares problem]")
+    ->transform(local_or_installed)
+    ->type_name("PATH");
   add_settings_option(app, options.settings,
                       "key=value for all checks, except those that set the key "
                       "themselves; repeatable");
@@ -199,7 +205,7 @@ void add_experiment_commands(command_line& cli) {
           declare_calibrate, calibrate_run);
   cli.add("test-protocol",
           "Run the conformance suite on a protocol: unreliable links, "
-          "crashes, determinism, convergence.",
+          "restarts, forks, determinism, convergence.",
           declare_test_protocol, test_protocol);
   cli.add("new", "Create a project with a working protocol to start from.",
           declare_new, new_protocol);

@@ -88,10 +88,12 @@ TEST_CASE("a protocol that requires ideal links fails conformance",
                  {"any one node restarted", "FAIL"},
                  {"any one node paused", "FAIL"},
                  {"any one node partitioned", "FAIL"},
+                 {"restarts within a round", "FAIL"},
                  {"identical on 1 and 2 threads", "FAIL"},
                  {"convergence", "FAIL"},
                  {"message sizes", "pass"},
-                 {"resume from a snapshot", "FAIL"}});
+                 {"resume from a snapshot", "FAIL"},
+                 {"unchanged fork", "FAIL"}});
   // The command reproduces the failure.
   auto command = command_for(got.out, "lossy links");
   CHECK(command
@@ -119,11 +121,13 @@ TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
                  {"any one node restarted", "pass"},
                  {"any one node paused", "pass"},
                  {"any one node partitioned", "pass"},
+                 {"restarts within a round", "pass"},
                  {"identical on 1 and 2 threads", "FAIL"},
                  {"convergence", "FAIL"},
                  {"message sizes", "FAIL"},
                  {"across processes", "FAIL"},
-                 {"resume from a snapshot", "FAIL"}});
+                 {"resume from a snapshot", "FAIL"},
+                 {"unchanged fork", "FAIL"}});
   CHECK_THAT(got.out, contains("option 'strength' has no description"));
   CHECK_THAT(command_for(got.out, "options"),
              starts_with("caps_runtime list protocols --plugin /"));
@@ -135,8 +139,10 @@ TEST_CASE("a protocol with incomplete snapshots fails conformance",
   auto got = run_suite(sandbox, "forgetful");
   CHECK(got.code == 1);
   auto found = results(got.out);
-  CHECK(found["resume from a snapshot"] == "FAIL");
-  found.erase("resume from a snapshot");
+  for (auto check : {"resume from a snapshot", "unchanged fork"}) {
+    CHECK(found[check] == "FAIL");
+    found.erase(check);
+  }
   for (const auto& [check, result] : found)
     CHECK(check + ": " + result == check + ": pass");
   // The command reproduces the failure.
@@ -159,7 +165,7 @@ TEST_CASE("the suite survives protocols that crash, throw or hang",
   auto got = run_suite(sandbox, "naive", {"--set", "protocol.fault=segfault"},
                        with_plain_signals());
   CHECK(got.code == 1);
-  CHECK(results(got.out).size() == 16);
+  CHECK(results(got.out).size() == 18);
   CHECK_THAT(got.out, contains("killed by signal 11"));
   for (std::string fault : {"throws", "constructor"}) {
     got = run_suite(sandbox, "naive",

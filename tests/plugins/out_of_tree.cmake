@@ -46,7 +46,7 @@ macro(new_project name)
     -DCMAKE_CXX_COMPILER=${COMPILER} -DCMAKE_BUILD_TYPE=${BUILD_TYPE} ${flags})
   run(out ${CMAKE_COMMAND} --build build)
   run(out ${caps_runtime} test-protocol build/${name}.so --protocol ${name} --out kit)
-  expect("${out}" "\n0 of 16 checks failed")
+  expect("${out}" "\n0 of 18 checks failed")
 endmacro()
 
 if(DEFINED ENV{CAPS_LONG_TESTS})

@@ -12,6 +12,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
+#include "runtime/run/fork_run.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/run_scenario.hpp"
 #include "runtime/scenario/access_policy.hpp"
@@ -36,6 +37,9 @@ using setting_list = std::vector<std::string>;
 const setting_list jitter_settings{"link.latency=\"4ms\"",
                                    "link.jitter=\"3ms\"",
                                    "compute.step_time_std=\"3ms\""};
+
+/// Simulated seconds of computation in `least_squares_scenario`.
+constexpr double standard_seconds = 0.6;
 
 /// Exchange schedules and graphs to try, in order. Some protocols require
 /// several local steps between exchanges, a tree, or pairs.
@@ -77,14 +81,11 @@ public:
   void run() {
     // Reject invalid settings before the first run.
     choose_round();
-    auto plan = make_plan(scenario_with({}));
-    check_simulation_memory(plan);
-    nodes_ = plan.nodes.size();
-    auto factory = plan.scenario.protocol.factory();
-    used_ = factory->uses(plan.training.communication);
-    steps_between_averages_ = factory->local_steps() * rounds_to_send_all(plan);
+    read_plan();
     check_options();
-    ends("ideal links", "ideal", {});
+    if (auto ideal = ends("ideal links", "ideal", {});
+        ideal.succeeded() && has_own_scenario())
+      time_scale_ = ideal.number("virtual_seconds") / standard_seconds;
     ends("high-latency links", "late",
          {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
     ends("lossy links", "lossy",
@@ -94,39 +95,45 @@ public:
     ends("reordering links", "reordering",
          {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
           "link.latency=\"2ms\""});
-    check_each_node("crash of any one node", "crash", "kind=\"crash\"", {});
-    const setting_list fast_detection{"membership.elastic=true",
-                                      "membership.failure_timeout=\"25ms\""};
-    check_each_node("any one node lost", "lost", "kind=\"crash\"",
-                    fast_detection);
-    check_each_node("any one node restarted", "back",
-                    "kind=\"restart\", duration=\"40ms\"", fast_detection);
-    check_each_node("any one node paused", "paused",
-                    "kind=\"pause\", duration=\"60ms\"", fast_detection);
-    check_each_node("any one node partitioned", "cut",
-                    "kind=\"partition\", duration=\"60ms\"", fast_detection);
+    check_faults();
     check_determinism();
     check_convergence();
     check_sizes();
     check_processes();
     check_resume();
+    check_forks();
   }
 
 private:
+  bool has_own_scenario() const { return !options_.scenario.empty(); }
+
   loaded_scenario scenario_with(const setting_list& extra_settings) const {
-    auto key = names_python_protocol(options_.protocol) ? "python" : "name";
-    setting_list all{
-      fmt::format("protocol.{}={}", key, toml_string(options_.protocol))};
-    all.insert(all.end(), round_.begin(), round_.end());
-    all.insert(all.end(), options_.settings.begin(), options_.settings.end());
+    auto changed = options_;
+    auto& all = changed.settings;
+    all.insert(all.begin(), round_.begin(), round_.end());
     all.insert(all.end(), extra_settings.begin(), extra_settings.end());
-    return parse_scenario(least_squares_scenario, "the conformance scenario",
-                          all, registry_);
+    return conformance_scenario(changed, registry_);
+  }
+
+  /// Keeps no plan, because forked runs must not inherit a task's workers.
+  void read_plan() {
+    auto plan = make_plan(scenario_with({}));
+    check_simulation_memory(plan);
+    nodes_ = plan.nodes.size();
+    counts_rounds_ = plan.training.unit == progress_unit::round;
+    steps_ = plan.training.steps_total();
+    if (has_own_scenario())
+      return;
+    auto factory = plan.scenario.protocol.factory();
+    used_ = factory->uses(plan.training.communication);
+    steps_between_averages_ = factory->local_steps() * rounds_to_send_all(plan);
   }
 
   /// Selects the first exchange schedule or graph that the protocol accepts.
   /// Falls back to the default, whose error is then reported.
   void choose_round() {
+    if (has_own_scenario())
+      return;
     for (const auto& round : rounds) {
       round_ = round;
       try {
@@ -176,6 +183,10 @@ private:
     on_result_({name, verdict::failed, finding, command});
   }
 
+  void skip(const std::string& name, const std::string& reason) const {
+    on_result_({name, verdict::not_checked, reason, ""});
+  }
+
   /// Returns whether the run succeeded, and reports a failed check otherwise.
   bool succeeded(const std::string& check,
                  const conformance_run_outcome& x) const {
@@ -191,17 +202,17 @@ private:
            && !x.end.text.starts_with("the run is deadlocked");
   }
 
-  void ends(const std::string& check, const std::string& name,
-            const setting_list& extra_settings, bool may_abort = false) const {
+  conformance_run_outcome ends(const std::string& check,
+                               const std::string& name,
+                               const setting_list& extra_settings,
+                               bool may_abort = false) const {
     auto x = run(name, extra_settings);
-    if (may_abort && aborted_cleanly(x)) {
+    if (may_abort && aborted_cleanly(x))
       pass(check, "aborts cleanly: " + x.end.text);
-      return;
-    }
-    if (!succeeded(check, x))
-      return;
-    pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
-                            x.number("steps"), x.number("virtual_seconds")));
+    else if (succeeded(check, x))
+      pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
+                              x.number("steps"), x.number("virtual_seconds")));
+    return x;
   }
 
   void check_options() const {
@@ -228,27 +239,72 @@ private:
                                      : " --plugin " + registry_.plugins.back();
   }
 
-  /// Injects a fault into each node in turn. The remaining nodes must finish or
+  /// Returns a time of the standard scenario in TOML, stretched to the length
+  /// of this one.
+  std::string scaled(double milliseconds) const {
+    return fmt::format(
+      "\"{}us\"",
+      std::max(1LL, std::llround(1000 * milliseconds * time_scale_)));
+  }
+
+  void check_faults() const {
+    auto lasting = [this](std::string_view kind, double milliseconds) {
+      return fmt::format("kind=\"{}\", duration={}", kind,
+                         scaled(milliseconds));
+    };
+    auto at_each_node = [this](const std::string& fault) {
+      setting_list result;
+      for (size_t node = 0; node < nodes_; ++node)
+        result.push_back(
+          fmt::format("node={}, at={}, {}", node, scaled(105), fault));
+      return result;
+    };
+    auto crashes = at_each_node("kind=\"crash\"");
+    survives("crash of any one node", "crash", crashes, {});
+    setting_list elastic{"membership.elastic=true",
+                         "membership.failure_timeout=" + scaled(25)};
+    survives("any one node lost", "lost", crashes, elastic);
+    survives("any one node restarted", "back",
+             at_each_node(lasting("restart", 40)), elastic);
+    survives("any one node paused", "paused",
+             at_each_node(lasting("pause", 60)), elastic);
+    survives("any one node partitioned", "cut",
+             at_each_node(lasting("partition", 60)), elastic);
+    // With latency, these fall into different operations of a round.
+    setting_list restarts;
+    for (auto at : {3, 62, 79, 131, 217, 344})
+      restarts.push_back(
+        fmt::format("node=0, at={}, {}", scaled(at), lasting("restart", 50)));
+    survives("restarts within a round", "restart", restarts, jitter_settings);
+  }
+
+  /// Injects each fault in a run of its own. The remaining nodes must finish or
   /// abort cleanly.
-  /// @param fault the fault's TOML fields, except the node and time
-  void check_each_node(const std::string& check, const std::string& name,
-                       const std::string& fault,
-                       const setting_list& extra_settings) const {
+  /// @param faults the TOML fields of each
+  void survives(const std::string& check, const std::string& name,
+                const setting_list& faults,
+                const setting_list& extra_settings) const {
+    auto settings_of = [&](size_t i) {
+      auto result = extra_settings;
+      result.push_back(fmt::format("fault=[{{{}}}]", faults[i]));
+      return result;
+    };
+    try {
+      make_plan(scenario_with(settings_of(0)));
+    } catch (const input_error& refusal) {
+      return skip(check, refusal.what()); // as without elastic membership
+    }
     size_t finished = 0;
-    for (size_t node = 0; node < nodes_; ++node) {
-      setting_list all{
-        fmt::format("fault=[{{node={}, at=\"105ms\", {}}}]", node, fault)};
-      all.insert(all.end(), extra_settings.begin(), extra_settings.end());
-      auto x = run(fmt::format("{}{}", name, node), all);
-      if (!x.succeeded() && !aborted_cleanly(x)) {
-        fail(check, fmt::format("node {}: {}", node, x.end.text), x.command);
-        return;
-      }
+    for (size_t i = 0; i < faults.size(); ++i) {
+      auto x = run(fmt::format("{}{}", name, i), settings_of(i));
+      if (!x.succeeded() && !aborted_cleanly(x))
+        return fail(check, fmt::format("{}: {}", faults[i], x.end.text),
+                    x.command);
       finished += x.succeeded() ? 1 : 0;
     }
     pass(check, fmt::format(
                   "the other nodes finish in {} runs and abort cleanly in {}",
-                  finished, nodes_ - finished));
+                  finished, faults.size() - finished));
   }
 
   void check_determinism() const {
@@ -283,6 +339,8 @@ private:
   /// @param speed multiplies the learning rate
   void check_convergence(double speed = 1) const {
     const std::string check = "convergence";
+    if (has_own_scenario())
+      return skip(check, "needs a known minimizer; run without --scenario");
     // Drift is proportional to the learning rate and to the number of steps
     // between two averages of a parameter.
     setting_list longer{
@@ -326,6 +384,8 @@ private:
   /// declares.
   void check_sizes() const {
     const std::string check = "message sizes";
+    if (has_own_scenario())
+      return skip(check, "needs a known model; run without --scenario");
     setting_list settings{
       "training.batch_size=0", "data.features=512",
       fmt::format("training.epochs={}", 50 * steps_between_averages_)};
@@ -368,7 +428,10 @@ private:
 
   void check_processes() const {
     const std::string check = "across processes";
-    auto x = run("processes", {"training.epochs=1", "clock.kind=real"}, 1, 2);
+    setting_list settings{"clock.kind=real"};
+    if (!has_own_scenario())
+      settings.emplace_back("training.epochs=1");
+    auto x = run("processes", settings, 1, 2);
     if (succeeded(check, x))
       pass(check, "runs on 2 processes");
   }
@@ -388,7 +451,7 @@ private:
         = run_isolated([&] { return resume(path, at); },
                        options_.folder / "resume-check.stderr", options_.limit);
       if (end.exited_normally && end.code == exit_code::bad_input) {
-        on_result_({check, verdict::not_checked, end.text, ""});
+        skip(check, end.text);
         return;
       }
       if (!end.exited_normally || end.code != exit_code::success) {
@@ -417,10 +480,54 @@ private:
                             report.first->text()));
   }
 
+  /// Forks a run without changes, at 25%, 50% and 75% of the events.
+  void check_forks() const {
+    const std::string check = "unchanged fork";
+    auto settings = jitter_settings;
+    if (!counts_rounds_)
+      settings.push_back(fmt::format("recording.snapshot_every_steps={}",
+                                     std::max<int64_t>(1, steps_ / 8)));
+    auto parent = run("parent", settings);
+    if (!succeeded(check, parent))
+      return;
+    fork_options branch;
+    branch.recording = parent.folder / "run.caps";
+    branch.out = options_.folder / "fork";
+    branch.force = true;
+    branch.quiet = true;
+    branch.threads = 1;
+    auto trusting = registry_;
+    trusting.policy = trust_all; // the recording is the suite's own
+    auto events = recording_file{branch.recording}.last();
+    options_.claim({"fork", "fork.stderr"});
+    for (auto at : {events / 4, events / 2, 3 * events / 4}) {
+      branch.at = at;
+      auto command = fmt::format(
+        "{0} && caps_runtime fork {1} --at {2} --trust --out {3} --force && "
+        "caps_runtime diff {1} {3}",
+        parent.command, parent.folder.string(), at, branch.out.string());
+      auto end = run_isolated([&] { return fork_run(branch, trusting); },
+                              options_.folder / "fork.stderr", options_.limit);
+      if (!succeeded(check, {parent.scenario, branch.out, command, end}))
+        return;
+      if (fingerprint(branch.out) != fingerprint(parent.folder))
+        return fail(
+          check,
+          fmt::format("parameters or metrics differ after a fork at event {}",
+                      at),
+          command);
+    }
+    pass(check, "forks at 25%, 50% and 75% end like their parent");
+  }
+
   const conformance_options& options_;
   const components& registry_;
   const std::function<void(conformance_check)>& on_result_;
   size_t nodes_ = 0;
+  bool counts_rounds_ = false;
+  int64_t steps_ = 0;
+  /// The length of a run without faults, relative to `standard_seconds`.
+  double time_scale_ = 1;
   /// Exchange schedule of all scenarios, unless the user overrides it.
   setting_list round_;
   used_settings used_;
@@ -429,6 +536,20 @@ private:
 };
 
 } // namespace
+
+loaded_scenario conformance_scenario(const conformance_options& options,
+                                     const components& registry) {
+  auto key = names_python_protocol(options.protocol) ? "python" : "name";
+  setting_list all{
+    fmt::format("protocol.{}={}", key, toml_string(options.protocol))};
+  all.insert(all.end(), options.settings.begin(), options.settings.end());
+  if (options.scenario.empty())
+    return parse_scenario(least_squares_scenario, "the conformance scenario",
+                          all, registry);
+  all.insert(all.begin(),
+             {"clock.kind=virtual", "recording.level=events", "fault=[]"});
+  return load_scenario(options.scenario, all, registry);
+}
 
 void check_conformance(
   const conformance_options& options, const components& registry,

@@ -15,6 +15,9 @@ namespace caps {
 struct conformance_options {
   /// A registered name, or "file.py:Class".
   std::string protocol;
+  /// The scenario that the checks vary; empty for a least-squares problem on
+  /// four nodes.
+  std::filesystem::path scenario;
   /// Overrides (key=value) for all test scenarios, such as protocol options or
   /// a required topology.
   std::vector<std::string> settings;
@@ -25,6 +28,11 @@ struct conformance_options {
   /// Wall-clock time limit per run.
   std::chrono::milliseconds limit{0};
 };
+
+/// Returns the scenario that the checks vary.
+/// @throws input_error if it is invalid
+loaded_scenario conformance_scenario(const conformance_options& options,
+                                     const components& registry);
 
 enum class verdict : uint8_t { passed, failed, not_checked };
 
@@ -40,8 +48,7 @@ struct conformance_check {
 
 /// Runs the end-to-end conformance suite on a protocol. Each run executes in a
 /// child process, from a scenario file that remains in the output directory.
-/// All runs solve one least-squares problem, split over four nodes. Every check
-/// runs even if the protocol crashes or hangs.
+/// Every check runs even if the protocol crashes or hangs.
 /// @param on_result called after each check
 /// @pre the process is single-threaded
 /// @throws input_error if the protocol is unknown or rejects the settings

@@ -42,8 +42,11 @@ std::string_view word(verdict x) {
 
 /// Selects the kernels in advance, or each forked run would re-execute the
 /// whole command.
-void select_kernels(std::vector<std::string> settings,
+void select_kernels(const conformance_options& options,
                     const components& registry) {
+  if (!options.scenario.empty())
+    return select_kernels_for(conformance_scenario(options, registry).scenario);
+  auto settings = options.settings;
   std::erase_if(settings, [](const std::string& x) {
     return !x.starts_with("cpu_kernels") && !x.starts_with("intra_op_threads");
   });
@@ -57,9 +60,9 @@ exit_code test_protocol(const protocol_test_options& options,
                         const components& registry) {
   reject_settings(options.settings, {"protocol.name", "protocol.python"},
                   "use --protocol");
-  select_kernels(options.settings, registry);
   conformance_options conformance_settings;
   conformance_settings.protocol = options.protocol;
+  conformance_settings.scenario = options.scenario;
   conformance_settings.settings = options.settings;
   auto name = options.protocol;
   if (name.empty() || name.ends_with(".py"))
@@ -69,6 +72,7 @@ exit_code test_protocol(const protocol_test_options& options,
     registry.protocols->at(name);
   else
     name.erase(0, name.rfind(':') + 1);
+  select_kernels(conformance_settings, registry);
   output_directory results{options.out.empty()
                              ? default_output_directory("test-protocol-" + name)
                              : options.out,

@@ -13,6 +13,8 @@ namespace caps {
 
 struct protocol_test_options : common_options {
   std::string protocol;
+  /// The scenario that the checks vary; empty for the standard one.
+  std::filesystem::path scenario;
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;
   /// Output directory; empty for a new one in runs/.
