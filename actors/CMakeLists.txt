@@ -45,7 +45,7 @@ caps_sources(actors GROUP decentralized
   protocols/primal_dual/c_admm.cpp
   protocols/primal_dual/isvr.cpp
   protocols/primal_dual/pdmm_sgd.cpp
-  protocols/primal_dual/primal_dual_algorithm.cpp)
+  protocols/presets/primal_dual_algorithm.cpp)
 
 caps_sources(actors GROUP federated
   protocols/groups/clients/client_group.cpp
@@ -61,7 +61,7 @@ caps_sources(actors GROUP federated
   protocols/presets/federated_algorithm.cpp
   protocols/presets/federated_nodes.cpp
   protocols/presets/federated_roles.cpp
-  protocols/presets/private_rounds.cpp)
+  protocols/groups/clients/private_rounds.cpp)
 
 caps_sources(actors GROUP collectives
   protocols/groups/ring/bucketed_allreduce.cpp
@@ -76,13 +76,13 @@ caps_sources(actors GROUP collectives
   protocols/gossip/ad_psgd.cpp
   protocols/allreduce/allreduce_sgd.cpp
   protocols/local_update/diloco.cpp
-  protocols/local_update/local_rounds.cpp
+  protocols/presets/local_rounds.cpp
   protocols/local_update/local_sgd.cpp
-  protocols/local_update/round_peer.cpp
+  protocols/presets/round_peer.cpp
   protocols/local_update/slowmo.cpp
   protocols/local_update/noloco.cpp
   protocols/sparse/demo.cpp
-  protocols/sparse/sparse_updates.cpp
+  protocols/presets/sparse_updates.cpp
   protocols/sparse/sparseloco.cpp)
 
 caps_sources(actors GROUP servers
@@ -96,7 +96,7 @@ caps_sources(actors GROUP servers
   protocols/server/async_sgd.cpp
   protocols/server/ringmaster_asgd.cpp
   protocols/server/sync_sgd.cpp
-  protocols/server/synchronous_roles.cpp)
+  protocols/presets/synchronous_roles.cpp)
 
 caps_sources(actors GROUP coordination
   network/bandwidth.cpp

@@ -11,6 +11,31 @@ function(caps_plugin_headers root result)
     "${root}/actors/protocols/core/*.hpp"
     "${root}/actors/protocols/groups/*.hpp"
     "${root}/actors/protocols/presets/*.hpp")
+  list(APPEND pending
+    # Arithmetic on parameter vectors, and its cost.
+    models/kernels/linear_sum.hpp
+    models/optim/optimizer_size.hpp
+    models/optim/update.hpp
+    models/tensor/memory_traffic.hpp
+    # Published update rules.
+    models/rules/averaging.hpp
+    models/rules/c_admm.hpp
+    models/rules/choco.hpp
+    models/rules/d_squared.hpp
+    models/rules/delay_compensation.hpp
+    models/rules/elastic.hpp
+    models/rules/gossip.hpp
+    models/rules/gradient_tracking.hpp
+    models/rules/isvr.hpp
+    models/rules/pdmm_sgd.hpp
+    models/rules/push_sum.hpp
+    # The parts of a compressor.
+    models/compression/error_feedback.hpp
+    models/compression/packed_indices.hpp
+    models/compression/packed_ranges.hpp
+    models/compression/selection.hpp
+    models/compression/sparse_indexing.hpp
+    models/compression/stream_size.hpp)
   set(found)
   while(pending)
     list(POP_FRONT pending header)

@@ -107,6 +107,7 @@ caps_sources(models GROUP rules
   optim/lars.cpp
   optim/muon.cpp
   optim/optimizer.cpp
+  optim/optimizer_size.cpp
   optim/outer_optimizer.cpp
   optim/outer_step.cpp
   optim/parameter_groups.cpp

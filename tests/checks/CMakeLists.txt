@@ -10,6 +10,9 @@ add_test(NAME checks.layer_violations COMMAND
   -D SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/violations
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test.cmake)
 
+add_test(NAME checks.public_headers COMMAND ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR}
+  -P ${CMAKE_CURRENT_SOURCE_DIR}/check_public_headers.cmake)
+
 # The driver of ./bootstrap test-all.
 add_test(NAME checks.run_all COMMAND
   ${CAPS_TEST_PYTHON} -B -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_run_all.py)
@@ -48,7 +51,7 @@ add_test(NAME checks.lone_headers COMMAND
   -D LIST=${lone_headers_list}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_lone_headers.cmake)
 
-set_tests_properties(checks.layers checks.layer_violations
+set_tests_properties(checks.layers checks.layer_violations checks.public_headers
   PROPERTIES TIMEOUT 30 LABELS checks)
 # The test builds with two jobs.
 set_tests_properties(checks.lone_headers PROPERTIES

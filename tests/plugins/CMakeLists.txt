@@ -149,3 +149,13 @@ caps_test_timeout(plugins.out_of_tree 300)
 set_tests_properties(plugins.out_of_tree PROPERTIES
   LABELS plugins RESOURCE_LOCK installation
   ENVIRONMENT "OMP_NUM_THREADS=1;OPENBLAS_NUM_THREADS=1")
+
+add_test(NAME plugins.built_ins COMMAND ${CMAKE_CTEST_COMMAND} --build-and-test
+  ${CMAKE_CURRENT_SOURCE_DIR}/built_ins ${CMAKE_CURRENT_BINARY_DIR}/built_ins
+  --build-generator ${CMAKE_GENERATOR} --build-makeprogram ${CMAKE_MAKE_PROGRAM}
+  --build-options -DROOT=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
+  -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER}
+  -DCMAKE_JOB_POOLS=compile=2 -DCMAKE_JOB_POOL_COMPILE=compile)
+caps_test_timeout(plugins.built_ins 1800)
+set_tests_properties(plugins.built_ins PROPERTIES
+  LABELS "plugins;long" RESOURCE_LOCK installation PROCESSORS 2)

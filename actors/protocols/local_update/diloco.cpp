@@ -1,6 +1,6 @@
 #include "actors/protocols/local_update/diloco.hpp"
 
-#include "actors/protocols/local_update/local_rounds.hpp"
+#include "actors/protocols/presets/local_rounds.hpp"
 #include "models/optim/outer_optimizer.hpp"
 
 #include <utility>

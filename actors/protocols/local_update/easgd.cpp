@@ -2,8 +2,8 @@
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
-#include "actors/protocols/local_update/local_rounds.hpp"
-#include "actors/protocols/server/server_factory.hpp"
+#include "actors/protocols/presets/local_rounds.hpp"
+#include "actors/protocols/presets/server_factory.hpp"
 #include "models/kernels/linear_sum.hpp"
 #include "models/optim/sgd.hpp"
 #include "models/rules/elastic.hpp"

@@ -3,7 +3,7 @@
 #include "actors/protocols/core/buffer_fields.hpp"
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/local_update/local_rounds.hpp"
+#include "actors/protocols/presets/local_rounds.hpp"
 #include "models/rules/aggregation.hpp"
 
 #include <ATen/ops/empty_like.h>

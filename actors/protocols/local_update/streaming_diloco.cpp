@@ -1,9 +1,9 @@
 #include "actors/protocols/local_update/streaming_diloco.hpp"
 
 #include "actors/protocols/groups/servers/server_group.hpp"
-#include "actors/protocols/local_update/fragment_schedule.hpp"
-#include "actors/protocols/server/server_factory.hpp"
-#include "actors/protocols/server/synchronous_roles.hpp"
+#include "actors/protocols/local_update/streaming_diloco_schedule.hpp"
+#include "actors/protocols/presets/server_factory.hpp"
+#include "actors/protocols/presets/synchronous_roles.hpp"
 #include "models/kernels/linear_sum.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"

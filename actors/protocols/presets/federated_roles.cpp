@@ -2,8 +2,8 @@
 
 #include "actors/protocols/groups/clients/client_group.hpp"
 #include "actors/protocols/groups/clients/client_model.hpp"
+#include "actors/protocols/groups/clients/private_rounds.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
-#include "actors/protocols/presets/private_rounds.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "actors/protocols/primal_dual/isvr.hpp"
 
-#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
+#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 #include "models/rules/isvr.hpp"
 
 namespace caps {

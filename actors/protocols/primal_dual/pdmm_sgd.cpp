@@ -1,6 +1,6 @@
 #include "actors/protocols/primal_dual/pdmm_sgd.hpp"
 
-#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
+#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 #include "models/rules/pdmm_sgd.hpp"
 
 namespace caps {

@@ -1,8 +1,8 @@
 #include "actors/protocols/server/ringmaster_asgd.hpp"
 
 #include "actors/protocols/groups/servers/worker_group.hpp"
-#include "actors/protocols/server/gradient_worker.hpp"
-#include "actors/protocols/server/server_factory.hpp"
+#include "actors/protocols/presets/gradient_worker.hpp"
+#include "actors/protocols/presets/server_factory.hpp"
 
 namespace caps {
 

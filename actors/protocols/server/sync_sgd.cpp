@@ -1,8 +1,8 @@
 #include "actors/protocols/server/sync_sgd.hpp"
 
-#include "actors/protocols/server/gradient_worker.hpp"
-#include "actors/protocols/server/server_factory.hpp"
-#include "actors/protocols/server/synchronous_roles.hpp"
+#include "actors/protocols/presets/gradient_worker.hpp"
+#include "actors/protocols/presets/server_factory.hpp"
+#include "actors/protocols/presets/synchronous_roles.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "actors/protocols/sparse/demo.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
-#include "actors/protocols/sparse/sparse_updates.hpp"
+#include "actors/protocols/presets/sparse_updates.hpp"
 
 namespace caps {
 

@@ -1,8 +1,8 @@
 #include "actors/protocols/sparse/sparseloco.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
-#include "actors/protocols/local_update/local_rounds.hpp"
-#include "actors/protocols/sparse/sparse_updates.hpp"
+#include "actors/protocols/presets/local_rounds.hpp"
+#include "actors/protocols/presets/sparse_updates.hpp"
 
 namespace caps {
 

@@ -1,4 +1,4 @@
-#include "actors/protocols/primal_dual/primal_dual_algorithm.hpp"
+#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 
 #include "models/optim/update.hpp"
 #include "models/rules/averaging.hpp"

@@ -1,4 +1,4 @@
-#include "actors/protocols/sparse/sparse_updates.hpp"
+#include "actors/protocols/presets/sparse_updates.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
 #include "models/compression/sparse_mean.hpp"

@@ -1,4 +1,4 @@
-#include "actors/protocols/presets/private_rounds.hpp"
+#include "actors/protocols/groups/clients/private_rounds.hpp"
 
 #include "actors/protocols/groups/clients/round_fields.hpp"
 #include "models/tensor/state_values.hpp"

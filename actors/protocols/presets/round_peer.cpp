@@ -1,4 +1,4 @@
-#include "actors/protocols/local_update/round_peer.hpp"
+#include "actors/protocols/presets/round_peer.hpp"
 
 #include "models/optim/sgd.hpp"
 

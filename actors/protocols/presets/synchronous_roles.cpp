@@ -1,4 +1,4 @@
-#include "actors/protocols/server/synchronous_roles.hpp"
+#include "actors/protocols/presets/synchronous_roles.hpp"
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"

@@ -1,8 +1,8 @@
-#include "actors/protocols/local_update/local_rounds.hpp"
+#include "actors/protocols/presets/local_rounds.hpp"
 
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/local_update/round_peer.hpp"
-#include "actors/protocols/server/synchronous_roles.hpp"
+#include "actors/protocols/presets/round_peer.hpp"
+#include "actors/protocols/presets/synchronous_roles.hpp"
 #include "models/compression/stream_size.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/sgd.hpp"
