@@ -66,4 +66,10 @@ private:
   int64_t simulated_steps_ = 0;
 };
 
+/// Whether a run has client-level privacy.
+/// @param budget that of any node; null without [privacy]
+inline bool protects_clients(const privacy_budget* budget) noexcept {
+  return budget != nullptr && budget->config().mode != privacy_mode::gradients;
+}
+
 } // namespace caps

@@ -44,6 +44,8 @@ void role::handle_event(F f) {
                               protocol_name_, wait->then.handler));
     continue_after(std::move(*wait));
   }
+  for (auto group : groups_)
+    group->end_event();
   end_if_drained();
   is_in_event_ = false;
 }
@@ -443,6 +445,11 @@ bool role::is_encoded_per_edge(std::string_view kind) const {
 
 protocol_message role::encode(node_id to, std::string kind, named_values values,
                               const send_options& options) {
+  if (!options.permit && protects_clients(node_.privacy()))
+    throw error(fmt::format(
+      "the message '{}' would bypass client-level privacy; use only the gather "
+      "of the client group and upload, or privacy.level = \"sample\"",
+      kind));
   if (auto compression = codec_of(kind);
       compression != nullptr && !values.empty())
     values = compression->encode(to, std::move(values));

@@ -17,11 +17,20 @@
 
 namespace caps {
 
+/// Lets a message pass under client-level privacy. Only the groups that sample,
+/// clip and add the noise can create one.
+class privacy_permit {
+  friend class client_group;
+  friend class client_model;
+  privacy_permit() = default;
+};
+
 struct send_options {
   /// The parameter version that the message refers to; by default, the step.
   std::optional<uint64_t> version{};
   /// Also reaches a former neighbor, whose edge a view has removed.
   bool outlives_edge = false;
+  std::optional<privacy_permit> permit{};
 };
 
 /// A member of `role::gather`, with the fields that only its request has.
@@ -189,6 +198,7 @@ public:
 
   // -- messages ---------------------------------------------------------------
   // A node reaches the nodes that it has an edge with, in either direction.
+  // Under client-level privacy, sending throws `error`; see `client_group`.
 
   /// Calls a handler of another node. The message may be lost.
   void send(node_id to, std::string handler, named_values values = {},

@@ -48,6 +48,10 @@ public:
   /// it from doing so, and later calls `role::finish_step` itself.
   virtual bool delays_last_step() { return false; }
 
+  /// For groups only: all handlers of an event have returned. It must start no
+  /// operation.
+  virtual void end_event() {}
+
   /// Appends metrics since training started, at each evaluation.
   virtual void add_metrics(std::vector<metric_value>&) {}
 };

@@ -2,7 +2,6 @@
 
 #include "actors/protocols/groups/clients/client_group.hpp"
 #include "actors/protocols/groups/clients/client_model.hpp"
-#include "actors/protocols/groups/clients/private_rounds.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
 
 #include <fmt/format.h>
@@ -31,9 +30,6 @@ public:
     on("receive", &server_role::receive);
     on("proceed", &server_role::proceed);
     role::state("training", training_);
-    if (auto* budget = node.privacy();
-        budget != nullptr && budget->config().mode != privacy_mode::gradients)
-      privacy_.emplace(*budget, clients());
     declared_state().add_visited(
       "server", [this](state_visitor& visitor) { visit_retained(visitor); },
       {.retained = true});
@@ -62,8 +58,8 @@ public:
   }
 
   void add_metrics(std::vector<metric_value>& metrics) override {
-    if (privacy_)
-      metrics.push_back({"clip_norm", "", 0, privacy_->clip_norm()});
+    if (clients_.is_private()) // the group counts
+      return;
     auto uploads = static_cast<double>(aggregated_);
     metrics.push_back({"uploads", "", 0, uploads});
     if (!is_asynchronous_)
@@ -77,8 +73,6 @@ private:
   caps::optimizer& optimizer() const override { return *optimizer_; }
 
   at::Tensor combine(const std::vector<at::Tensor>& values) const override {
-    if (privacy_ && values.size() == 1)
-      return values.front();
     std::vector<node_id> senders;
     for (const auto& upload : uploads_)
       senders.push_back(upload.id);
@@ -94,37 +88,19 @@ private:
     }
     if (!is_asynchronous_ && training_ > 0)
       return;
-    if (privacy_)
-      return start_private_round();
     auto wanted = options_.concurrency > 0 ? options_.concurrency : clients();
     auto sampled = clients_.sample(wanted - training_);
-    if (sampled.empty())
+    // A private round counts even without a client, and has one reply.
+    if (sampled.empty() && !clients_.is_private())
       return;
     auto values = make_broadcast();
-    training_ += std::ssize(sampled);
+    training_ += clients_.is_private() ? 1 : std::ssize(sampled);
     if (!is_asynchronous_)
       clients_.gather(sampled, "broadcast", values, "receive",
                       options_.round_end());
     else
       for (auto client : sampled)
         clients_.gather({client}, "broadcast", values, "receive");
-  }
-
-  /// Such a round counts even without an upload, and never waits beyond its
-  /// deadline: otherwise, one client would decide whether another is included.
-  void start_private_round() {
-    auto sampled = privacy_->sample(clients_.available(), round());
-    training_ = std::max<int64_t>(1, std::ssize(sampled));
-    if (sampled.empty()) {
-      after(clients_.available().empty() ? node().communication().timeout
-                                         : node_context::duration{0},
-            "receive");
-      return;
-    }
-    auto values = make_broadcast();
-    privacy_->extend(values);
-    clients_.gather(sampled, "broadcast", values, "receive",
-                    {.deadline = options_.round_end().deadline});
   }
 
   named_values make_broadcast() {
@@ -156,12 +132,6 @@ private:
         });
       buffered_.push_back(upload);
     }
-    if (privacy_) {
-      training_ = 0;
-      aggregate();
-      if (!finish_step())
-        return;
-    }
     proceed();
   }
 
@@ -184,18 +154,13 @@ private:
       uploads_.push_back(
         {.id = upload.from,
          .weight = clients_.weight(upload.from),
-         .steps = upload.values.count("@steps"),
+         .steps = clients_.is_private() ? 0 : upload.values.count("@steps"),
          .staleness = round() - static_cast<int64_t>(upload.version),
          .message = own_fields(upload.values)});
       ++aggregated_;
       staleness_sum_ += uploads_.back().staleness;
       guard_.watch(upload.values);
     }
-    if (privacy_)
-      uploads_
-        = {{.weight = 1,
-            .message
-            = {{"delta", privacy_->aggregate(buffered_, role::weights())}}}};
     federated_node::call(algorithm_.name(), "aggregate",
                          [&] { algorithm_.aggregate(*this); });
     require_options_used();
@@ -230,8 +195,6 @@ private:
     visit_value(visitor, "aggregated", aggregated_);
     visit_value(visitor, "staleness_sum", staleness_sum_);
     visit_value(visitor, "late", late_);
-    if (privacy_)
-      privacy_->visit_state(visitor);
     visit_list(visitor, "buffered", buffered_, {},
                [&](const std::string& index, message& upload) {
                  visitor.enter(index);
@@ -248,8 +211,6 @@ private:
   std::unique_ptr<caps::optimizer> optimizer_;
   /// Centered clipping makes `mean` change it.
   mutable client_group clients_;
-  /// Set under client-level privacy.
-  std::optional<private_aggregator> privacy_;
   /// Clients that owe an upload.
   int64_t training_ = 0;
   std::vector<message> buffered_;
@@ -329,8 +290,6 @@ private:
     guard_.watch(received_);
     federated_node::call(algorithm_.name(), "upload",
                          [&] { values = algorithm_.upload(*this); });
-    if (auto* budget = node().privacy())
-      values = privatize_upload(*budget, received_, std::move(values));
     received_ = {};
     model_.upload(done, std::move(values));
   }

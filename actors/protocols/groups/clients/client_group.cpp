@@ -43,6 +43,8 @@ client_group::client_group(role& owner, const federated_options& options)
     throw error("only a federated server or a site aggregator has clients");
   if (tier_below() == tier::client)
     rule_ = options.aggregation;
+  if (protects_clients(node_.privacy()))
+    privacy_.emplace(*node_.privacy(), hierarchy_of(node_).clients);
   owner.attach(*this);
   owner.on("clients.take", [this](const event& x) { take_replies(x); });
   owner.declared_state().add_visited("gathers", [this](state_visitor& visitor) {
@@ -81,8 +83,9 @@ std::span<const neighbor> client_group::neighbors_below() const {
 
 bool client_group::is_available(node_id client) const {
   auto peer = owner_.peers().find(client);
+  // The clients that owe a reply are the secret sample of a private run.
   return owner_.peers().is_available(client)
-         && (peer == nullptr || peer->awaited.empty());
+         && (is_private() || peer == nullptr || peer->awaited.empty());
 }
 
 std::vector<node_id> client_group::members() const {
@@ -100,6 +103,14 @@ std::vector<node_id> client_group::available() const {
 
 std::vector<node_id> client_group::sample(int64_t count) {
   auto all = neighbors_below();
+  if (privacy_) {
+    if (options_.concurrency > 0 ? count != options_.concurrency
+                                 : count < std::ssize(all))
+      throw error(fmt::format("cannot sample {} clients under client-level "
+                              "privacy; sample protocol.clients_per_round",
+                              count));
+    return available();
+  }
   std::vector<node_id> first;
   for (auto i = all.begin(); i != all.end() && std::ssize(first) <= count; ++i)
     if (is_available(i->id))
@@ -115,6 +126,8 @@ std::vector<node_id> client_group::sample(int64_t count) {
 
 double client_group::weight(node_id client) const {
   auto tree = hierarchy_of(node_);
+  if (privacy_ && client == tree.server())
+    return 1; // of the noised mean
   if (client < 0 || client >= node_.nodes() || client == tree.server())
     throw error(fmt::format("node {} is not a client", client));
   if (weights_.empty()) {
@@ -134,16 +147,24 @@ double client_group::weight(node_id client) const {
 
 // -- calling clients ----------------------------------------------------------
 
-void client_group::gather(const std::vector<node_id>& clients,
-                          std::string handler, named_values values,
-                          continuation then, const wait_options& options) {
+void client_group::gather(std::vector<node_id> clients, std::string handler,
+                          named_values values, continuation then,
+                          wait_options options) {
   require_own_fields(values);
+  auto pause
+    = clients.empty() ? node_.communication().timeout : role::duration{0};
+  if (privacy_) {
+    clients = sample_privately(clients, options);
+    privacy_->extend(values);
+    // With a minimum, one client would decide whether another is included.
+    options = {.deadline = options.deadline};
+  }
   auto number = pending_.empty() ? 0 : pending_.rbegin()->first + 1;
   auto& pending = pending_[number] = {.then = owner_.bind(std::move(then))};
   auto take = take_replies_of(number);
   if (clients.empty()) {
-    pending.is_pause = true;
-    pending.wait = owner_.after(node_.communication().timeout, std::move(take));
+    pending.is_pause = !privacy_;
+    pending.wait = owner_.after(pause, std::move(take));
     return;
   }
   if (!values.contains("weights"))
@@ -155,9 +176,11 @@ void client_group::gather(const std::vector<node_id>& clients,
     auto request = last != accepted_.end() ? last->second : 0;
     group.push_back({client, {{"@accepted", static_cast<double>(request)}}});
   }
-  pending.wait = owner_.gather_each(
-    std::move(group), std::move(handler), std::move(values), std::move(take),
-    options, {.version = static_cast<uint64_t>(node_.round())});
+  pending.wait
+    = owner_.gather_each(std::move(group), std::move(handler),
+                         std::move(values), std::move(take), options,
+                         {.version = static_cast<uint64_t>(node_.round()),
+                          .permit = privacy_permit{}});
 }
 
 continuation client_group::take_replies_of(int64_t number) {
@@ -185,7 +208,47 @@ void client_group::take_replies(const event& replies) {
   auto number = replies.kept.count("number");
   auto then = std::move(pending_.at(number).then);
   pending_.erase(number);
+  if (privacy_)
+    result = aggregate_privately(replies);
   owner_.resume(std::move(then), std::move(result));
+}
+
+// -- client-level privacy -----------------------------------------------------
+
+std::vector<node_id>
+client_group::sample_privately(const std::vector<node_id>& clients,
+                               const wait_options& options) const {
+  if (!pending_.empty())
+    throw error("client-level privacy allows one gather per round; wait for "
+                "the pending one");
+  if (clients != available() && clients != members())
+    throw error("client-level privacy chooses the clients; pass the result of "
+                "sample to gather");
+  if (options.quorum > 0 || options.required)
+    throw error("under client-level privacy, a round must not depend on who "
+                "answers; replace 'quorum' or 'required' with a deadline");
+  return privacy_->sample(available(), node_.round());
+}
+
+event client_group::aggregate_privately(const event& replies) {
+  uploads_ += std::ssize(replies.received);
+  late_clients_ += std::ranges::count_if(
+    replies.missing, [this](node_id id) { return is_available(id); });
+  auto delta = privacy_->aggregate(replies, node_.round(), owner_.weights());
+  event result;
+  result.received.push_back({.from = node_.id(),
+                             .version = static_cast<uint64_t>(node_.round()),
+                             .values = {{"delta", delta}}});
+  return result;
+}
+
+void client_group::add_metrics(std::vector<metric_value>& metrics) {
+  if (!privacy_)
+    return;
+  metrics.push_back({"clip_norm", "", 0, privacy_->clip_norm()});
+  metrics.push_back({"uploads", "", 0, static_cast<double>(uploads_)});
+  metrics.push_back(
+    {"late_clients", "", 0, static_cast<double>(late_clients_)});
 }
 
 // -- aggregation --------------------------------------------------------------
@@ -204,6 +267,8 @@ at::Tensor client_group::mean(std::span<const message> replies,
 at::Tensor client_group::mean(std::span<const node_id> clients,
                               std::span<const at::Tensor> values,
                               const std::string& name) {
+  if (privacy_ && values.size() == 1)
+    return values.front().clone();
   if (!rule_.needs_center())
     return combine(rule_, clients, values, {});
   auto last = centers_.find(name);
@@ -213,6 +278,8 @@ at::Tensor client_group::mean(std::span<const node_id> clients,
 }
 
 void client_group::average_buffers(std::span<const message> uploads) {
+  if (privacy_) // such a model has none
+    return;
   if (auto& vectors = node_.parameters();
       vectors.layout().counter_numel() > 0 && !uploads.empty()) {
     const auto& first = *std::ranges::min_element(uploads, {}, &message::from);
@@ -338,6 +405,11 @@ void client_group::visit_retained(state_visitor& visitor) {
   visit_value(visitor, "has_started", has_started_);
   visit_value(visitor, "accepted", accepted_);
   visit_nested(visitor, "centers", centers_);
+  if (privacy_) {
+    visit_nested(visitor, "privacy", *privacy_);
+    visit_value(visitor, "uploads", uploads_);
+    visit_value(visitor, "late_clients", late_clients_);
+  }
   if (!is_server() || !node_.view())
     return;
   visit_value(visitor, "weights", node_.parameters().weights());

@@ -4,6 +4,7 @@
 #include "actors/protocols/core/update_codec.hpp"
 #include "actors/protocols/groups/clients/federated_options.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "actors/protocols/groups/clients/private_rounds.hpp"
 
 #include <map>
 #include <optional>
@@ -31,10 +32,20 @@ namespace caps {
 /// A lost client is not sampled until it responds again. The run fails if the
 /// server has lost all of its clients or restarts without the model. A site
 /// that has lost all of its clients ends its training.
+///
+/// Under client-level privacy, the role sees neither the sample nor an upload.
+/// `sample` returns all available clients, and `gather` calls a secret Poisson
+/// sample of them. Its continuation always gets one message, from the server
+/// itself, whose field "delta", [P], is the noised mean. Whatever could reveal
+/// more throws `error`: another count or list of clients, a quorum, a second
+/// `gather` in a round, and any other message.
 class client_group final : public role_part {
 public:
   /// The arguments must outlive this object.
   client_group(role& owner, const federated_options& options);
+
+  /// Whether the run has client-level privacy.
+  bool is_private() const noexcept { return privacy_.has_value(); }
 
   /// The clients in the current membership view, by ascending id.
   std::vector<node_id> members() const;
@@ -60,9 +71,9 @@ public:
   /// `version` of a reply is the round of its request. Without any client,
   /// `then` runs after `communication.timeout`, when some may have returned.
   /// @throws error if the name of a field starts with '@'
-  void gather(const std::vector<node_id>& clients, std::string handler,
+  void gather(std::vector<node_id> clients, std::string handler,
               named_values values, continuation then,
-              const wait_options& options = {});
+              wait_options options = {});
 
   /// Ends all pending calls of `gather` without their continuations.
   void cancel();
@@ -89,6 +100,7 @@ public:
             error_code code) override;
   bool regain(node_id client) override;
   void neighbor_finished(node_id client) override;
+  void add_metrics(std::vector<metric_value>& metrics) override;
 
 private:
   struct pending_gather {
@@ -103,6 +115,9 @@ private:
   tier tier_below() const;
   std::span<const neighbor> neighbors_below() const;
   bool is_available(node_id client) const;
+  std::vector<node_id> sample_privately(const std::vector<node_id>& clients,
+                                        const wait_options& options) const;
+  event aggregate_privately(const event& replies);
   void take_replies(const event& replies);
   at::Tensor combine(const aggregation_rule& rule,
                      std::span<const node_id> clients,
@@ -115,6 +130,10 @@ private:
   const federated_options& options_;
   aggregation_rule rule_;
   std::optional<update_codec> codec_;
+  std::optional<private_aggregator> privacy_;
+  /// Totals for the metrics of a private run, whose role cannot count them.
+  int64_t uploads_ = 0;
+  int64_t late_clients_ = 0;
   std::map<int64_t, pending_gather> pending_;
   /// For each client, the request that its last upload in time has answered.
   std::map<int64_t, int64_t> accepted_;

@@ -12,6 +12,11 @@ client_model::client_model(role& owner, const federated_options& options)
   owner.on("model.load", [this](const event& stopped) {
     load(stopped.kept, stopped.request, stopped.kept.count("@round"));
   });
+  if (auto* budget = owner.node().privacy();
+      budget != nullptr && budget->config().mode == privacy_mode::clients) {
+    privacy_ = std::make_unique<private_uploader>(*budget);
+    owner.state("model.privacy", *privacy_);
+  }
   if (options.compression.none())
     return;
   codec_ = std::make_unique<update_codec>(owner.node(),
@@ -48,6 +53,8 @@ void client_model::load(const named_values& values, const request_id& request,
   progress_.request = request.number;
   progress_.was_accepted
     = values.count("@accepted") == progress_.trained_request;
+  if (privacy_)
+    privacy_->begin_round(values, local_steps());
   event begun;
   begun.from = request.from;
   begun.version = static_cast<uint64_t>(round);
@@ -64,6 +71,13 @@ int64_t client_model::local_steps() const {
 void client_model::observe(const gradient_ready&) {
   progress_.step = owner_.step() + 1;
   note_training();
+  if (privacy_)
+    privacy_->count_gradient();
+}
+
+void client_model::end_event() {
+  if (privacy_ && !owner_.is_computing() && !owner_.is_finished())
+    privacy_->check_idle();
 }
 
 void client_model::note_training() {
@@ -75,6 +89,8 @@ void client_model::upload(const event& done, named_values values) {
   require_own_fields(values);
   note_training();
   const auto& batches = done.batches;
+  if (privacy_)
+    values = privacy_->privatize(values, batches.steps, owner_.weights());
   add_buffers(owner_.node(), values);
   if (const auto& own = owner_.node().parameters();
       own.layout().counter_numel() > 0)
@@ -86,24 +102,27 @@ void client_model::upload(const event& done, named_values values) {
   if (codec_) // an adaptive compressor sees the round as one batch
     codec_->observe(
       {batches.reported_loss(), batches.correct, batches.samples});
-  answer(done, std::move(values), upload_kind(tier_of(owner_.node())));
+  answer(done, std::move(values), upload_kind(tier_of(owner_.node())),
+         privacy_permit{});
 }
 
 void client_model::reply(const event& done, named_values values) {
   require_own_fields(values);
-  answer(done, std::move(values), "reply");
+  answer(done, std::move(values), "reply", std::nullopt);
 }
 
 void client_model::answer(const event& done, named_values values,
-                          const char* kind) {
+                          const char* kind,
+                          std::optional<privacy_permit> permit) {
   if (progress_.request == 0 || owner_.is_computing())
     throw error("a client can answer only once after begin_round, and not "
                 "while it computes");
   if (owner_.step() < progress_.step && !owner_.finish_step())
     return;
   auto& node = owner_.node();
-  owner_.reply(done.request, std::move(values), kind,
-               {.version = static_cast<uint64_t>(node.round())});
+  owner_.reply(
+    done.request, std::move(values), kind,
+    {.version = static_cast<uint64_t>(node.round()), .permit = permit});
   // The node reports a round once, so one without training must not count.
   if (std::exchange(progress_.request, 0) != progress_.trained_request)
     node.begin_round(progress_.trained_round);

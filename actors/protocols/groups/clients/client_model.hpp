@@ -4,6 +4,7 @@
 #include "actors/protocols/core/update_codec.hpp"
 #include "actors/protocols/groups/clients/federated_options.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "actors/protocols/groups/clients/private_rounds.hpp"
 
 #include <memory>
 
@@ -41,15 +42,18 @@ public:
   /// Ends the round: answers `done.request` with `values`, the buffers and the
   /// training metrics `done.batches`, and releases the model.
   /// `protocol.compressor` applies to the fields of shape [P].
+  /// Under client-level privacy, the only field is "delta", [P].
   /// @throws error if the name of a field starts with '@', or a computation is
   ///   pending
   void upload(const event& done, named_values values);
 
   /// Like `upload` for an answer that is no result of training, such as a loss.
   /// It sends only `values`, uncompressed.
+  /// @throws error under client-level privacy
   void reply(const event& done, named_values values);
 
   void observe(const gradient_ready& batch) override;
+  void end_event() override;
 
 private:
   /// The state, which snapshots omit for a client that was never called.
@@ -71,12 +75,15 @@ private:
   void load(const named_values& values, const request_id& request,
             int64_t round);
   void note_training();
-  void answer(const event& done, named_values values, const char* kind);
+  void answer(const event& done, named_values values, const char* kind,
+              std::optional<privacy_permit> permit);
 
   role& owner_;
   const federated_options& options_;
   /// Null without a compressor.
   std::unique_ptr<update_codec> codec_;
+  /// Null unless this client adds the noise of client-level privacy.
+  std::unique_ptr<private_uploader> privacy_;
   progress progress_;
 };
 

@@ -1,5 +1,6 @@
 #include "actors/protocols/groups/clients/private_rounds.hpp"
 
+#include "actors/protocols/core/state_table.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -41,6 +42,13 @@ at::Tensor only_delta(const named_values& upload) {
   return upload["delta"];
 }
 
+void require_fixed_round(bool holds) {
+  if (!holds)
+    throw error("with privacy.noise_at = \"clients\", a round must be one call "
+                "of train with the configured local steps, followed by upload; "
+                "change the protocol, or let the server add the noise");
+}
+
 } // namespace
 
 private_aggregator::private_aggregator(privacy_budget& budget, int64_t clients)
@@ -51,6 +59,9 @@ private_aggregator::private_aggregator(privacy_budget& budget, int64_t clients)
 std::vector<node_id>
 private_aggregator::sample(const std::vector<node_id>& available,
                            int64_t round) const {
+  if (round <= aggregated_round_)
+    throw error("client-level privacy allows one gather per round; call "
+                "finish_step after each");
   return budget_.random("clients", round)
     .sample(available, budget_.config().client_rate);
 }
@@ -60,20 +71,21 @@ void private_aggregator::extend(named_values& broadcast) const {
     broadcast.set({clip_norm_field, clip_norm_});
 }
 
-at::Tensor private_aggregator::aggregate(std::span<const message> uploads,
+at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
                                          const at::Tensor& weights) {
+  aggregated_round_ = round;
   const auto& adaptive = budget_.config().adaptive;
   auto result = at::zeros_like(weights);
   double votes = 0;
   if (budget_.config().mode == privacy_mode::clients) {
-    for (const auto& upload : uploads) {
+    for (const auto& upload : replies.received) {
       require_like(upload["delta"], weights, "message field 'delta'");
       result.add_(upload["delta"], 1 / expected_clients_);
       votes += adaptive.quantile > 0 ? upload.values.scalar(vote_field) : 0;
     }
   } else if (auto random = budget_.spend()) {
     clipped_sum sum{weights, clip_norm_};
-    for (const auto& upload : uploads) {
+    for (const auto& upload : replies.received) {
       auto delta = only_delta(own_fields(upload.values));
       require_like(delta, weights, "message field 'delta'");
       votes += vote(sum.add(delta));
@@ -93,31 +105,53 @@ at::Tensor private_aggregator::aggregate(std::span<const message> uploads,
 
 void private_aggregator::visit_state(state_visitor& visitor) {
   visit_value(visitor, "clip_norm", clip_norm_);
+  visit_value(visitor, "aggregated_round", aggregated_round_);
 }
 
-named_values privatize_upload(privacy_budget& budget,
-                              const named_values& broadcast,
-                              named_values upload) {
-  if (budget.config().mode != privacy_mode::clients)
-    return upload;
-  auto delta = only_delta(upload);
+void private_uploader::begin_round(const named_values& broadcast,
+                                   int64_t steps) {
   // The noise grows with the clipping norm, so the server may choose it.
-  auto clip_norm = broadcast.scalar(clip_norm_field);
-  if (!(clip_norm >= clip_norm_min && clip_norm <= clip_norm_max))
+  clip_norm_ = broadcast.scalar(clip_norm_field);
+  if (!(clip_norm_ >= clip_norm_min && clip_norm_ <= clip_norm_max))
     throw error("the server sent a clipping norm that is out of range");
-  const auto& adaptive = budget.config().adaptive;
+  steps_ = steps;
+  gradients_ = 0;
+}
+
+void private_uploader::count_gradient() {
+  require_fixed_round(++gradients_ <= steps_);
+}
+
+void private_uploader::check_idle() const {
+  require_fixed_round(steps_ == 0);
+}
+
+named_values private_uploader::privatize(const named_values& upload,
+                                         int64_t steps,
+                                         const at::Tensor& weights) {
+  require_fixed_round(steps_ > 0 && gradients_ == steps_ && steps == steps_);
+  steps_ = 0;
+  auto delta = only_delta(upload);
+  require_like(delta, weights, "message field 'delta'");
+  const auto& adaptive = budget_.config().adaptive;
   named_values result{{"delta", at::zeros_like(delta)}};
   double noised_vote = 0;
-  if (auto random = budget.spend()) {
-    clipped_sum sum{delta, clip_norm};
+  if (auto random = budget_.spend()) {
+    clipped_sum sum{delta, clip_norm_};
     noised_vote
       = vote(sum.add(delta)) + adaptive.count_noise * random->normal();
-    result.set({"delta", std::move(sum).release(update_noise_multiplier(budget),
-                                                1, *random)});
+    result.set({"delta", std::move(sum).release(
+                           update_noise_multiplier(budget_), 1, *random)});
   }
   if (adaptive.quantile > 0)
     result.set({vote_field, noised_vote});
   return result;
+}
+
+void private_uploader::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "clip_norm", clip_norm_);
+  visit_value(visitor, "steps", steps_);
+  visit_value(visitor, "gradients", gradients_);
 }
 
 } // namespace caps

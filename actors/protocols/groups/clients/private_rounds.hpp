@@ -4,14 +4,11 @@
 #include "actors/protocols/core/continuation.hpp"
 #include "actors/protocols/core/named_values.hpp"
 
-#include <span>
 #include <vector>
 
-// Client-level differential privacy for a `federated_algorithm`: DP-FedAvg
-// (McMahan et al. 2018, with flat clipping and the fixed denominator) and
-// adaptive clipping (Andrew et al. 2021). It stands between `upload` and
-// `aggregate`, which gets a single upload: the noised mean. So no algorithm
-// sees a client's own update.
+// Client-level differential privacy for `client_group` and `client_model`:
+// DP-FedAvg (McMahan et al. 2018, with flat clipping and the fixed denominator)
+// and adaptive clipping (Andrew et al. 2021).
 
 namespace caps {
 
@@ -23,18 +20,19 @@ public:
   private_aggregator(privacy_budget& budget, int64_t clients);
 
   /// Poisson sampling; the result may be empty.
+  /// @throws error if `round` has been aggregated
   std::vector<node_id> sample(const std::vector<node_id>& available,
                               int64_t round) const;
 
-  /// Adds what `privatize_upload` needs.
+  /// Adds what `private_uploader` needs.
   void extend(named_values& broadcast) const;
 
   /// Returns the noised sum of the clipped fields "delta", [P], over the
   /// expected number of clients; zero once the budget is spent. Adapts the
   /// clipping norm.
-  /// @param uploads may be empty
+  /// @param replies may have no uploads
   /// @throws error if an upload has other fields, or is not like `weights`
-  at::Tensor aggregate(std::span<const message> uploads,
+  at::Tensor aggregate(const event& replies, int64_t round,
                        const at::Tensor& weights);
 
   double clip_norm() const noexcept { return clip_norm_; }
@@ -45,14 +43,39 @@ private:
   privacy_budget& budget_;
   double expected_clients_;
   double clip_norm_;
+  int64_t aggregated_round_ = -1;
 };
 
-/// The client's part: clips and noises the field "delta" if the clients add the
-/// noise, and otherwise returns `upload`.
-/// @throws error if it has other fields, or the broadcast no valid clipping
-///   norm
-named_values privatize_upload(privacy_budget& budget,
-                              const named_values& broadcast,
-                              named_values upload);
+/// A client's part if the clients add the noise. The server sees without noise
+/// whether a client uploads, and after how many steps. So the functions throw
+/// `error` unless each round is the configured steps and then the upload.
+class private_uploader {
+public:
+  /// @param budget must outlive this object
+  explicit private_uploader(privacy_budget& budget) : budget_(budget) {}
+
+  /// @throws error if the broadcast has no valid clipping norm
+  void begin_round(const named_values& broadcast, int64_t steps);
+
+  void count_gradient();
+
+  /// Called while the client computes nothing.
+  void check_idle() const;
+
+  /// Ends the round, and returns the field "delta", [P], clipped and noised.
+  /// @param steps the number that the upload reports
+  /// @throws error if `upload` has other fields, or is not like `weights`
+  named_values privatize(const named_values& upload, int64_t steps,
+                         const at::Tensor& weights);
+
+  void visit_state(state_visitor& visitor);
+
+private:
+  privacy_budget& budget_;
+  double clip_norm_ = 0;
+  /// The steps of the current round, 0 outside of one, and those taken.
+  int64_t steps_ = 0;
+  int64_t gradients_ = 0;
+};
 
 } // namespace caps
