@@ -18,6 +18,8 @@ public:
   }
 
   bool is_exact() const noexcept override { return true; }
+
+  bool fixed_size() const noexcept override { return true; }
 };
 
 class half_compressor final : public compressor {
@@ -30,6 +32,8 @@ public:
     return {.numel = here.numel(),
             .values = values.is_same(here) ? at::clone(here) : values};
   }
+
+  bool fixed_size() const noexcept override { return true; }
 };
 
 class half_factory final : public compressor_factory {

@@ -14,6 +14,8 @@ public:
   }
 
   bool needs_whole_tensors() const override { return false; }
+
+  compressor_traits traits() const override { return no_compression; }
 };
 
 } // namespace

@@ -321,6 +321,8 @@ public:
                     x.unchange_rate, x.lower_bound, x.max_bound));
   }
 
+  compressor_traits traits() const override { return {.needs_loss = true}; }
+
 private:
   caps_options options_;
 };

@@ -24,6 +24,9 @@ public:
   /// Whether compression is lossless.
   virtual bool is_exact() const noexcept { return false; }
 
+  /// See `compressor_traits::fixed_size`.
+  virtual bool fixed_size() const noexcept { return false; }
+
   /// Whether the error never exceeds the input in norm, as error feedback
   /// requires.
   virtual bool is_contraction() const noexcept { return true; }
@@ -38,5 +41,8 @@ using compressor_factory = factory<std::unique_ptr<compressor>>;
 /// The built-in compressors: none, top_k, random_k, half, quantize8,
 /// quantize4, sign.
 registry<compressor_factory> built_in_compressors();
+
+/// The built-in compressors, those of the loaded plugins, and "python".
+registry<compressor_factory> all_compressors();
 
 } // namespace caps

@@ -125,6 +125,12 @@ public:
 
   bool sums_gradients() const override { return options_.ef21; }
 
+  compressor_traits traits() const override {
+    auto inner = inner_->make();
+    return {.compresses = !inner->is_exact(),
+            .fixed_size = inner->fixed_size()};
+  }
+
 private:
   std::shared_ptr<compressor_factory> inner_;
   feedback_options options_;

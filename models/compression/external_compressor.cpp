@@ -4,6 +4,7 @@
 
 #include <map>
 #include <mutex>
+#include <set>
 #include <utility>
 
 namespace caps {
@@ -12,7 +13,9 @@ namespace {
 
 struct external_tables {
   std::mutex mutex;
-  registry<compressor_factory> compressors{"compressor"};
+  std::set<std::string> origins;
+  registry<compressor_factory> stateless = built_in_compressors();
+  registry<stream_compressor_factory> streams = built_in_stream_compressors();
   std::map<uint64_t, external_decoder> decoders;
 };
 
@@ -32,20 +35,33 @@ external_decoder decoder_of(uint64_t format) {
 
 } // namespace
 
-void add_external_compressor(registry<compressor_factory>::entry added) {
+void add_external_compressors(const std::string& origin,
+                              const external_compressors& added) {
+  auto& tables = externals();
+  std::lock_guard lock{tables.mutex};
+  if (tables.origins.contains(origin))
+    return;
+  auto streams = tables.streams; // a refusal changes nothing
+  for (const auto& entry : added.stateless.entries())
+    streams.add({entry.name, entry.doc, [make = entry.factory] {
+                   return with_error_feedback(make());
+                 }});
+  for (const auto& entry : added.streams.entries())
+    streams.add(entry);
+  for (const auto& entry : added.stateless.entries())
+    tables.stateless.add(entry);
+  tables.streams = std::move(streams);
+  tables.origins.insert(origin);
+}
+
+registry<compressor_factory> all_compressors() {
   std::lock_guard lock{externals().mutex};
-  if (externals().compressors.find(added.name) == nullptr)
-    externals().compressors.add(std::move(added));
+  return externals().stateless;
 }
 
 registry<stream_compressor_factory> all_stream_compressors() {
-  auto result = built_in_stream_compressors();
   std::lock_guard lock{externals().mutex};
-  for (const auto& entry : externals().compressors.entries())
-    result.add({entry.name, entry.doc, [make = entry.factory] {
-                  return with_error_feedback(make());
-                }});
-  return result;
+  return externals().streams;
 }
 
 void set_external_decoder(uint64_t format, external_decoder decoder) {

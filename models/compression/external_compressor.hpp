@@ -5,16 +5,26 @@
 
 #include <functional>
 
-// Compressors whose code a scenario names, such as Python classes. A vector is
-// decoded wherever it arrives, so both tables below belong to the process. All
+// Compressors whose code a scenario names, in plugins or Python. A vector is
+// decoded wherever it arrives, so the tables below belong to the process. All
 // functions are thread-safe.
 
 namespace caps {
 
-/// Adds a choice for `protocol.compressor`, unless it has been added.
-void add_external_compressor(registry<compressor_factory>::entry added);
+/// Further choices for `protocol.compressor`.
+struct external_compressors {
+  /// These get error feedback.
+  registry<compressor_factory> stateless{"compressor"};
+  registry<stream_compressor_factory> streams{"compressor"};
+};
 
-/// The built-in stream compressors, and the external ones with error feedback.
+/// Adds the compressors of `origin`, such as a plugin's path, unless they have
+/// been added.
+/// @throws input_error if a name is taken
+void add_external_compressors(const std::string& origin,
+                              const external_compressors& added);
+
+/// The built-in stream compressors and all external ones.
 registry<stream_compressor_factory> all_stream_compressors();
 
 /// Returns the `numel` elements of `type` that untrusted `bytes` encode.

@@ -79,6 +79,8 @@ public:
     return Levels::retained_fraction;
   }
 
+  bool fixed_size() const noexcept override { return true; }
+
 private:
   static constexpr int64_t in_byte = 8 / Levels::bits;
 

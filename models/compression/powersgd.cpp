@@ -204,6 +204,10 @@ public:
                                                  rank_);
   }
 
+  compressor_traits traits() const override {
+    return {.fixed_size = true, .needs_shapes = true};
+  }
+
 private:
   int64_t rank_ = 2;
 };

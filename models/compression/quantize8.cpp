@@ -101,6 +101,8 @@ public:
     return result;
   }
 
+  bool fixed_size() const noexcept override { return true; }
+
 private:
   template <class T>
   void quantize(const at::Tensor& x,

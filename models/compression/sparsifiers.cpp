@@ -63,6 +63,8 @@ public:
     return std::min(5 * ratio, (1 + ratio) / 2);
   }
 
+  bool fixed_size() const noexcept override { return true; }
+
 private:
   double ratio_;
   value_format format_;
@@ -93,6 +95,8 @@ public:
   double retained_fraction(int64_t numel) const override {
     return effective_ratio(ratio_, numel);
   }
+
+  bool fixed_size() const noexcept override { return true; }
 
 private:
   double ratio_;

@@ -115,6 +115,23 @@ private:
 /// @throws error if `x` does not match the length and dtype of `copy`
 void apply_to_replica(const compressed_vector& x, const at::Tensor& copy);
 
+/// The properties of a compressor that decide in which runs it can be used.
+struct compressor_traits {
+  /// False only for "none".
+  bool compresses = true;
+  /// Whether the number of elements sent is independent of their values, as
+  /// `target.timing_only` requires.
+  bool fixed_size = false;
+  /// Whether the size of a message depends on the shapes of the tensors, which
+  /// [target] must then have.
+  bool needs_shapes = false;
+  /// Whether it uses `stream_compressor::observe`, which [privacy] rules out.
+  bool needs_loss = false;
+};
+
+inline constexpr compressor_traits no_compression{.compresses = false,
+                                                  .fixed_size = true};
+
 /// Creates a `stream_compressor` for a layout, or null for no compression.
 class stream_compressor_factory
   : public factory<std::unique_ptr<stream_compressor>, const parameter_layout&,
@@ -122,6 +139,8 @@ class stream_compressor_factory
 public:
   /// Throws `input_error` if options conflict.
   virtual void check() const {}
+
+  virtual compressor_traits traits() const { return {}; }
 
   /// Whether the parameters may be sharded only between tensors. Only a
   /// compressor that ignores the layout may return false.
@@ -150,6 +169,8 @@ public:
 
   /// Whether compression is disabled.
   bool none() const { return name_ == "none"; }
+
+  compressor_traits traits() const { return factory_->traits(); }
 
   const stream_compressor_factory& factory() const noexcept {
     return *factory_;

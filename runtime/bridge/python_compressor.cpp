@@ -52,10 +52,13 @@ public:
     return code_->trait("retained_fraction");
   }
 
+  bool fixed_size() const noexcept override { return fixed_size_; }
+
 private:
   std::shared_ptr<const protocol_class> code_;
   uint64_t format_;
   bool is_contraction_ = !code_->trait("unbiased").get<bool>();
+  bool fixed_size_ = code_->trait("fixed_size").get<bool>();
 };
 
 class class_compressor_factory final : public compressor_factory {

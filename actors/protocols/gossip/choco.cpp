@@ -76,7 +76,7 @@ public:
     visitor.real("step_size", options_.step_size, {.min = 0, .max = 1},
                  "consensus step size gamma; 0: ratio for random_k, 5 times "
                  "ratio for top_k, and at most 0.5");
-    auto known = built_in_compressors();
+    auto known = all_compressors();
     auto names = known.names();
     auto before = options_.compressor;
     visitor.choice("compressor", options_.compressor,
@@ -110,6 +110,7 @@ public:
   }
 
   void check(const node_setting& node) const override {
+    options_.factory->make(); // refuses incomplete options
     require_undirected(node, "choco_sgd");
     require_every_step(node, "choco_sgd");
   }

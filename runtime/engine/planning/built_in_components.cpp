@@ -28,8 +28,10 @@ components built_in_components() {
   result.protocols = shared(built_in_protocols());
   add_program_protocols(*result.protocols);
   result.load_python_protocol = with_python_protocol;
-  add_external_compressor(
+  external_compressors python;
+  python.stateless.add(
     {"python", "your own, written in Python", python_compressor});
+  add_external_compressors("python", python);
   return result;
 }
 

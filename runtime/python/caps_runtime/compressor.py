@@ -25,6 +25,8 @@ class Compressor:
             the input. Error feedback would then diverge, and is refused.
         retained_fraction: For a sparsifier, the fraction of the elements that it keeps, in (0, 1].
             It determines the default ``protocol.consensus_step_size`` of compressed gossip.
+        fixed_size: Whether the shapes of the parts are independent of the values, as
+            ``target.timing_only`` requires.
     """
 
     _kind = "compressor"
@@ -32,6 +34,7 @@ class Compressor:
 
     unbiased: bool = False
     retained_fraction: float = 1.0
+    fixed_size: bool = False
 
     def compress(self, value: torch.Tensor) -> Mapping[str, Value]:
         """Return the tensors and numbers to send for a flat vector, without modifying it.

@@ -1,5 +1,6 @@
 #include "runtime/scenario/plugin/loader.hpp"
 
+#include "models/compression/external_compressor.hpp"
 #include "runtime/scenario/plugin/plugin.hpp"
 
 #include <cxxabi.h>
@@ -134,13 +135,23 @@ const plugin_entry& load(const std::filesystem::path& file) {
   return *reinterpret_cast<const plugin_entry* (*)()>(symbol)();
 }
 
-void add_components(const plugin_entry& entry, components& to) {
-  plugin_registrar registrar{
-    *to.protocols,  *to.models,    *to.datasets,   *to.partitions,
-    *to.optimizers, *to.schedules, *to.topologies, *to.exchange_schedules,
-    to.messages};
+void add_components(const std::filesystem::path& file, components& to) {
+  const auto& entry = load(file);
+  external_compressors compressors;
+  plugin_registrar registrar{*to.protocols,
+                             *to.models,
+                             *to.datasets,
+                             *to.partitions,
+                             *to.optimizers,
+                             *to.schedules,
+                             *to.topologies,
+                             *to.exchange_schedules,
+                             compressors.stateless,
+                             compressors.streams,
+                             to.messages};
   try {
     entry.add_components(registrar);
+    add_external_compressors(file.string(), compressors);
   } catch (const std::exception& e) {
     throw input_error(
       fmt::format("failed to register its components: {}", e.what()));
@@ -182,7 +193,7 @@ components with_plugin(const components& registry,
       return registry;
     check_abi(library);
     auto result = copy(registry);
-    add_components(load(path), result);
+    add_components(path, result);
     result.plugins.push_back(path.string());
     return result;
   } catch (const input_error& e) {

@@ -22,6 +22,7 @@
 #include "actors/protocols/groups/servers/worker_group.hpp"
 #include "actors/protocols/presets/federated_algorithm.hpp"
 #include "actors/protocols/presets/peer_algorithm.hpp"
+#include "models/compression/compressor.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/scenario/plugin/abi.hpp"
 #include "runtime/scenario/plugin/components.hpp"
@@ -40,6 +41,10 @@ struct plugin_registrar {
   registry<schedule_factory>& schedules;
   registry<topology_factory>& topologies;
   registry<exchange_schedule_factory>& exchange_schedules;
+  /// Choices for `protocol.compressor`: stateless ones, to which the runtime
+  /// adds error feedback, and those with state of their own.
+  registry<compressor_factory>& compressors;
+  registry<stream_compressor_factory>& stream_compressors;
   /// Custom message types; register them with `messages.add<block>()`.
   message_registry& messages;
 };
