@@ -127,6 +127,13 @@ public:
   std::unique_ptr<caps::optimizer> make_outer_optimizer(const Factory& own) {
     if (auto result = training_.make_task_outer_optimizer())
       return result;
+    return make_optimizer(own);
+  }
+
+  /// Creates a further optimizer for this node's parameters, which no task
+  /// replaces.
+  template <class Factory>
+  std::unique_ptr<caps::optimizer> make_optimizer(const Factory& own) {
     return own.make(parameters().layout_ptr(),
                     parameters().weights().read().options());
   }

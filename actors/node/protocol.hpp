@@ -4,6 +4,7 @@
 #include "actors/node/node_context.hpp"
 #include "messages/base/options.hpp"
 #include "messages/base/registry.hpp"
+#include "models/compression/stream_compressor.hpp"
 #include "models/mixing/mixing.hpp"
 
 #include <map>
@@ -164,6 +165,8 @@ struct federated_rounds {
   int64_t sites = 0;
   /// Whether clients report models of their own for evaluation and saving.
   bool personal_models = false;
+  /// Whether clients train without rounds in lock step.
+  bool asynchronous = false;
 
   int64_t concurrency_of(int64_t clients) const noexcept {
     return concurrency > 0 ? concurrency : clients;
@@ -249,18 +252,6 @@ public:
   /// workers, connected to every server but not to each other.
   virtual server_requirements servers() const { return {}; }
 
-  /// Whether the servers' shards must end at tensor boundaries. Only a protocol
-  /// in which nothing works per tensor may return false.
-  /// @throws input_error if options conflict
-  virtual bool needs_whole_tensors() const { return true; }
-
-  /// Whether gradients are exchanged or modified before the optimizer gets
-  /// them, which rules out a task with its own training step. A protocol that
-  /// fails to declare it is refused at its first such step.
-  virtual bool needs_gradients() const {
-    return servers().servers > 0 && !servers().workers_update;
-  }
-
   /// The size of the outer optimizer's state in parameter vectors, if the
   /// protocol has one. It must then use `node_context::make_outer_optimizer`,
   /// so that a task can replace it.
@@ -285,19 +276,6 @@ public:
       return {{"local_steps", local_steps()}};
     return {};
   }
-
-  /// The communication modes in which a peer protocol is correct, its default
-  /// first. Other modes are refused. `async` requires that a node can send its
-  /// message at any time and any number of times per step.
-  virtual std::vector<communication_mode> modes() const {
-    if (forms_ring())
-      return {communication_mode::sync};
-    return {communication_mode::sync, communication_mode::overlap};
-  }
-
-  /// Whether the protocol tolerates dropped messages. If false, edges that
-  /// dropped messages are reset in the next view.
-  virtual bool tolerates_drops() const { return !forms_ring(); }
 
   /// Returns the keys used with the given communication settings, whose
   /// schedule is null in a run with servers. A scenario that changes an unused
@@ -327,6 +305,56 @@ public:
   /// @throws input_error if the protocol does not support the node's topology
   ///   or settings
   virtual void check(const node_setting&) const {}
+
+  // -- capabilities; a Python class has attributes of the same names ----------
+
+  /// The communication modes in which a peer protocol is correct, its default
+  /// first. Other modes are refused. `async` requires that a node can send its
+  /// message at any time and any number of times per step.
+  virtual std::vector<communication_mode> modes() const {
+    if (forms_ring())
+      return {communication_mode::sync};
+    return {communication_mode::sync, communication_mode::overlap};
+  }
+
+  /// Whether the protocol tolerates dropped messages. If false, edges that
+  /// dropped messages are reset in the next view.
+  virtual bool tolerates_drops() const { return !forms_ring(); }
+
+  /// Whether the servers' shards must end at tensor boundaries. Only a protocol
+  /// in which nothing works per tensor may return false.
+  /// @throws input_error if options conflict
+  virtual bool needs_whole_tensors() const { return true; }
+
+  /// Whether gradients are exchanged or modified before the optimizer gets
+  /// them, which rules out a task with its own training step. A protocol that
+  /// fails to declare it is refused at its first such step.
+  virtual bool needs_gradients() const {
+    return servers().servers > 0 && !servers().workers_update;
+  }
+
+  /// Whether the protocol stays correct when nodes leave and join. Membership
+  /// is then elastic by default in several processes.
+  virtual bool elastic_membership() const { return false; }
+
+  /// Whether the sizes and the order of its messages and steps are independent
+  /// of gradients and losses. Otherwise `target.timing_only` warns.
+  virtual bool data_independent() const { return false; }
+
+  /// Whether each round is one synchronous `client_group::gather` whose uploads
+  /// have the single field "delta", as `privacy.level = "client"` requires. The
+  /// groups enforce this, so a wrong declaration ends a run with an error.
+  virtual bool client_privacy() const { return false; }
+
+  // -- options that planning needs; the presets implement these ---------------
+
+  /// The traits of the selected `protocol.compressor`; unset without that key.
+  virtual std::optional<compressor_traits> compression_traits() const {
+    return {};
+  }
+
+  /// Sets `protocol.weighting = "uniform"`, for client-level privacy.
+  virtual void weight_uniformly() {}
 };
 
 /// `protocol_factory::modes` of a protocol that supports every mode.

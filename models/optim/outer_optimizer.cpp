@@ -37,15 +37,16 @@ outer_optimizer_choice::outer_optimizer_choice(const sgd_options& initial,
   : registry_(outer_optimizers(initial)), name_(std::move(name)),
     factory_(registry_.at(name_).factory()) {}
 
-void outer_optimizer_choice::describe(option_visitor& visitor) {
+void outer_optimizer_choice::describe(option_visitor& visitor,
+                                      const std::string& key) {
   auto names = registry_.names();
   auto before = name_;
-  visitor.choice("outer", name_, {names.begin(), names.end()},
+  visitor.choice(key, name_, {names.begin(), names.end()},
                  "outer optimizer, applied to the pseudo-gradient; see "
                  "`caps_runtime list optimizers`");
   if (name_ != before)
     factory_ = registry_.at(name_).factory();
-  prefixed_options own{"outer_", visitor};
+  prefixed_options own{key + '_', visitor};
   factory_->describe(own);
 }
 

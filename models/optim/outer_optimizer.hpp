@@ -16,7 +16,8 @@ public:
   explicit outer_optimizer_choice(const sgd_options& initial,
                                   std::string name = "sgd");
 
-  void describe(option_visitor& visitor);
+  /// @param key replaces `outer`, for a further optimizer of a protocol
+  void describe(option_visitor& visitor, const std::string& key = "outer");
 
   /// Throws `input_error` if options conflict.
   void check() const;

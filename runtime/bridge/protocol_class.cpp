@@ -150,6 +150,15 @@ protocol_class::state(const std::string& attribute) const {
   return result;
 }
 
+std::vector<communication_mode> protocol_class::modes() const {
+  std::vector<communication_mode> result;
+  for (const auto& mode : trait("modes"))
+    result.push_back(mode == "sync"    ? communication_mode::sync
+                     : mode == "async" ? communication_mode::async
+                                       : communication_mode::overlap);
+  return result;
+}
+
 bool protocol_class::overrides(std::string_view method) const {
   return std::ranges::any_of(worker_->description().at("attributes"),
                              [&](const nlohmann::json& x) {

@@ -53,6 +53,9 @@ public:
   /// The state that an attribute of the instance declares.
   std::vector<state_field> state(const std::string& attribute) const;
 
+  /// The attribute "modes".
+  std::vector<communication_mode> modes() const;
+
   /// Whether the class overrides a method of its base class.
   bool overrides(std::string_view method) const;
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/bridge/protocol_class.hpp"
+#include "runtime/bridge/python_capabilities.hpp"
 
 #include <memory>
 #include <utility>
@@ -20,10 +20,11 @@ make_python_federated(std::unique_ptr<protocol_class> code);
 
 /// Implements the functions that both interfaces have.
 template <class Algorithm>
-class python_algorithm : public Algorithm {
+class python_algorithm : public python_capabilities<Algorithm> {
 public:
   explicit python_algorithm(std::unique_ptr<protocol_class> code)
-    : Algorithm(code->name()), code_(std::move(code)) {}
+    : python_capabilities<Algorithm>(*code, code->name()),
+      code_(std::move(code)) {}
 
   void options(option_visitor& visitor) override { code_->describe(visitor); }
 

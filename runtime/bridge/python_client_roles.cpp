@@ -4,6 +4,7 @@
 #include "actors/protocols/groups/clients/client_model.hpp"
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "runtime/bridge/python_capabilities.hpp"
 #include "runtime/bridge/python_role.hpp"
 #include "runtime/bridge/role_operations.hpp"
 
@@ -31,7 +32,8 @@ public:
   python_tier_role(node_context& node, const role_class& code,
                    const federated_options& options)
     : python_role(node, code, setup_of(tier_of(node), options)),
-      options_(options) {
+      options_(options),
+      has_active_sites_(options.sites > 0 && code.has_handler("start_site")) {
     if (tier_of(node) != tier::client)
       clients_.emplace(*this, options);
     if (tier_of(node) == tier::server)
@@ -61,8 +63,10 @@ private:
     return true;
   }
 
-  /// Clients act only when the server calls them.
-  bool can_be_woken() const override { return false; }
+  /// Clients act only when they are called, but a site may act on its own.
+  bool can_be_woken() const override {
+    return has_active_sites_ && python_role::can_be_woken();
+  }
 
   void offer_group(method_call& call, const event& cause) override {
     if (clients_)
@@ -113,18 +117,27 @@ private:
   }
 
   const federated_options& options_;
+  bool has_active_sites_;
   std::optional<client_group> clients_;
   std::optional<client_model> model_;
   /// The request with which the latest round began.
   request_id round_request_;
 };
 
-class python_clients_factory final : public federated_factory {
+class python_clients_factory final
+  : public python_capabilities<federated_factory> {
 public:
   explicit python_clients_factory(role_class code)
-    : federated_factory(code.code().name()), code_(std::move(code)) {}
+    : python_capabilities(code.code(), code.code().name()),
+      code_(std::move(code)) {}
 
-  void options(option_visitor& visitor) override { code_.describe(visitor); }
+  void options(option_visitor& visitor) override {
+    code_.describe(visitor);
+    if (!traits().hierarchical)
+      defaults().sites = 0;
+    else if (defaults().sites == 0)
+      defaults().sites = code_.code().trait("sites");
+  }
 
   federated_traits traits() const override {
     const auto& code = code_.code();

@@ -12,15 +12,10 @@ namespace caps {
 namespace {
 
 peer_traits parse_peer_traits(const protocol_class& code) {
-  std::vector<communication_mode> modes;
-  for (const auto& x : code.trait("modes"))
-    modes.push_back(x == "sync"    ? communication_mode::sync
-                    : x == "async" ? communication_mode::async
-                                   : communication_mode::overlap);
   return {.order = code.trait("order") == "update_then_exchange"
                      ? exchange_order::update_then_exchange
                      : exchange_order::exchange_within_update,
-          .modes = std::move(modes),
+          .modes = code.modes(),
           .message_vectors = code.trait("message_vectors"),
           .same_message_to_all = code.trait("same_message_to_all"),
           .compressible = code.trait("compressible"),

@@ -3,6 +3,7 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/groups/ring/ring_group.hpp"
+#include "runtime/bridge/python_capabilities.hpp"
 #include "runtime/bridge/python_role.hpp"
 #include "runtime/bridge/role_operations.hpp"
 
@@ -23,9 +24,10 @@ void offer_collective(method_call& call, const std::string& name,
 }
 
 /// The functions that both factories have.
-class python_peer_factory : public protocol_factory {
+class python_peer_factory : public python_capabilities<protocol_factory> {
 public:
-  explicit python_peer_factory(role_class code) : code_(std::move(code)) {}
+  explicit python_peer_factory(role_class code)
+    : python_capabilities(code.code()), code_(std::move(code)) {}
 
   int64_t local_steps() const final { return trait("steps_per_round"); }
 
@@ -55,7 +57,8 @@ class python_neighbors_role final : public python_role {
 public:
   python_neighbors_role(node_context& node, const role_class& code,
                         const setup& own, neighbor_options options)
-    : python_role(node, code, own), neighbors_(*this, std::move(options)) {
+    : python_role(node, code, own),
+      neighbors_(*this, with_answer(std::move(options))) {
     announce_end();
   }
 
@@ -68,6 +71,15 @@ public:
   }
 
 private:
+  neighbor_options with_answer(neighbor_options options) {
+    options.answer = [this](node_id to) {
+      event request;
+      request.from = to;
+      return query("answer_neighbor", request);
+    };
+    return options;
+  }
+
   void offer_group(method_call& call, const event&) override {
     offer_collective(call, "neighbors", neighbors_);
     define_operation(call, "neighbors.exchange",
@@ -119,8 +131,17 @@ public:
                        .compression = replicas()});
   }
 
+  std::optional<compressor_traits> compression_traits() const override {
+    return compression_.compressor.traits();
+  }
+
+  std::vector<communication_mode> modes() const override {
+    return usable_modes(code_.code().modes(), replicas(), code_.code().name());
+  }
+
   bool tolerates_drops() const override {
-    return replicas().compressor == nullptr;
+    return trait("tolerates_drops").get<bool>()
+           && replicas().compressor == nullptr;
   }
 
   used_settings uses(const exchange_plan& communication) const override {
@@ -211,6 +232,10 @@ public:
   void check(const node_setting& node) const override {
     options_.check(node);
     code_.check(node);
+  }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return options_.compression.traits();
   }
 
 private:

@@ -58,12 +58,17 @@ void python_role::declare_state(const std::string& attribute) {
   std::erase_if(fields, [](const auto& field) { return !field.per_neighbor; });
   if (!fields.empty())
     state("per_neighbor", edges_.emplace(node(), std::move(fields)));
-  if (auto outer = code_.outer_in(attribute)) {
-    outer_ = node().make_outer_optimizer(*outer);
+  for (const auto& declared : code_.optimizers()) {
+    if (declared.attribute != attribute)
+      continue;
+    auto& rule = optimizers_[declared.name];
+    rule = declared.key == "outer"
+             ? node().make_outer_optimizer(declared.choice)
+             : node().make_optimizer(declared.choice);
     declared_state().add_visited(
-      code_.code().trait("outer").at("name"),
-      [this](state_visitor& visitor) {
-        visit_state_except_lr(visitor, *outer_);
+      declared.name,
+      [&own = *rule](state_visitor& visitor) {
+        visit_state_except_lr(visitor, own);
       },
       policy(node().role() == node_role::peer));
   }
@@ -124,9 +129,7 @@ void python_role::run(const std::string& handler, const event& cause) {
   cancel_watches();
   auto step_before = step();
   auto version = node().parameters().weights().version();
-  call_python(
-    *std::ranges::find(code_.handlers(), handler, &role_class::handler::name),
-    cause);
+  call_python(handler, cause, method_call::access::read_write);
   require_progress(step_before,
                    node().parameters().weights().version() != version);
   if (std::exchange(is_draining_, true))
@@ -142,15 +145,24 @@ void python_role::run(const std::string& handler, const event& cause) {
   handle_idleness();
 }
 
-void python_role::call_python(const role_class::handler& handler,
-                              const event& cause) {
+named_values python_role::query(const std::string& method, const event& cause) {
+  return attributed(protocol_name(), method, [&] {
+    return call_python(method, cause, method_call::access::read_only);
+  });
+}
+
+/// Only a method that cannot change the node returns values.
+named_values python_role::call_python(const std::string& method,
+                                      const event& cause,
+                                      method_call::access access) {
+  const auto& handler
+    = *std::ranges::find(code_.handlers(), method, &role_class::handler::name);
   if (!std::exchange(is_initialized_, true)) {
     state_.initialize(node().parameters());
     if (edges_)
       edges_->initialize();
   }
-  method_call call{handler.name, method_call::access::read_write,
-                   weights().device()};
+  method_call call{method, access, weights().device()};
   auto attributes = bind_node(call, *this);
   offer_state(call, attributes);
   offer_operations(call, *this, attributes);
@@ -159,9 +171,12 @@ void python_role::call_python(const role_class::handler& handler,
   if (handler.takes_event)
     call.add_argument("event", bind_event(call, cause));
   auto& calls = calls_[static_cast<size_t>(&handler - code_.handlers().data())];
+  if (access == method_call::access::read_only)
+    return code_.code().message(call, node(), {step(), calls++});
   is_in_call_ = true;
   code_.code().run(call, node(), {step(), calls++});
   is_in_call_ = false;
+  return {};
 }
 
 /// Offers the functions that need the members of this class.
@@ -192,13 +207,15 @@ void python_role::offer_state(method_call& call, nlohmann::json& attributes) {
     }
     return result{.value = std::move(names)};
   });
-  call.define("outer_step", [this](const json&, const named_values& values) {
-    for (const auto& [name, value] : values.fields())
-      require_like(value, weights(), fmt::format("the argument '{}'", name));
-    flat_buffer next{values["weights"]};
-    update(*outer_, next, values["direction"]);
-    return result{next.read()};
-  });
+  call.define(
+    "outer_step", [this](const json& request, const named_values& values) {
+      for (const auto& [name, value] : values.fields())
+        require_like(value, weights(), fmt::format("the argument '{}'", name));
+      flat_buffer next{values["weights"]};
+      update(*optimizers_.at(request.at("optimizer").get<std::string>()), next,
+             values["direction"]);
+      return result{next.read()};
+    });
   call.define("aggregate", [this](const json&, const named_values& values) {
     std::vector<at::Tensor> vectors;
     for (const auto& [name, value] : values.fields()) {

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <list>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -60,6 +61,10 @@ public:
   at::Tensor reported_weights() override;
 
 protected:
+  /// Returns the values of a method that must not change the node.
+  /// @pre the class has that handler
+  named_values query(const std::string& method, const event& cause);
+
   /// Offers the functions of the node's group, and may replace those of the
   /// role. `cause` is the argument of the handler.
   virtual void offer_group(method_call& call, const event& cause) = 0;
@@ -80,7 +85,8 @@ private:
   void run(const std::string& handler, const event& cause);
   void declare_state(const std::string& attribute);
   void declare_messages();
-  void call_python(const role_class::handler& handler, const event& cause);
+  named_values call_python(const std::string& method, const event& cause,
+                           method_call::access access);
   void offer_state(method_call& call, nlohmann::json& attributes);
   void schedule_callback(const char* name, node_id peer = no_node);
   void run_callback(const char* name, const event& timer);
@@ -96,7 +102,8 @@ private:
   /// The per-neighbor state, if there is any.
   std::optional<caps::declared_state> edges_;
   bool is_initialized_ = false;
-  std::unique_ptr<optimizer> outer_;
+  /// By their names in the state.
+  std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
   std::list<update_codec> codecs_;
   /// The calls of each handler so far, which seed its generators.
   std::vector<int64_t> calls_;

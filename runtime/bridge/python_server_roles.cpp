@@ -2,6 +2,7 @@
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
+#include "runtime/bridge/python_capabilities.hpp"
 #include "runtime/bridge/python_role.hpp"
 #include "runtime/bridge/role_operations.hpp"
 
@@ -128,9 +129,11 @@ private:
   worker_group workers_;
 };
 
-class python_servers_factory final : public protocol_factory {
+class python_servers_factory final
+  : public python_capabilities<protocol_factory> {
 public:
-  explicit python_servers_factory(role_class code) : code_(std::move(code)) {}
+  explicit python_servers_factory(role_class code)
+    : python_capabilities(code.code()), code_(std::move(code)) {}
 
   void describe(option_visitor& visitor) override {
     code_.describe(visitor);
@@ -180,6 +183,14 @@ public:
   void check(const node_setting& node) const override {
     caps::check(options_, node, code_.code().name());
     code_.check(node);
+  }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return options_.compression.traits();
+  }
+
+  bool needs_whole_tensors() const override {
+    return code_.needs_whole_tensors() || options_.needs_whole_tensors();
   }
 
 private:

@@ -15,16 +15,20 @@ role_class::role_class(std::unique_ptr<protocol_class> code)
 
 void role_class::describe(option_visitor& visitor) {
   code_->describe(visitor);
-  const auto& outer = code_->trait("outer");
-  if (std::exchange(outer_declaration_, outer) != outer) {
-    outer_.reset();
-    if (!outer.is_null())
-      outer_.emplace(sgd_options{.learning_rate = outer.at("lr"),
-                                 .momentum = outer.at("momentum"),
-                                 .nesterov = outer.at("nesterov")});
+  const auto& declarations = code_->trait("optimizers");
+  if (std::exchange(optimizer_declarations_, declarations) != declarations) {
+    optimizers_.clear();
+    for (const auto& entry : declarations) {
+      sgd_options defaults{.learning_rate = entry.at("lr"),
+                           .momentum = entry.at("momentum"),
+                           .nesterov = entry.at("nesterov")};
+      optimizers_.push_back({entry.at("attribute"), entry.at("name"),
+                             entry.at("key"),
+                             outer_optimizer_choice{defaults}});
+    }
   }
-  if (outer_)
-    outer_->describe(visitor);
+  for (auto& declared : optimizers_)
+    declared.choice.describe(visitor, declared.key);
 }
 
 bool role_class::has_handler(std::string_view name) const {
@@ -54,28 +58,29 @@ role_class::fields_of(const std::string& kind, int64_t parameters) const {
   return result;
 }
 
-const outer_optimizer_choice*
-role_class::outer_in(std::string_view attribute) const {
-  return outer_
-             && outer_declaration_.at("attribute").get<std::string>()
-                  == attribute
-           ? &*outer_
-           : nullptr;
+bool role_class::needs_whole_tensors() const {
+  return code_->trait("needs_whole_tensors").get<bool>()
+         || std::ranges::any_of(optimizers_,
+                                &outer_optimizer_choice::needs_whole_tensors,
+                                &declared_optimizer::choice);
 }
 
 std::optional<double> role_class::outer_vectors() const {
-  if (!outer_)
-    return std::nullopt;
-  return optimizer_vectors_of(*outer_);
+  for (const auto& declared : optimizers_)
+    if (declared.key == "outer")
+      return optimizer_vectors_of(declared.choice);
+  return std::nullopt;
 }
 
 double role_class::vectors_in(const std::string& attribute,
                               size_t neighbors) const {
   auto fields = code_->state(attribute);
-  auto outer = outer_in(attribute);
-  return count_vectors(fields, false)
-         + count_vectors(fields, true) * static_cast<double>(neighbors)
-         + (outer != nullptr ? optimizer_vectors_of(*outer) : 0);
+  auto result = count_vectors(fields, false)
+                + count_vectors(fields, true) * static_cast<double>(neighbors);
+  for (const auto& declared : optimizers_)
+    if (declared.attribute == attribute)
+      result += optimizer_vectors_of(declared.choice);
+  return result;
 }
 
 round_cost role_class::cost(const node_setting& node, round_cost usual) const {
@@ -86,8 +91,9 @@ round_cost role_class::cost(const node_setting& node, round_cost usual) const {
 }
 
 void role_class::check(const node_setting& node) const {
-  if (outer_ && node.id == 0) // all nodes share the options
-    outer_->check();
+  if (node.id == 0) // all nodes share the options
+    for (const auto& declared : optimizers_)
+      declared.choice.check();
   code_->validate(node);
 }
 

@@ -23,11 +23,21 @@ public:
     bool is_remote = false;
   };
 
+  /// A `caps_runtime.Optimizer`.
+  struct declared_optimizer {
+    /// The attribute that declares it, such as "server_state", and its entry.
+    std::string attribute;
+    std::string name;
+    /// Its key of [protocol]. A task can replace "outer".
+    std::string key;
+    outer_optimizer_choice choice;
+  };
+
   explicit role_class(std::unique_ptr<protocol_class> code);
 
   const protocol_class& code() const noexcept { return *code_; }
 
-  /// Declares the class's own options and those of its outer optimizer. The
+  /// Declares the class's own options and those of its optimizers. The
   /// functions below reflect their values.
   void describe(option_visitor& visitor);
 
@@ -43,8 +53,12 @@ public:
   std::optional<std::vector<field_spec>> fields_of(const std::string& kind,
                                                    int64_t parameters) const;
 
-  /// The outer optimizer in a state attribute, such as "server_state", or null.
-  const outer_optimizer_choice* outer_in(std::string_view attribute) const;
+  const std::vector<declared_optimizer>& optimizers() const noexcept {
+    return optimizers_;
+  }
+
+  /// Whether the class or one of its optimizers works per tensor.
+  bool needs_whole_tensors() const;
 
   /// Implements `protocol_factory::outer_optimizer_vectors`.
   std::optional<double> outer_vectors() const;
@@ -61,9 +75,9 @@ public:
 private:
   std::unique_ptr<protocol_class> code_;
   std::vector<handler> handlers_;
-  std::optional<outer_optimizer_choice> outer_;
-  /// The trait from which `outer_` has its defaults.
-  nlohmann::json outer_declaration_;
+  std::vector<declared_optimizer> optimizers_;
+  /// The trait from which they have their defaults.
+  nlohmann::json optimizer_declarations_;
 };
 
 /// Return the factory of a class by its attribute `group`.

@@ -140,7 +140,9 @@ traffic charged_traffic(const run_plan& plan) {
 /// Qualifies `charged_traffic` if the protocol sends less.
 std::string_view compression_note(const run_plan& plan) {
   auto first = setting_of(plan, plan.nodes.front(), 0);
-  auto compresses = compressor_name(plan.scenario) != "none"
+  auto compresses = plan.training.protocol->compression_traits()
+                      .value_or(no_compression)
+                      .compresses
                     || plan.training.protocol->memory(first).compression < 1;
   return compresses ? ", before compression" : "";
 }

@@ -137,7 +137,7 @@ public:
            fmt::format(
              "{}: unknown value '{}'{}; known: {}{}", full(name), word,
              close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
-             join(valid_names), close.empty() ? task_hint(name) : ""));
+             join(valid_names), close.empty() ? extension_hint(name) : ""));
     }
     put(name, value, std::move(word));
   }
@@ -226,7 +226,7 @@ public:
             : fmt::format("; did you mean '{}'?", close);
       throw input_error(fmt::format("{}: unknown key '{}'{}{}",
                                     location_of(key.source()), full(key.str()),
-                                    hint, task_hint(key.str())));
+                                    hint, extension_hint(key.str())));
     }
   }
 
@@ -235,9 +235,12 @@ private:
   static constexpr std::array<std::string_view, 4> selectors{
     "kind", "name", "compressor", "outer"};
 
-  /// Points to Python tasks if a key asks for a model or dataset that is not
-  /// built in.
-  std::string_view task_hint(std::string_view name) const {
+  /// Names the code to write if a key asks for something that needs some.
+  std::string_view extension_hint(std::string_view name) const {
+    if (path_ == "protocol" && (name == "sites" || name == "site_rounds"))
+      return "; for sites, use hierarchical_fedavg, or declare `hierarchical = "
+             "True` in a Protocol of the group \"clients\" (C++: in the traits "
+             "of a federated_factory)";
     if (path_ == "model"
         && (name == "name" || name == "file" || name == "path"))
       return "; for your own model, such as a .pt file, write a Python task "

@@ -85,6 +85,13 @@ public:
 
   void check(const node_setting& node) const override { ring_.check(node); }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return ring_.compression.traits();
+  }
+
 private:
   std::string weighting_ = "uniform";
   ring_options ring_;

@@ -4,8 +4,19 @@
 
 namespace caps {
 
+namespace {
+
+class fedavg_algorithm final : public federated_algorithm {
+public:
+  fedavg_algorithm() : federated_algorithm("fedavg") {}
+
+  bool data_independent() const override { return true; }
+};
+
+} // namespace
+
 std::unique_ptr<protocol_factory> fedavg() {
-  return std::make_unique<federated_algorithm>("fedavg");
+  return std::make_unique<fedavg_algorithm>();
 }
 
 } // namespace caps

@@ -34,6 +34,8 @@ public:
     server.optimizer_step(server.mean(scaled));
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   double exponent_ = 0.5;
 };

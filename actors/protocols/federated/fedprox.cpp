@@ -24,6 +24,8 @@ public:
     client.optimizer_step(client.gradient().add(drift, mu_));
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   double mu_ = 0.01;
 };

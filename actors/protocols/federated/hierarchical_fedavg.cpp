@@ -140,6 +140,9 @@ public:
       return std::make_unique<hierarchical_site>(node, common_options());
     return std::make_unique<hierarchical_server>(node, common_options());
   }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
 };
 
 } // namespace

@@ -65,6 +65,8 @@ public:
       throw input_error("scaffold divides by the learning rate, which must be "
                         "above 0 in every round");
   }
+
+  bool data_independent() const override { return true; }
 };
 
 } // namespace

@@ -229,6 +229,13 @@ public:
     check_compression(replicas(), node, "ad_psgd");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return compression_.compressor.traits();
+  }
+
 private:
   replica_options replicas() const {
     auto result = compression_.per_edge_options();

@@ -115,6 +115,13 @@ public:
     require_every_step(node, "choco_sgd");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return with_error_feedback(options_.factory)->traits();
+  }
+
 private:
   choco_options options_;
 };

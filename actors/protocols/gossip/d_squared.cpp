@@ -70,6 +70,8 @@ public:
     }
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   double laziness_;
 };

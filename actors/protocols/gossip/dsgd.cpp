@@ -44,6 +44,8 @@ public:
       node.optimizer_step(node.gradient());
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   std::string mix_ = "before_step";
 };

@@ -149,6 +149,13 @@ public:
     check_compression(compression_.per_edge_options(), node, "gossip_sgd");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return compression_.compressor.traits();
+  }
+
 private:
   neighbor_compression compression_;
 };

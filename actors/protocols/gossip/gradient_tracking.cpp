@@ -45,6 +45,8 @@ public:
     node.average_weights();
     node.average_state("tracker");
   }
+
+  bool data_independent() const override { return true; }
 };
 
 } // namespace

@@ -374,6 +374,9 @@ public:
     return {4, 5 + static_cast<double>(node.in_neighbors.size())};
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   push_sum_options options_;
 };

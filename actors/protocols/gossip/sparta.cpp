@@ -103,6 +103,9 @@ public:
     check_aggregation(aggregation_, node);
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   double ratio_ = 0.005;
   aggregation_rule aggregation_;

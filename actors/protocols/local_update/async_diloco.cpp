@@ -168,6 +168,9 @@ public:
     return parameter_server_memory(serving, node, optimizer_vectors_of(outer_));
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   async_diloco_options options_;
   outer_optimizer_choice outer_{

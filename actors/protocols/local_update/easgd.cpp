@@ -142,6 +142,9 @@ public:
                                    static_cast<double>(replicas));
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   int64_t local_steps_ = 10;
   /// beta, alpha times the number of workers.

@@ -160,6 +160,13 @@ public:
     check_compression(options_.compression.per_edge_options(), node, "noloco");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return options_.compression.compressor.traits();
+  }
+
 private:
   noloco_options options_;
 };

@@ -210,6 +210,9 @@ public:
     return result;
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   streaming_options options_;
   outer_optimizer_choice outer_{

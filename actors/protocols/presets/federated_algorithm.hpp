@@ -56,6 +56,8 @@ public:
   // -- implemented from the above ---------------------------------------------
 
   std::unique_ptr<protocol> make(node_context& node) const override;
+  bool elastic_membership() const override { return true; }
+  bool client_privacy() const override { return traits().upload_vectors == 1; }
   void check(const node_setting& node) const final;
 
 private:

@@ -159,6 +159,13 @@ public:
     check_compression(with_neighbors().compression, node, name_);
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
+  std::optional<compressor_traits> compression_traits() const override {
+    return shared_.compression.traits();
+  }
+
 private:
   bool has_servers() const { return shared_.servers > 0; }
 

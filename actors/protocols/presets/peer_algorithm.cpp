@@ -54,16 +54,12 @@ std::unique_ptr<protocol> peer_algorithm::make(node_context& node) const {
   return std::make_unique<peer_role>(node, *this);
 }
 
-/// A compressor sends deltas, which each neighbor must apply exactly once.
 std::vector<communication_mode> peer_algorithm::modes() const {
-  auto result = traits().modes;
-  if (!compression_.compressor.none())
-    std::erase(result, communication_mode::async);
-  if (result.empty())
-    throw input_error(
-      fmt::format("{} supports no communication mode{}", name_,
-                  compression_.compressor.none() ? "" : " with a compressor"));
-  return result;
+  return usable_modes(traits().modes, compression(), name_);
+}
+
+std::optional<compressor_traits> peer_algorithm::compression_traits() const {
+  return compression_.compressor.traits();
 }
 
 bool peer_algorithm::tolerates_drops() const {

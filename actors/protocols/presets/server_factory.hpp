@@ -31,6 +31,10 @@ public:
     return parameter_server_memory(serving, node);
   }
 
+  std::optional<compressor_traits> compression_traits() const override {
+    return serving.compression.traits();
+  }
+
 protected:
   explicit server_factory(parameter_server_options defaults)
     : serving(std::move(defaults)) {}

@@ -49,6 +49,8 @@ public:
 
   void validate(const node_setting&) const override { caps::check(options_); }
 
+  bool data_independent() const override { return true; }
+
 private:
   c_admm_options options_;
 };

@@ -28,6 +28,8 @@ public:
              node.in_neighbors.size());
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   double sign(node_id own, node_id other) const override {
     return isvr_sign(own, other);

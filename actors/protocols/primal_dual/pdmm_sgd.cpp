@@ -26,6 +26,8 @@ public:
     caps::check(options_, node.learning_rate);
   }
 
+  bool data_independent() const override { return true; }
+
 private:
   double sign(node_id own, node_id other) const override {
     return pdmm_sgd_sign(own, other);

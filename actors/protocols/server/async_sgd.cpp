@@ -146,6 +146,9 @@ public:
         to_text(bound)));
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   async_options options_;
 };

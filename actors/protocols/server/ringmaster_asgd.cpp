@@ -64,6 +64,9 @@ public:
     caps::check(serving, node, "ringmaster_asgd");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   int64_t threshold_ = 8;
 };

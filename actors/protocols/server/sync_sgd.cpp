@@ -44,6 +44,9 @@ public:
                               "the server, without backup_workers,");
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   int64_t backup_workers_ = 0;
 };

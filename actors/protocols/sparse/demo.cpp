@@ -46,6 +46,9 @@ public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     return std::make_unique<demo_peer>(node, updates_);
   }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
 };
 
 } // namespace

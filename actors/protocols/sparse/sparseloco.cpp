@@ -75,6 +75,9 @@ public:
     return {common.resident + 1, common.stored + 1, common.compression};
   }
 
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+
 private:
   int64_t local_steps_ = 15;
   double outer_lr_ = 1;

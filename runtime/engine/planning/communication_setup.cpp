@@ -95,11 +95,25 @@ communication_mode resolve_mode(const scenario& scenario,
   for (auto mode : supported)
     if (names.emplace_back(mode_name(mode)) == scenario.mode)
       return mode;
-  throw input_error(fmt::format("{}: communication.mode: {} as configured does "
-                                "not support \"{}\"; use \"{}\"",
-                                locations.location("communication.mode"),
-                                scenario.protocol.name(), scenario.mode,
-                                fmt::join(names, "\" or \"")));
+  // A ring has only one mode, and a compressor rules out "async".
+  auto factory = scenario.protocol.factory();
+  auto is_impossible
+    = factory->forms_ring()
+      || (scenario.mode == "async"
+          && factory->compression_traits().value_or(no_compression).compresses);
+  auto line = names_python_protocol(scenario.protocol.name())
+                ? fmt::format("set `modes = (\"{}\", \"{}\")` in its class",
+                              fmt::join(names, "\", \""), scenario.mode)
+                : fmt::format("add `communication_mode::{}` to its `modes`",
+                              scenario.mode);
+  throw input_error(fmt::format(
+    "{}: communication.mode: {} as configured does not support \"{}\"; use "
+    "\"{}\"{}",
+    locations.location("communication.mode"), scenario.protocol.name(),
+    scenario.mode, fmt::join(names, "\" or \""),
+    is_impossible
+      ? ""
+      : ", or, if it is your own and correct in that mode, " + line));
 }
 
 void require_two_way_edges(const graph& topology,

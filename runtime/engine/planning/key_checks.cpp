@@ -153,9 +153,25 @@ std::string protocol_choice(const scenario& scenario, std::string_view key) {
     std::string{});
 }
 
-std::string compressor_name(const scenario& scenario) {
-  auto name = protocol_choice(scenario, "compressor");
-  return name.empty() ? "none" : name;
+compressor_traits compression_of(const scenario& scenario) {
+  if (auto traits = scenario.protocol.factory()->compression_traits())
+    return *traits;
+  if (protocol_choice(scenario, "compressor").empty())
+    return no_compression;
+  throw input_error(fmt::format(
+    "protocol.compressor: {} does not declare its compressor; add "
+    "`std::optional<compressor_traits> compression_traits() const override {{ "
+    "return choice.traits(); }}` to its factory, with its compressor_choice",
+    scenario.protocol.name()));
+}
+
+std::string how_to_declare(const scenario& scenario,
+                           std::string_view capability) {
+  if (names_python_protocol(scenario.protocol.name()))
+    return fmt::format("add `{} = True` to its class", capability);
+  return fmt::format(
+    "add `bool {}() const override {{ return true; }}` to its factory",
+    capability);
 }
 
 int64_t schedule_units(const run_plan& plan, schedule_unit unit) {

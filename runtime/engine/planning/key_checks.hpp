@@ -32,8 +32,15 @@ void reset_unused_keys(scenario& scenario, const used_settings& used,
 /// no such key.
 std::string protocol_choice(const scenario& scenario, std::string_view key);
 
-/// Returns `protocol.compressor`; "none" if the protocol has no such key.
-std::string compressor_name(const scenario& scenario);
+/// Returns the traits of `protocol.compressor`; `no_compression` if the
+/// protocol has no such key.
+/// @throws input_error if it has the key, but does not declare the traits
+compressor_traits compression_of(const scenario& scenario);
+
+/// Tells the protocol's author, in its language, which line declares a Boolean
+/// capability of `protocol_factory`.
+std::string how_to_declare(const scenario& scenario,
+                           std::string_view capability);
 
 /// Length of the run in learning rate schedule units; at least 1.
 int64_t schedule_units(const run_plan& plan, schedule_unit unit);

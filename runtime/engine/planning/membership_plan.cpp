@@ -1,7 +1,6 @@
 #include "runtime/engine/planning/membership_plan.hpp"
 
-#include "actors/protocols/presets/federated_algorithm.hpp"
-#include "actors/protocols/presets/peer_algorithm.hpp"
+#include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/os/heartbeat.hpp"
 #include "runtime/scenario/node_count.hpp"
 
@@ -227,16 +226,10 @@ std::string obstacle_to_elasticity(const scenario& scenario) {
   if (std::ranges::any_of(scenario.link_overrides,
                           [](const auto& edge) { return edge.weight >= 0; }))
     return "edge.weight is set";
-  // Other roles may keep state per neighbor that a view would invalidate.
-  auto factory = scenario.protocol.factory();
-  auto declares_state
-    = dynamic_cast<const peer_algorithm*>(&*factory) != nullptr
-      || dynamic_cast<const federated_algorithm*>(&*factory) != nullptr;
-  if (built_in_protocols().find(scenario.protocol.name()) == nullptr
-      && !declares_state)
-    return fmt::format("protocol '{}' is not built in (set it to true if the "
-                       "protocol handles view changes)",
-                       scenario.protocol.name());
+  if (!scenario.protocol.factory()->elastic_membership())
+    return fmt::format(
+      "{} does not declare that it handles view changes; if it does, {}",
+      scenario.protocol.name(), how_to_declare(scenario, "elastic_membership"));
   return {};
 }
 

@@ -81,7 +81,8 @@ void adopt_outer(run_plan& plan, const task_optimizer& outer,
   if (!training.protocol->outer_optimizer_vectors())
     throw input_error(fmt::format(
       "{}: Task.outer_optimizer: {} has no outer optimizer; remove it, or use "
-      "a protocol such as diloco or fedavg",
+      "a protocol such as diloco or fedavg; your own needs an optimizer named "
+      "\"outer\"",
       locations.location("task.python"), plan.scenario.protocol.name()));
   for (const auto& key : locations.changed_in("protocol"))
     if (key == "protocol.outer" || key.starts_with("protocol.outer_")

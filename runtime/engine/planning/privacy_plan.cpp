@@ -1,6 +1,5 @@
 #include "runtime/engine/planning/privacy_plan.hpp"
 
-#include "actors/protocols/presets/federated_algorithm.hpp"
 #include "models/data/preprocessing.hpp"
 #include "models/data/published_data.hpp"
 #include "models/training/gaussian_mechanism.hpp"
@@ -39,27 +38,30 @@ privacy_mode mode_of(const privacy_options& options) {
 
 void resolve_client_level(scenario& x, const source_map& locations) {
   privacy_refusal refuse_if{locations};
-  const auto* algorithm
-    = dynamic_cast<const federated_algorithm*>(x.protocol.factory().get());
+  auto rounds = x.protocol.factory()->servers().rounds;
+  refuse_if(!rounds || rounds->asynchronous || rounds->sites > 0,
+            "privacy.level",
+            fmt::format("\"client\" needs synchronous rounds between clients "
+                        "and one server, which {} does not have; use a "
+                        "protocol such as fedavg, or the level \"sample\"",
+                        x.protocol.name()));
   refuse_if(
-    algorithm == nullptr || algorithm->traits().asynchronous
-      || algorithm->traits().upload_vectors != 1,
-    "privacy.level",
-    fmt::format("\"client\" needs synchronous rounds whose upload is "
-                "one update, which {} does not have; use fedavg, "
-                "fedprox or a FederatedProtocol, or the level \"sample\"",
-                x.protocol.name()));
-  const auto& options = algorithm->common_options();
+    !x.protocol.factory()->client_privacy(), "privacy.level",
+    fmt::format(
+      "\"client\" needs synchronous rounds whose upload is the single field "
+      "\"delta\"; if {} has them, {}; otherwise use the level \"sample\"",
+      x.protocol.name(), how_to_declare(x, "client_privacy")));
+  auto aggregation = protocol_choice(x, "aggregation");
   refuse_if(
-    !options.aggregation.is_mean(), "protocol.aggregation",
+    !aggregation.empty() && aggregation != "mean", "protocol.aggregation",
     "the noise of [privacy] is calibrated for the mean; remove this key");
-  refuse_if(options.weighting != "uniform"
+  refuse_if(protocol_choice(x, "weighting") != "uniform"
               && locations.is_set("protocol.weighting"),
             "protocol.weighting",
             "with weights by shard size, a client's influence would exceed the "
             "clipping norm of [privacy]; use \"uniform\"");
   x.protocol.decorate([](std::shared_ptr<protocol_factory> factory) {
-    dynamic_cast<federated_factory&>(*factory).weight_uniformly();
+    factory->weight_uniformly();
     return factory;
   });
   if (release_policy_of(x).allows(disclosure::trace))
@@ -227,8 +229,8 @@ void resolve_privacy(scenario& x, const source_map& locations) {
   refuse_if(x.departed_data != "keep", "membership.data",
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");
-  refuse_if(compressor_name(x) == "caps", "protocol.compressor",
-            "\"caps\" adapts to the training loss, which [privacy] withholds; "
+  refuse_if(compression_of(x).needs_loss, "protocol.compressor",
+            "adapts to the training loss, which [privacy] withholds; "
             "use another compressor");
   refuse_if(x.stopping.metric.starts_with("train_"), "stopping.metric",
             "[privacy] withholds training metrics; use a test metric");

@@ -111,11 +111,10 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
         "false to train the proxy",
         locations.location("target.timing_only"), what));
   };
-  auto compressor = compressor_name(x);
-  refuse_if(compressor == "caps" || compressor == "python",
-            fmt::format("the message sizes of protocol.compressor = \"{}\" "
-                        "depend on their values",
-                        compressor));
+  refuse_if(!compression_of(x).fixed_size,
+            "the sizes of the messages of protocol.compressor depend on their "
+            "values (if not, declare `fixed_size = True` in its Python class, "
+            "or `fixed_size` in C++)");
   refuse_if(x.stopping.is_enabled(), "[stopping] depends on the loss");
   refuse_if(x.validation > 0 || x.folds > 0 || x.evaluation_per_client
               || x.evaluation_metric != "auto",
@@ -126,11 +125,12 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
             "[checkpoint] needs a trained model");
   refuse_if(plan.model->describe().has_custom_step,
             "the task defines its own step");
-  if (names_python_protocol(x.protocol.name()) || !x.plugins.empty())
+  if (!x.protocol.factory()->data_independent())
     plan.warn_of_scenario(
       "target.timing_only: gradients are random and losses are 0, so the "
       "prediction is wrong if the messages or decisions of your protocol "
-      "depend on their values");
+      "depend on their values; if they do not, "
+      + how_to_declare(x, "data_independent"));
   plan.model = make_timing_task(plan.model);
   plan.data.test = nullptr;
 }
@@ -147,9 +147,10 @@ void plan_target(run_plan& plan, bool whole_tensors,
         "would carry only the proxy; remove [target], or clock.kind = "
         "\"real\", --clock real, --processes and --hosts");
     auto target = std::make_shared<const target_model>(make_target(x.target));
-    if (!target->has_shapes && compressor_name(x) == "powersgd")
+    if (compression_of(x).needs_shapes && !target->has_shapes)
       throw input_error(
-        "target: the message size of PowerSGD depends on the matrix shapes; "
+        "target: the message size of protocol.compressor depends on the matrix "
+        "shapes; "
         "set target.config, python or shapes instead of parameters");
     plan.training.projection = std::make_shared<message_projection>(
       plan.model->layout(), *target, pair_shards(plan, *target, whole_tensors),
@@ -160,14 +161,9 @@ void plan_target(run_plan& plan, bool whole_tensors,
   warn_of_coarse_chunks(plan);
   warn_of_coarse_ratio(plan);
   warn_of_other_tensors(plan);
-  if (auto name = compressor_name(x); name == "caps")
-    plan.warn_of_scenario(
-      "target: the compressor is assumed to skip the same fraction of the "
-      "target as of the proxy");
-  else if (name == "python")
-    plan.warn_of_scenario(
-      "target: the compressor's tensors are assumed to grow in proportion to "
-      "the number of parameters");
+  if (!compression_of(x).fixed_size)
+    plan.warn_of_scenario("target: the compressor is assumed to send the same "
+                          "fraction of the target as of the proxy");
 }
 
 } // namespace caps

@@ -205,7 +205,11 @@ class Workers(_Group):
 
 
 class Clients(_Group):
-    """The clients of a server or site. With sites, these are the server's clients."""
+    """The clients of a server or site. With sites, these are the server's clients.
+
+    Under client-level privacy, `sample` returns all available clients, `gather` calls a secret
+    sample of them, and ``event.received`` is one message whose "delta" is the noised mean.
+    """
 
     @property
     def members(self) -> list[int]:

@@ -81,10 +81,13 @@ class State:
 
 @dataclass(frozen=True)
 class Optimizer:
-    """Declares the outer optimizer of a `Protocol`, as an entry of its state.
+    """Declares an optimizer of a `Protocol`, as an entry of its state.
 
     It adds the keys ``protocol.outer``, ``outer_lr`` and so on, whose default is SGD with these
     settings. ``node.state[name]`` is then an `OuterOptimizer`. A joining peer copies it.
+
+    If a protocol has several, each has the keys of its name instead, such as ``protocol.site`` and
+    ``site_lr``. ``Task.outer_optimizer`` replaces the one named "outer".
     """
 
     lr: float = 1.0
@@ -122,6 +125,12 @@ class _Protocol:
 
     #: Incremented whenever older programs would misinterpret a protocol.
     protocol_version: ClassVar[int] = 1
+
+    # See `Protocol`. None stands for the default of the group or preset.
+    elastic_membership: bool | None = None
+    client_privacy: bool | None = None
+    data_independent: bool | None = None
+    needs_gradients: bool | None = None
 
     def validate(self, setting: NodeSetting) -> None:
         """Check a node's setting before the run; raise `ValueError` to refuse it."""
@@ -189,6 +198,20 @@ class Protocol(_Protocol):
         workers_update: "servers": whether the workers apply ``[optimizer]``, rather than the
             servers.
         hierarchical: "clients": whether site aggregators stand between the clients and the server.
+        sites: With `hierarchical`, the default of ``protocol.sites``.
+        modes: "neighbors": the communication modes in which the protocol is correct, its default
+            first. "async" needs `answer_neighbor`.
+        tolerates_drops: "neighbors": see `PeerProtocol.tolerates_drops`.
+        needs_whole_tensors: "servers": whether shards must end at tensor boundaries.
+        elastic_membership: Whether the protocol stays correct when nodes leave and join. A lost
+            process then rejoins by default. The presets have this and the next three too.
+        client_privacy: Allows ``privacy.level = "client"``. Each round must be one
+            ``clients.gather`` of ``clients.sample()``, whose uploads have the single field "delta".
+            The runtime enforces this.
+        data_independent: Whether the sizes and the order of messages and steps are independent of
+            gradients and losses. Otherwise ``target.timing_only`` warns.
+        needs_gradients: Whether gradients are exchanged or modified, so that a task with its own
+            ``step`` is refused before training.
     """
 
     _kind = "protocol"
@@ -208,15 +231,27 @@ class Protocol(_Protocol):
     asynchronous: bool = False
     workers_update: bool = False
     hierarchical: bool = False
+    sites: int = 0
+    modes: Sequence[Literal["sync", "async", "overlap"]] = ("sync", "overlap")
+    tolerates_drops: bool = True
+    needs_whole_tensors: bool = True
 
     def start(self, node: RoleNode) -> None:
         """A peer, worker or client starts or joins the run. Required, except for clients."""
 
     def start_server(self, node: RoleNode) -> None:
-        """A server starts. Required for "clients", whose server always has an operation pending."""
+        """A server starts. Required for "clients", whose server may idle only with `start_site`."""
 
     def start_site(self, node: RoleNode) -> None:
         """A site aggregator starts."""
+
+    def answer_neighbor(self, node: RoleNode, event: Event) -> Mapping[str, Value]:
+        """Required for the mode "async": return the values for the neighbor ``event.sender``.
+
+        It is called at any time, and must not change the node. The fields are those of the
+        protocol's exchange; for ``neighbors.average``, the vector is the field "weights".
+        """
+        raise NotImplementedError
 
     def receive_push(self, node: RoleNode, event: Event) -> None:
         """Required for "servers": a worker has pushed ``event["gradient"]``, [S].

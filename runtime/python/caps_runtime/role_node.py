@@ -25,26 +25,29 @@ if TYPE_CHECKING:
 class OuterOptimizer:
     """A node's instance of a declared `Optimizer`."""
 
-    def __init__(self, link: NodeLink) -> None:
-        self._link = link
+    def __init__(self, link: NodeLink, name: str) -> None:
+        self._link, self._name = link, name
 
     def step(self, weights: torch.Tensor, direction: torch.Tensor) -> torch.Tensor:
         """Return `weights` after a step with `direction` as the gradient. All have shape [P]."""
-        return self._link.call("outer_step", {"weights": weights, "direction": direction})
+        values = {"weights": weights, "direction": direction}
+        return self._link.call("outer_step", values, optimizer=self._name)
 
 
 class _RoleState(StateTable):
-    __slots__ = ("_outer",)
+    __slots__ = ("_optimizers",)
 
-    def __init__(self, link: NodeLink, names: Sequence[str], outer: str | None) -> None:
-        super().__init__(link, "node.state", [*names, outer] if outer else names)
-        self._outer = outer
+    def __init__(self, link: NodeLink, names: Sequence[str], optimizers: Sequence[str]) -> None:
+        super().__init__(link, "node.state", [*names, *optimizers])
+        self._optimizers = optimizers
 
     def __getitem__(self, name: str) -> Any:
-        return OuterOptimizer(self._link) if name == self._outer else super().__getitem__(name)
+        if name in self._optimizers:
+            return OuterOptimizer(self._link, name)
+        return super().__getitem__(name)
 
     def __setitem__(self, name: str, value: Value) -> None:
-        if name == self._outer:
+        if name in self._optimizers:
             raise ProtocolError(f"node.state['{name}'] is an optimizer; call its method step")
         super().__setitem__(name, value)
 
@@ -88,8 +91,8 @@ class RoleNode(Node):
         **rest: Any,
     ) -> None:
         super().__init__(link, state, _handlers=handlers, _attribute=attribute, **rest)
-        outer = handlers.optimizers.get(attribute)
-        vars(self).update(state=_RoleState(link, state, outer), _progress=progress)
+        optimizers = [x["name"] for x in handlers.optimizers if x["attribute"] == attribute]
+        vars(self).update(state=_RoleState(link, state, optimizers), _progress=progress)
 
     # -- the node ----------------------------------------------------------------------------------
 

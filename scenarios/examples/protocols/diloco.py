@@ -6,6 +6,7 @@ import caps_runtime as caps
 class DiLoCo(caps.Protocol):
     group = "ring"
     compressible = aggregates = True
+    elastic_membership = data_independent = True
     steps_per_round = caps.option(10, "local steps between two outer steps", min=1, max=10**6)
     state = {
         "anchor": caps.State("weights", copied_on_join=True),

@@ -27,7 +27,8 @@ server_requirements federated_factory::servers() const {
             .local_epochs = common_.local_epochs * common_.site_rounds,
             .local_steps = common_.local_steps * common_.site_rounds,
             .sites = common_.sites,
-            .personal_models = own.personal_models}};
+            .personal_models = own.personal_models,
+            .asynchronous = own.asynchronous}};
 }
 
 std::optional<double> federated_factory::outer_optimizer_vectors() const {

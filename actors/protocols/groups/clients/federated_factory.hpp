@@ -28,8 +28,11 @@ public:
 
   const federated_options& common_options() const noexcept { return common_; }
 
-  /// Sets `protocol.weighting = "uniform"`.
-  void weight_uniformly() { common_.weighting = "uniform"; }
+  std::optional<compressor_traits> compression_traits() const override {
+    return common_.compression.traits();
+  }
+
+  void weight_uniformly() final { common_.weighting = "uniform"; }
 
   void describe(option_visitor& visitor) override;
   server_requirements servers() const override;

@@ -92,6 +92,20 @@ void check_aggregation(const aggregation_rule& rule, const node_setting& node) {
   rule.check(fewest + 1, fmt::format("node {}, with its own,", node.id));
 }
 
+/// A compressor sends deltas, which each neighbor must apply exactly once.
+std::vector<communication_mode>
+usable_modes(std::vector<communication_mode> modes,
+             const replica_options& options, std::string_view protocol) {
+  auto compresses = options.compressor != nullptr;
+  if (compresses)
+    std::erase(modes, communication_mode::async);
+  if (modes.empty())
+    throw input_error(fmt::format("{} supports no communication mode{}",
+                                  protocol,
+                                  compresses ? " with a compressor" : ""));
+  return modes;
+}
+
 void check_compression(const replica_options& options, const node_setting& node,
                        std::string_view protocol) {
   if (options.compressor == nullptr)

@@ -46,6 +46,12 @@ void require_undirected(const node_setting& node, std::string_view protocol);
 /// @throws input_error if it has too few vectors for `rule`
 void check_aggregation(const aggregation_rule& rule, const node_setting& node);
 
+/// Returns `modes`, without `async` if `options` has a compressor.
+/// @throws input_error if none is left
+std::vector<communication_mode>
+usable_modes(std::vector<communication_mode> modes,
+             const replica_options& options, std::string_view protocol);
+
 /// Accepts options without a compressor. With one in a `neighbor_group`, the
 /// factory must not offer `async` mode, and `tolerates_drops` must be false.
 /// @throws input_error if a `replica_codec` is unsound in this setting

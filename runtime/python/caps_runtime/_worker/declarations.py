@@ -45,6 +45,10 @@ _GROUPS_OF = {
     "asynchronous": ("servers", "clients"),
     "workers_update": ("servers",),
     "hierarchical": ("clients",),
+    "sites": ("clients",),
+    "modes": ("neighbors",),
+    "tolerates_drops": ("neighbors",),
+    "needs_whole_tensors": ("servers",),
 }
 _INITIAL_VALUES = ("zeros", "weights", "buffers", "empty")
 _CHOICES = {
@@ -113,7 +117,7 @@ def describe_options(cls: type) -> list[dict[str, Any]]:
 def describe_instance(instance: Any) -> dict[str, Any]:
     """Returns the traits and the state, which may depend on the options."""
     base = _BASES[instance._kind]
-    values = {name: getattr(instance, name) for name in base.__annotations__}
+    values = {name: getattr(instance, name) for name in _traits_of(base)}
     result = _describe_protocol(type(instance), values) if base is protocol.Protocol else {}
     for name, value in values.items():
         is_state = name.endswith("state")
@@ -121,6 +125,10 @@ def describe_instance(instance: Any) -> dict[str, Any]:
     if not 0 < (fraction := result.get("retained_fraction", 1)) <= 1:
         raise TaskError(f"'retained_fraction' must be above 0 and at most 1, not {fraction}")
     return result
+
+
+def _traits_of(base: type) -> list[str]:
+    return [name for x in reversed(base.__mro__[:-1]) for name in x.__annotations__]
 
 
 def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
@@ -132,8 +140,14 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         own = {name: x for name, x in fields.items() if type(x).__name__ == "Optimizer"}
         optimizers += [_optimizer(attribute, *x) for x in own.items()]
         values[attribute] = {k: x for k, x in fields.items() if k not in own}
-    if len(optimizers) > 1:
-        raise TaskError("a protocol can declare only one Optimizer, which is protocol.outer")
+    _assign_keys(optimizers, [x["name"] for x in describe_options(cls)])
+    if "async" in _trait("modes", values["modes"], ()) and "answer_neighbor" not in own_attributes(
+        cls
+    ):
+        raise TaskError(
+            'the mode "async" needs the values for a neighbor that asks; add '
+            '`def answer_neighbor(self, node): return {"weights": node.weights}`'
+        )
     reported = values["reported_weights"]
     if reported != "" and not any(
         x["name"] == reported and not x["per_neighbor"] for x in _state("state", values["state"])
@@ -149,14 +163,29 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
     kinds = [*messages, *(x["name"] for x in handlers_of(cls) if x["is_remote"])]
     if not isinstance(compressed, (list, tuple)) or any(x not in kinds for x in compressed):
         raise TaskError(f"'compressed_messages' must list some of {kinds}, not {compressed!r}")
-    outer = optimizers[0] if optimizers else None
-    return {"outer": outer, "messages": messages, "compressed_messages": compressed}
+    return {"optimizers": optimizers, "messages": messages, "compressed_messages": compressed}
 
 
 def _optimizer(attribute: str, name: Any, x: Any) -> dict[str, Any]:
     if not (is_name(name) and _is_finite(x.lr) and _is_finite(x.momentum)):
         raise TaskError(f"optimizer {name!r} needs a plain name and finite numbers, but is {x!r}")
     return {"attribute": attribute, "name": name, **vars(x), "nesterov": bool(x.nesterov)}
+
+
+def _assign_keys(optimizers: list[dict[str, Any]], options: list[str]) -> None:
+    """Gives each optimizer its key of [protocol], which is also the prefix of its options."""
+    if len(optimizers) == 1:
+        optimizers[0]["key"] = "outer"
+        return
+    for optimizer in optimizers:
+        key = optimizer["key"] = optimizer["name"]
+        for other in [*options, *(x["name"] for x in optimizers if x is not optimizer)]:
+            if f"{other}_".startswith(f"{key}_"):
+                raise TaskError(
+                    f"the optimizer '{key}' of '{optimizer['attribute']}' has the keys "
+                    f"protocol.{key} and {key}_*, but another optimizer or an option is named "
+                    f"'{other}'; rename one"
+                )
 
 
 def _messages(messages: Any) -> dict[str, list[dict[str, Any]] | None]:
@@ -202,7 +231,7 @@ def _is_finite(value: Any) -> bool:
 
 def _check_spelling(cls: type) -> None:
     """A misspelled trait would be ignored."""
-    known = _BASES[cls._kind].__annotations__
+    known = _traits_of(_BASES[cls._kind])
     for name, value in own_attributes(cls).items():
         if name in known or name.startswith("_") or callable(value) or _is_option(value):
             continue
@@ -239,6 +268,11 @@ def _trait(name: str, value: Any, default: Any) -> Any:
         is_valid = isinstance(value, (list, tuple)) and value and all(x in choices for x in value)
     elif choices:
         expected, is_valid = f"one of {choices}", value in choices
+    elif default is None:
+        expected, is_valid = "a bool", value is None or type(value) is bool
+    elif name == "sites":
+        expected = "an integer from 0 to 10000"
+        is_valid = type(value) is int and 0 <= value <= 10_000
     elif type(default) is int:
         expected, is_valid = "a positive integer", type(value) is int and 0 < value <= 10**9
     elif isinstance(default, float):

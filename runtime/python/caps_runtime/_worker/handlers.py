@@ -14,6 +14,7 @@ from .errors import ProtocolError, TaskError
 CALLBACKS = {
     **dict.fromkeys(("start", "enter_view", "lose", "regain", "neighbor_finished"), None),
     "start_server": ("servers", "clients"),
+    "answer_neighbor": ("neighbors",),
     "start_site": ("clients",),
     "receive_push": ("servers",),
     "workers_changed": ("servers",),
@@ -56,14 +57,13 @@ class Handlers:
     """What a `RoleNode` needs to know about its protocol.
 
     Attributes:
-        optimizers: The name of the outer optimizer, by the attribute that declares it.
+        optimizers: The "name" of each optimizer, and the "attribute" that declares it.
     """
 
     def __init__(self, instance: Any, handlers: list[dict], traits: Mapping[str, Any]) -> None:
         self.group: str = instance.group
         self.steps_per_round: int = traits["steps_per_round"]
-        outer = traits["outer"]
-        self.optimizers: dict[str, str] = {outer["attribute"]: outer["name"]} if outer else {}
+        self.optimizers: list[dict[str, Any]] = traits["optimizers"]
         self._kinds = list(traits["messages"])
         self._names = {getattr(instance, x["name"]): x["name"] for x in reversed(handlers)}
         self._remote = {x["name"] for x in handlers if x["is_remote"]}
