@@ -1,5 +1,7 @@
 #include "runtime/bridge/role_operations.hpp"
 
+#include "actors/node/privacy_budget.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -7,6 +9,13 @@
 namespace caps {
 
 namespace {
+
+/// The duration of a round would reveal the secret sample of clients.
+bool withholds_time(node_context& node) {
+  return node.privacy() != nullptr
+         && node.privacy()->config().mode == privacy_mode::server
+         && !node.has_data();
+}
 
 using node_list = std::vector<node_id>;
 
@@ -17,7 +26,9 @@ nlohmann::json progress_of(const role& owner) {
           {"learning_rate", owner.node().optimizer().learning_rate()},
           {"is_finished", owner.is_finished()},
           {"is_computing", owner.is_computing()},
-          {"now", to_seconds(owner.node().now())}};
+          {"now", withholds_time(owner.node())
+                    ? nlohmann::json{}
+                    : nlohmann::json(to_seconds(owner.node().now()))}};
 }
 
 /// A membership view may have removed a neighbor; otherwise it is a mistake.
@@ -117,6 +128,9 @@ void offer_messages(method_call& call, role& owner) {
                          r.get<int64_t>("round"), r.then, r.waiting());
   });
   define_operation(call, "after", [&](request r) {
+    if (withholds_time(owner.node()))
+      throw error("a timer would reveal the secret sample of client-level "
+                  "privacy; use the deadline of node.clients.gather");
     return owner.after(*r.waiting().deadline, r.then);
   });
   define_operation(call, "cancel",

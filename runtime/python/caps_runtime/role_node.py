@@ -77,7 +77,6 @@ class RoleNode(Node):
     step: int = _progress("step", "The steps counted so far.")
     round: int = _progress("round", "In a federated run, the rounds before the current one.")
     learning_rate: float = _progress("learning_rate", "The rate of the scenario's optimizer.")
-    now: float = _progress("now", "Simulated or elapsed seconds since training started.")
     is_finished: bool = _progress("is_finished", "Whether training has ended at this node.")
     is_computing: bool = _progress("is_computing", "Whether a computation is pending.")
 
@@ -95,6 +94,15 @@ class RoleNode(Node):
         vars(self).update(state=_RoleState(link, state, optimizers), _progress=progress)
 
     # -- the node ----------------------------------------------------------------------------------
+
+    @property
+    def now(self) -> float:
+        """Simulated or elapsed seconds since training started."""
+        if (seconds := self._progress_value("now")) is None:
+            raise ProtocolError(
+                "node.now would reveal the secret sample of client-level privacy; use node.round"
+            )
+        return seconds
 
     @property
     def last_gradient(self) -> torch.Tensor:

@@ -154,6 +154,8 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
   auto pause
     = clients.empty() ? node_.communication().timeout : role::duration{0};
   if (privacy_) {
+    if (owner_.is_finished())
+      return;
     clients = sample_privately(clients, options);
     privacy_->extend(values);
     // With a minimum, one client would decide whether another is included.

@@ -3,6 +3,8 @@
 #include "actors/protocols/core/state_table.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
 
+#include <ATen/ops/zeros_like.h>
+
 namespace caps {
 
 client_model::client_model(role& owner, const federated_options& options)
@@ -120,6 +122,9 @@ void client_model::answer(const event& done, named_values values,
   if (owner_.step() < progress_.step && !owner_.finish_step())
     return;
   auto& node = owner_.node();
+  if (privacy_
+      && codec_) // a compressor sees the parameters, which have no noise
+    owner_.set_weights(at::zeros_like(owner_.weights()));
   owner_.reply(
     done.request, std::move(values), kind,
     {.version = static_cast<uint64_t>(node.round()), .permit = permit});
