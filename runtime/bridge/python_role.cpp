@@ -184,7 +184,7 @@ void python_role::offer_state(method_call& call, nlohmann::json& attributes) {
   using json = nlohmann::json;
   using result = method_call::result;
   attributes["attribute"] = setup_.state;
-  call.define("state_of", [&](const json& request, const named_values&) {
+  call.define_query("state_of", [&](const json& request, const named_values&) {
     auto peer = request.at("neighbor").get<node_id>();
     if (!edges_ || !peers().is_reachable(peer))
       throw error(edges_ ? fmt::format("node {} is not a neighbor", peer)

@@ -51,17 +51,16 @@ void offer_queries(method_call& call, role& owner) {
   call.bind(
     "node.last_gradient", [&] { return owner.last_gradient(); },
     [&](const at::Tensor& next) { node.parameters().gradient().adopt(next); });
-  define_operation(call, "progress",
-                   [&](request) { return progress_of(owner); });
-  define_operation(call, "in_neighbors", [&](request) {
+  define_query(call, "progress", [&](request) { return progress_of(owner); });
+  define_query(call, "in_neighbors", [&](request) {
     std::vector<std::pair<node_id, double>> result;
     for (const auto& [id, weight] : node.in_neighbors())
       result.emplace_back(id, weight);
     return result;
   });
-  define_operation(call, "out_neighbors",
-                   [&](request) { return node.out_neighbors(); });
-  define_operation(call, "is_available", [&](request r) {
+  define_query(call, "out_neighbors",
+               [&](request) { return node.out_neighbors(); });
+  define_query(call, "is_available", [&](request r) {
     return owner.peers().is_available(r.get<node_id>("node"));
   });
   define_operation(call, "log_metric", [&](request r) {

@@ -38,12 +38,11 @@ private:
   const nlohmann::json& fields_;
 };
 
-/// Offers `f`, which takes an `operation_request` and returns a tensor, JSON or
+/// Wraps `f`, which takes an `operation_request` and returns a tensor, JSON or
 /// nothing.
 template <class F>
-void define_operation(method_call& call, std::string name, F f) {
-  call.define(std::move(name), [f](const nlohmann::json& fields,
-                                   const named_values& values) {
+auto to_offered_function(F f) {
+  return [f](const nlohmann::json& fields, const named_values& values) {
     using returned = std::decay_t<std::invoke_result_t<F, operation_request>>;
     method_call::result result;
     if constexpr (std::is_void_v<returned>)
@@ -53,7 +52,19 @@ void define_operation(method_call& call, std::string name, F f) {
     else
       result.value = f(operation_request{fields, values});
     return result;
-  });
+  };
+}
+
+/// Offers such a function to a method that may change the node.
+template <class F>
+void define_operation(method_call& call, std::string name, F f) {
+  call.define(std::move(name), to_offered_function(std::move(f)));
+}
+
+/// Offers one that changes nothing to any method.
+template <class F>
+void define_query(method_call& call, std::string name, F f) {
+  call.define_query(std::move(name), to_offered_function(std::move(f)));
 }
 
 /// Offers the operations of `role`, and adds to the attributes of `RoleNode`.
