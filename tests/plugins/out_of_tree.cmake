@@ -78,7 +78,7 @@ expect("${out}" "first/report.html: 1 run")
 run(out ${caps_runtime} --scenario scenario.toml --out processes --processes 2
   --set training.epochs=1)
 expect("${out}" "2 processes")
-if(out MATCHES "fixed membership")
+if(out MATCHES "membership.elastic: defaults to false")
   message(FATAL_ERROR "a peer_algorithm supports elastic membership:\n${out}")
 endif()
 file(REMOVE_RECURSE ${SCRATCH})

@@ -150,8 +150,27 @@ private:
   int64_t period_ = 1;
 };
 
+/// The built-in "half".
+struct own_half final : compressor {
+  compressed_vector compress(const at::Tensor& values,
+                             random_stream&) const override {
+    return {.numel = values.numel(),
+            .values = host_vector(values).to(at::kHalf)};
+  }
+
+  bool fixed_size() const noexcept override { return true; }
+};
+
+struct own_half_factory final : compressor_factory {
+  std::unique_ptr<compressor> make() const override {
+    return std::make_unique<own_half>();
+  }
+};
+
 void add_components(plugin_registrar& to) {
   to.messages.add<caf::id_block::test_algorithms>();
+  to.compressors.add({"own_half", "float16",
+                      [] { return std::make_unique<own_half_factory>(); }});
   to.protocols.add({"typed_dsgd", "D-SGD with its own message type",
                     [] { return std::make_unique<typed_dsgd_factory>(); }});
   to.protocols.add({"scaled_dsgd", "D-SGD with a message per neighbor",

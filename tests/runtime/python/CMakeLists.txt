@@ -48,7 +48,7 @@ caps_pytest_folder(commands
 caps_pytest_folder(costs
   calibrate compute_time memory target target_scale time_breakdown)
 caps_pytest_folder(extensions
-  compressors edge_compression example_protocols launch peer_algorithm
+  capabilities compressors edge_compression example_protocols launch peer_algorithm
   protocol_model protocols)
 caps_pytest_folder(faults
   availability late_start losses recovery rejoin resume_locks server_faults)
@@ -85,7 +85,7 @@ set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICAT
 caps_pytest(policy_variants ${bin}/python ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
-  python.approval APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  python.approval python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.federated python.non_interference APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_FEDERATED=set:$<TARGET_FILE:test_federated>)

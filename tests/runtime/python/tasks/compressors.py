@@ -6,6 +6,8 @@ import caps_runtime as caps
 
 
 class Sign(caps.Compressor):
+    fixed_size = True
+
     def compress(self, value):
         return {"signs": value.sign().to(torch.int8), "scale": value.abs().mean()}
 
