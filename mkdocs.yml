@@ -113,6 +113,7 @@ nav:
           - Python API: runtime/python/api.md
           - Plugin API: actors/protocols/plugin_api.md
           - How a task is trained: runtime/python/tasks.md
+          - Capabilities: actors/protocols/capabilities.md
           - Features by protocol: actors/protocols/features.md
       - Rules and limits:
           - Results: scenarios/result_rules.md
