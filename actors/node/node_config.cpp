@@ -5,6 +5,12 @@
 
 namespace caps {
 
+const task_description& training_config::describe_model() const {
+  static const task_description none{.layout
+                                     = std::make_shared<parameter_layout>()};
+  return model != nullptr ? model->describe() : none;
+}
+
 std::optional<byzantine_attack>
 node_config::attack_at(std::chrono::nanoseconds time) const {
   auto next = attacks.upper_bound(time);

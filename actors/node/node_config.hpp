@@ -112,6 +112,11 @@ struct training_config {
   /// What may leave the nodes.
   release_policy disclosures;
 
+  /// Describes `model`. Without one, it has no tensors.
+  const task_description& describe_model() const;
+
+  const parameter_layout& layout() const { return *describe_model().layout; }
+
   /// Optimizer steps of each training node in the whole run.
   int64_t steps_total() const noexcept {
     return steps > 0 ? steps : epochs * steps_per_epoch;

@@ -26,6 +26,8 @@ caps_sources(engine GROUP planning
   planning/program_plan.cpp
   planning/result_plan.cpp
   planning/ring_plan.cpp
+  planning/run_facts.cpp
+  planning/run_outline.cpp
   planning/scenario_change.cpp
   planning/step_probe.cpp
   planning/target_plan.cpp

@@ -37,9 +37,8 @@ tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
   const auto& x = plan.scenario;
   tensorboard_run_info run_info;
   run_info.settings = hyperparameters_of(to_toml(plan.scenario), x.name);
-  run_info.nodes = x.nodes;
+  run_info.roles = plan.facts.outline.roles;
   run_info.unit = x.unit();
-  run_info.servers = std::ssize(plan.nodes) - x.nodes;
   return all.add<tensorboard_observer>(out / tensorboard_directory,
                                        std::move(run_info));
 }

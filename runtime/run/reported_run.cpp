@@ -63,14 +63,9 @@ run_description describe_run(const run_plan& plan,
                              const run_settings& settings) {
   const auto& x = plan.scenario;
   const auto& training = plan.training;
-  auto counted = training.unit == progress_unit::round ? 1 : x.nodes;
-  auto runs_program = training.protocol->program().has_value();
   return {.scenario = x.name,
           .clock = x.clock,
           .protocol = x.protocol.name(),
-          .model = x.model_name(),
-          .dataset = x.data_name(),
-          .topology = runs_program ? "full" : x.topology.name(),
           .task_optimizer
           = plan.optimizers.inner.value_or(task_optimizer{}).name,
           .task_outer_optimizer
@@ -78,14 +73,9 @@ run_description describe_run(const run_plan& plan,
           .seed = training.seed,
           .threads = settings.threads,
           .processes = settings.processes,
-          .runs_program = runs_program,
-          .parameters = runs_program ? 0 : plan.model->layout().numel(),
-          .nodes = x.nodes,
-          .servers = training.nodes - x.nodes,
+          .facts = plan.facts,
           .is_elastic = plan.membership != nullptr,
           .unit = training.unit,
-          .length = runs_program ? 0 : training.length(),
-          .steps_total = runs_program ? 0 : counted * training.steps_total(),
           .selection = plan.metrics,
           .declared = declared_metrics(plan),
           .target = describe_target(plan),
@@ -317,10 +307,10 @@ recorder_options recording_options(const run_plan& plan) {
 /// On the virtual clock, the scenario itself specifies every straggler.
 void watch_stragglers(const run_plan& plan, status_tracker& status) {
   const auto& x = plan.scenario;
-  auto needs = x.protocol.factory()->servers();
   auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
                 && plan.data.clients.train.empty();
-  if (x.clock == "real" && needs.servers > 0 && !needs.shared_steps && !is_iid)
+  if (x.clock == "real" && plan.facts.outline.roles.servers > 0
+      && !plan.facts.shares_steps && !is_iid)
     status.watch_stragglers(static_cast<node_id>(x.nodes));
 }
 
@@ -418,6 +408,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   if (settings.parts)
     results.claim(shard_file_names(settings.parts, settings.processes));
   write_file(out / "scenario.toml", to_toml(x));
+  write_file(out / outline_file, plan.facts.outline.json() + "\n");
   if (options.caught_up
       && std::filesystem::exists(results.earlier() / "log.txt"))
     std::filesystem::copy_file(path_beneath(results.earlier(), "log.txt"),
@@ -440,8 +431,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     all.warn(text);
   }
   if (const auto& reason = plan.mixing_properties.not_doubly_stochastic;
-      !reason.empty()
-      && x.protocol.factory()->uses(plan.training.communication).mixing) {
+      !reason.empty() && plan.facts.uses_mixing) {
     auto text = "the mixing weights are not doubly stochastic: " + reason;
     log->warn("{}", text);
     all.warn(text);
@@ -477,7 +467,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = x.name;
-  if (!x.target.timing_only && !description.runs_program)
+  if (plan.facts.has_weights)
     add_weights_files(all, out, plan.model, run_metadata);
   if (checkpoint_options checkpointing{
         intervals_of(plan).checkpoint, intervals_of(plan).evaluation,

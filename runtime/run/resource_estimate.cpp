@@ -87,7 +87,7 @@ double evaluated_samples(const run_plan& plan) {
 
 /// Number of nodes that hold a model at the same time.
 int64_t resident_models(const run_plan& plan) {
-  auto rounds = plan.training.protocol->servers().rounds;
+  const auto& rounds = plan.facts.rounds;
   return rounds ? rounds->concurrency_of(plan.scenario.nodes) + 1
                 : std::ssize(plan.nodes);
 }
@@ -112,17 +112,18 @@ miniature_of(const parameter_layout& model) {
 
 /// The copies of the scenario's optimizer that a node holds on average.
 double optimizer_share(const run_plan& plan, const node_config& node) {
-  auto needs = plan.training.protocol->servers();
+  auto servers = plan.facts.outline.roles.servers;
+  const auto& rounds = plan.facts.rounds;
   if (!node.duties.applies_optimizer)
     return 0;
-  if (needs.servers == 0)
+  if (servers == 0)
     return 1;
   if (node.role == node_role::parameter_server)
-    return 1 / static_cast<double>(needs.servers);
+    return 1 / static_cast<double>(servers);
   // A client drops its optimizer state in the event of its last step.
-  if (needs.rounds
+  if (rounds
       && steps_of_all(plan)
-           <= static_cast<double>(needs.rounds->uploads_of(plan.scenario.nodes))
+           <= static_cast<double>(rounds->uploads_of(plan.scenario.nodes))
                 * static_cast<double>(plan.training.length()))
     return 0;
   return static_cast<double>(resident_models(plan))
@@ -164,6 +165,8 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
 /// result as `state`, because computing it runs the optimizer and compressor.
 memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
+  if (!plan.facts.has_model)
+    return {};
   const auto& e = plan.training;
   const auto& [inner, outer] = plan.optimizers;
   auto optimizer = inner ? inner->state_vectors
@@ -368,7 +371,7 @@ double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
   auto sent = protocol.cost(setting);
   if (sent.messages == 0)
     return 0;
-  if (node.role == node_role::worker || protocol.forms_ring())
+  if (node.role == node_role::worker || plan.facts.is_ring)
     return std::min(1.0, sent.vectors);
   auto own = protocol.memory(setting);
   // With state for each neighbor, each presumably gets its own tensor.
@@ -391,8 +394,8 @@ double transport_memory(const run_plan& plan, size_t processes) {
     return 0;
   // A peer may be one exchange ahead of a neighbor that still holds the last.
   const auto& e = plan.training;
-  auto is_pipelined = e.servers.empty() && e.protocol->local_steps() == 1
-                      && !e.protocol->forms_ring();
+  auto is_pipelined
+    = e.servers.empty() && plan.facts.local_steps == 1 && !plan.facts.is_ring;
   return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
          + reported_bytes(plan);
 }
@@ -406,7 +409,7 @@ double unawaited_message_memory(const run_plan& plan) {
   auto exchanges = std::min(to_seconds(x.link.latency)
                               / std::max(1e-3, to_seconds(step_time)),
                             static_cast<double>(steps_per_node(plan)))
-                   / static_cast<double>(plan.training.protocol->local_steps());
+                   / static_cast<double>(plan.facts.local_steps);
   return exchanges * distinct_bytes_sent(plan);
 }
 
@@ -533,12 +536,12 @@ double wall_seconds(const run_plan& plan, const step_profile& step,
 } // namespace
 
 double vector_bytes(const run_plan& plan) {
-  return bytes_of(plan, plan.model->layout().numel());
+  return bytes_of(plan, plan.facts.parameters);
 }
 
 double weights_bytes(const run_plan& plan) {
   auto models = std::ssize(plan.nodes);
-  if (auto rounds = plan.training.protocol->servers().rounds) {
+  if (const auto& rounds = plan.facts.rounds) {
     auto clients = plan.scenario.nodes;
     auto uploads = static_cast<double>(rounds->uploads_of(clients))
                    * static_cast<double>(plan.training.length());
@@ -553,7 +556,7 @@ int64_t steps_per_node(const run_plan& plan) {
 }
 
 double steps_of_all(const run_plan& plan) {
-  if (auto rounds = plan.training.protocol->servers().rounds)
+  if (const auto& rounds = plan.facts.rounds)
     return steps_of_clients(plan, *rounds);
   return static_cast<double>(steps_per_node(plan) * plan.scenario.nodes);
 }
@@ -572,7 +575,7 @@ traffic traffic_of(const run_plan& plan) {
     result.steps_per_round = cost.steps;
   }
   // An incomplete last round of local steps sends as much as a complete one.
-  auto local = plan.scenario.protocol.factory()->local_steps();
+  auto local = plan.facts.local_steps;
   auto steps = (steps_per_node(plan) + local - 1) / local * local;
   auto rounds
     = static_cast<double>(steps) / static_cast<double>(result.steps_per_round);

@@ -71,9 +71,7 @@ void print_graph(const run_plan& plan) {
         plan.topology.nodes(), plan.scenario.topology.name(),
         plan.topology.edges(),
         plan.topology.directed ? "directed edges" : "edges", low, high);
-  if (!plan.scenario.protocol.factory()
-         ->uses(plan.training.communication)
-         .mixing)
+  if (!plan.facts.uses_mixing)
     return;
   const auto& properties = plan.mixing_properties;
   print("# mixing: {}, {}, spectral gap {}\n", plan.scenario.mixing,
@@ -164,14 +162,14 @@ void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
 
 void print_steps(const run_plan& plan) {
   const auto& x = plan.scenario;
-  auto shared = plan.training.protocol->servers().shared_steps;
+  auto shared = plan.facts.shares_steps;
   auto per_epoch = plan.training.steps_per_epoch;
   auto epochs = x.steps > 0
                   ? fmt::format("{:.4g}", static_cast<double>(x.steps)
                                             / static_cast<double>(per_epoch))
                   : std::to_string(x.epochs);
   print("# steps: {} per {}{}{}, {}\n", steps_per_node(plan),
-        plan.training.servers.empty() ? "node" : "worker",
+        plan.facts.outline.roles.training_role,
         shared ? " on average, more on faster workers" : "",
         has_known_epochs(*plan.data.train)
           ? fmt::format(" ({} epochs of {})", epochs, per_epoch)
@@ -197,7 +195,7 @@ void print_cost(const run_plan& plan) {
           : "");
   if (x.target.is_set())
     print("# target: {}\n", projection_note(x.target));
-  if (auto rounds = plan.training.protocol->servers().rounds)
+  if (const auto& rounds = plan.facts.rounds)
     print_rounds(plan, *rounds);
   else
     print_steps(plan);
@@ -545,7 +543,7 @@ exit_code validate_scenario(const run_options& options,
     return exit_code::success;
   }
   const auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
-  if (plan.training.protocol->program()) {
+  if (!plan.facts.has_model) {
     setup.end();
     print_program(plan, options);
     return exit_code::success;
@@ -571,7 +569,7 @@ exit_code validate_scenario(const run_options& options,
     print("# warning: {}\n", x);
   if (plan.training.servers.empty())
     print_graph(plan);
-  else if (auto rounds = plan.training.protocol->servers().rounds)
+  else if (const auto& rounds = plan.facts.rounds)
     print_clients(plan, *rounds);
   else
     print_servers(plan);

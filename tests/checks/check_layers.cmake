@@ -4,6 +4,8 @@
 #   modules that precede it in modules.cmake.
 # - Protocols reach other actors only through actors/node.
 # - Planning does not include the node actor, even indirectly.
+# - Code above the engine reads `run_facts` instead of asking the protocol for
+#   the kind of a run.
 # - messages/ does not use LibTorch. messages/base and models/ do not use CAF, so
 #   they include nothing else of messages/.
 # - LibTorch's umbrella headers, which are slow to parse, are not included.
@@ -41,6 +43,20 @@ function(check_portability file)
   if(uses AND NOT file MATCHES "^runtime/os/|/_worker/linux\\.py$")
     message(SEND_ERROR "${file} has '${uses}', which needs Linux: move it to "
       "runtime/os or _worker/linux.py")
+  endif()
+endfunction()
+
+string(JOIN "|" protocol_queries
+  "(\\.|->)(program|servers|forms_ring|ring|local_steps)\\(\\)"
+  "_cast<[a-z ]*program_factory")
+
+function(check_run_facts file)
+  if(NOT file MATCHES "^runtime/(recording|cluster|reporting|run|experiments|cli)/")
+    return()
+  endif()
+  file(STRINGS ${ROOT}/${file} queries REGEX "${protocol_queries}")
+  if(queries)
+    message(SEND_ERROR "${file} has '${queries}': read run_plan::facts instead")
   endif()
 endfunction()
 
@@ -135,6 +151,7 @@ foreach(layer messages models actors runtime)
     ${ROOT}/${layer}/*.hpp ${ROOT}/${layer}/*.cpp ${ROOT}/${layer}/*.cu)
   foreach(file IN LISTS files)
     check_file(${layer} ${file})
+    check_run_facts(${file})
     check_portability(${file})
   endforeach()
 endforeach()

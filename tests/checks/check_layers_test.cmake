@@ -27,7 +27,7 @@ file(WRITE ${SCRATCH}/runtime/engine/execution/run.hpp
   "#include \"actors/node/node.hpp\"\nauto now = steady_clock::now();\n")
 file(WRITE ${SCRATCH}/actors/membership/view.hpp "#include \"actors/node/node.hpp\"\n")
 file(WRITE ${SCRATCH}/runtime/engine/planning/plan.hpp
-  "#include \"models/nets/net.hpp\"\n")
+  "#include \"models/nets/net.hpp\"\nprotocol.servers()\n")
 set(package runtime/python/caps_runtime)
 file(WRITE ${SCRATCH}/runtime/os/name.cpp "#include <sys/prctl.h>\n")
 file(WRITE ${SCRATCH}/${package}/_worker/linux.py "os.stat('/proc/self/cwd')\n")
@@ -65,6 +65,11 @@ expect_violation(runtime/engine/snapshots/up.cpp
   "#include \"runtime/engine/execution/run.hpp\"")
 expect_violation(runtime/engine/planning/indirect.hpp
   "#include \"actors/membership/view.hpp\"")
+expect_violation(runtime/recording/replay/kind.cpp "protocol->program()")
+expect_violation(runtime/reporting/report/kind.cpp "factory()->servers().rounds")
+expect_violation(runtime/run/kind.cpp "protocol.forms_ring()")
+expect_violation(runtime/experiments/chaos/kind.cpp
+  "dynamic_cast<const program_factory*>(protocol)")
 expect_violation(runtime/cli/name.cpp "#include <sys/prctl.h>")
 expect_violation(runtime/cli/files.cpp "::close_range(3, last, 0)")
 expect_violation(models/nets/limit.cpp "read(\"/sys/fs/cgroup\")")

@@ -51,7 +51,7 @@ membership_config make_membership_config(const run_plan& plan,
   result.nodes = all_nodes.nodes;
   result.servers = {all_nodes.servers.begin(), all_nodes.servers.end()};
   result.synchronous
-    = result.servers.empty() && !plan.scenario.protocol.factory()->forms_ring()
+    = result.servers.empty() && !plan.facts.is_ring
       && plan.training.communication.mode == communication_mode::sync;
   // Workers block on replies, so they do not tolerate drops.
   result.tolerates_drops
@@ -180,7 +180,7 @@ void run_actors::spawn_coordination(const actor_services& services,
   config.evaluator = actors_.evaluator;
   for (const auto& shard : training.servers)
     config.servers.push_back(shard.server);
-  config.shared_steps = training.protocol->servers().shared_steps;
+  config.shared_steps = plan_.facts.shares_steps;
   config.has_idle_nodes = training.has_idle_nodes;
   config.observer = &observer;
   config.stop_timeout += remote.transfer_allowance;

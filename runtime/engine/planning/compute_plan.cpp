@@ -253,8 +253,7 @@ bool models_throughput(const run_plan& plan) {
   auto source = step_time_source(plan);
   auto tokens = count_tokens(plan);
   return (source != "default" && source != "actual") || plan.training.target
-         || plan.training.protocol->program()
-         || !plan.training.network->is_ideal()
+         || !plan.facts.has_model || !plan.training.network->is_ideal()
          || tokens.per_batch + tokens.per_sample > 0;
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/engine/planning/key_checks.hpp"
 
+#include "actors/network/network_topology.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/loaded_task.hpp"

@@ -293,7 +293,7 @@ std::vector<node_config> make_nodes(const run_plan& plan,
     node.shard = plan.node_shards[i];
   }
   make_servers(plan, result);
-  if (x.protocol.factory()->program())
+  if (!plan.facts.has_model)
     for (auto& node : result)
       node.duties.reports_model = node.duties.applies_optimizer = false;
   override_links(x, plan.topology, locations, result);
@@ -683,6 +683,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     = used.buffers && result.model->layout().averaged_numel() > 0;
   result.training.rates = locations.locate(
     "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
+  result.facts = derive_facts(result);
   plan_result(result);
   begin("configuring the nodes");
   result.nodes = make_nodes(result, locations);

@@ -6,6 +6,7 @@
 #include "actors/observation/metric_set.hpp"
 #include "models/data/partition.hpp"
 #include "models/mixing/mixing.hpp"
+#include "runtime/engine/planning/run_facts.hpp"
 #include "runtime/scenario/reader.hpp"
 
 #include <memory>
@@ -61,6 +62,7 @@ struct run_plan {
   std::vector<std::string> warnings{};
   /// Empty without `evaluation.per_client`.
   client_test_sets client_tests{};
+  run_facts facts{};
   result_models result{};
   /// The optimizers that the task brings; `training` has them ready to use.
   task_optimizers optimizers{};

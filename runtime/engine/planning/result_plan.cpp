@@ -104,8 +104,8 @@ void warn_of_partial_checkpoints(run_plan& plan,
 
 void plan_result(run_plan& plan) {
   auto& result = plan.result;
-  auto rounds = plan.training.protocol->servers().rounds;
-  auto has_private_tensors = plan.model->layout().private_numel() > 0;
+  const auto& rounds = plan.facts.rounds;
+  auto has_private_tensors = plan.training.layout().private_numel() > 0;
   result.are_personal
     = has_private_tensors || (rounds && rounds->personal_models);
   if (!plan.training.servers.empty()) {

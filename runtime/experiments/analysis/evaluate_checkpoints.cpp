@@ -125,6 +125,7 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   }
   checkpoint_eval_context result{make_plan(std::move(loaded), &setup), {}};
   const auto& plan = result.plan;
+  plan.facts.require_model("evaluate");
   if (options.top_k > 1 && plan.data.train->shape().classes == 0)
     throw input_error(
       fmt::format("--top-k: {} is not a classification task; remove the option",

@@ -105,6 +105,7 @@ void send_tensors(session& debugger, const std::string& kind, int64_t node,
   debugger.exact(true);
   auto& exact = dynamic_cast<states_on_demand&>(debugger.states());
   const auto& plan = exact.plan();
+  plan.facts.require_model("reading a node's tensors");
   auto contents = exact.with_states([&](rerun_states& states) {
     return read_node_tensors(states, plan, kind, id,
                              debugger.place().position());

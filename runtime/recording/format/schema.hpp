@@ -33,8 +33,8 @@ struct recording_table {
 ///   "events", "payloads"), started (UTC, ISO 8601)
 /// - layout: the parameters and buffers as a JSON array of {name, shape,
 ///   offset, numel, kind}
-/// - optional: preprocessing, data_digest (see
-/// engine/planning/data_metadata.hpp)
+/// - outline: see `run_outline`
+/// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
 ///   columns of `metric` and `snapshot` hold the global step
 /// - with several processes: processes (the count), placement (a JSON array of

@@ -140,7 +140,7 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings) {
   const auto& e = plan.training;
-  if (!e.protocol->forms_ring()
+  if (!plan.facts.is_ring
       || std::ranges::none_of(settings, changes_update_rule))
     return at;
   query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
@@ -149,7 +149,7 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
   // A node may apply the last all-reduce long before it counts that step.
   auto last = e.steps_total() - 1;
   auto is_ending = step >= last;
-  auto boundary = is_ending ? last : step - step % e.protocol->local_steps();
+  auto boundary = is_ending ? last : step - step % plan.facts.local_steps;
   query reached{file, "SELECT min(first), max(first) FROM (SELECT "
                       "min(sequence) AS first FROM event WHERE node_step >= ? "
                       "GROUP BY destination)"};

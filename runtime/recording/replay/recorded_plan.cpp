@@ -102,7 +102,7 @@ run_plan plan_without_events_of(recording_file& file,
     warnings.get_to(plan.warnings);
   plan.changes = make_changes(file, changes_of(file),
                               with_sources_of(registry, plan.scenario));
-  if (plan.training.protocol->program() && plan.scenario.compute.measure)
+  if (plan.facts.measures_each_step)
     adopt_measured_times(file, plan);
   return plan;
 }
@@ -164,7 +164,7 @@ rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
 
 parameter_layout layout_of(const run_plan& plan, node_id node) {
   const auto& part = plan.nodes.at(static_cast<size_t>(node)).part;
-  const auto& whole = plan.model->layout();
+  const auto& whole = plan.training.layout();
   return part.numel == 0 ? whole : part_of(whole, part.offset, part.numel);
 }
 

@@ -69,7 +69,8 @@ public:
       environment_(make_node_environment(plan, driver_.wrap_compute(compute_),
                                          nullptr, saved_states_)),
       system_(configured(config_, plan)),
-      scheduler_(*virtual_scheduler::of(system_)) {
+      scheduler_(*virtual_scheduler::of(system_)),
+      can_save_state_(plan.facts.can_save_state) {
     driver_.hold(std::move(inputs));
     driver_.attach(*environment_);
     spawn(plan);
@@ -106,7 +107,7 @@ public:
   }
 
   std::shared_ptr<const snapshot> save() {
-    if (environment_->protocol->program())
+    if (!can_save_state_)
       throw input_error("this needs a snapshot of the nodes, but the state of "
                         "a launched program cannot be saved");
     auto result = std::make_shared<snapshot>();
@@ -229,6 +230,7 @@ private:
   caf::actor_system_config config_;
   caf::actor_system system_;
   virtual_scheduler& scheduler_;
+  bool can_save_state_;
   caf::actor discard_;
   std::vector<caf::actor> nodes_;
   /// Only set if nodes can rejoin the run.

@@ -102,6 +102,7 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
   position = std::clamp<int64_t>(position, 0, file_.last());
   if (kind == state_kind::declared)
     return declared_state(id, position);
+  plan_.facts.require_model("reading a node's tensors");
   auto found = kind == state_kind::gradient ? find_gradient(id, position)
                                             : find_cached(kind, id, position);
   if (found == nullptr) {
@@ -124,7 +125,7 @@ std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
     throw input_error("[privacy] withholds the results of single batches");
   auto row = find_event(file_, event);
   if (!row || row->kind != event_kind::gradient_ready || !row->cause
-      || plan_.training.protocol->program())
+      || !plan_.facts.has_model)
     throw input_error(fmt::format("event {} has no batch", event));
   const auto* job = node_at(row->destination, event - 1).completed_job();
   if (job != nullptr && job->batches.empty()) { // a run snapshot omits them

@@ -63,7 +63,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   meta["seed"] = std::to_string(x.seed);
   meta["clock"] = x.clock;
   meta["progress_unit"] = unit_name(x.unit());
-  meta["layout"] = layout_text(plan.model->layout());
+  meta["layout"] = layout_text(plan.training.layout());
+  meta[outline_key] = plan.facts.outline.json();
   if (!plan.metrics.directions.empty())
     meta[metric_directions_key]
       = nlohmann::json(plan.metrics.directions).dump();
@@ -71,15 +72,10 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
     meta[key] = std::move(value);
   meta["started"]
     = fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
-  for (const auto& node : plan.nodes) {
-    auto role = role_text(node.role);
-    auto name = node.role == node_role::parameter_server ? "server"
-                : node.id >= x.nodes                     ? "site"
-                                                         : role;
-    result.nodes.push_back({node.id, std::string{role},
-                            fmt::format("{} {}", name, node.id),
+  for (const auto& node : plan.nodes)
+    result.nodes.push_back({node.id, std::string{role_text(node.role)},
+                            plan.facts.outline.roles.name_of(node.id),
                             nlohmann::json(node.out_neighbors).dump()});
-  }
   return result;
 }
 

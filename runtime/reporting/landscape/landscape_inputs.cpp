@@ -47,10 +47,8 @@ public:
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& x = sources[i];
       auto plan = x.rebuild_plan(registry_, how_.setup);
-      if (plan.training.protocol->program())
-        throw input_error("a launched program has no loss landscape, because "
-                          "the runtime does not know its model");
-      if (plan.training.is_timing_only)
+      plan.facts.require_model("a loss landscape");
+      if (!plan.facts.has_weights)
         throw input_error(
           fmt::format("{}: has no loss landscape, because target.timing_only "
                       "trains no model",
@@ -101,8 +99,7 @@ private:
         path.name
           = path.name.empty() ? name : fmt::format("{}, {}", name, path.name);
       else if (path.name.empty())
-        path.name
-          = plan.training.servers.empty() ? "mean of all nodes" : "server";
+        path.name = plan.result.server ? "server" : "mean of all nodes";
       // Convert to a common dtype.
       for (auto& point : path.points)
         point.weights = point.weights.to(result_.origin.scalar_type());

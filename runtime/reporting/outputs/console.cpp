@@ -57,19 +57,6 @@ std::string quantity(int64_t n, std::string_view one, std::string_view many) {
   return fmt::format("{} {}", n, n == 1 ? one : many);
 }
 
-std::string describe_roles(const run_description& run) {
-  if (run.servers == 0)
-    return fmt::format("{} ({})", quantity(run.nodes, "node", "nodes"),
-                       run.topology);
-  if (auto sites = run.servers - 1; run.unit == progress_unit::round)
-    return fmt::format("{}, {}1 server",
-                       quantity(run.nodes, "client", "clients"),
-                       sites > 0 ? quantity(sites, "site, ", "sites, ") : "");
-  return fmt::format(
-    "{}, {}", quantity(run.nodes, "worker", "workers"),
-    quantity(run.servers, "parameter server", "parameter servers"));
-}
-
 std::string describe_parallelism(const run_description& run) {
   if (run.processes <= 1)
     return quantity(static_cast<int64_t>(run.threads), "thread", "threads");
@@ -101,13 +88,15 @@ console::console(std::FILE* out, run_description run)
   : out_(out), run_(std::move(run)), terminal_(isatty(fileno(out)) != 0) {}
 
 void console::print_header(const std::filesystem::path& results) {
-  auto subject = run_.runs_program
-                   ? run_.model
-                   : fmt::format("{} ({} parameters) on {}", run_.model,
-                                 run_.parameters, run_.dataset);
+  const auto& outline = run_.facts.outline;
+  auto subject = run_.facts.has_model
+                   ? fmt::format("{} ({} parameters) on {}", outline.model,
+                                 run_.facts.parameters, outline.dataset)
+                   : outline.model;
   print(fmt::format("{}: {}, {}, {}, {} clock, {}\nresults in {}\n",
-                    run_.scenario, describe_roles(run_), run_.protocol, subject,
-                    run_.clock, describe_parallelism(run_), results.string()));
+                    run_.scenario, outline.describe_nodes(), run_.protocol,
+                    subject, run_.clock, describe_parallelism(run_),
+                    results.string()));
   if (run_.target)
     print(run_.target->note + "\n");
 }
@@ -132,8 +121,8 @@ void console::notify(const run_event& event) {
 
 void console::count_steps(node_id node, int64_t step) {
   // A server's versions are rounds, and the other nodes' updates are steps.
-  if (run_.unit == progress_unit::round ? node != run_.nodes
-                                        : node >= run_.nodes)
+  if (run_.unit == progress_unit::round ? node != run_.roles().training_nodes
+                                        : node >= run_.roles().training_nodes)
     return;
   auto& last = steps_[node];
   steps_done_ += std::max<int64_t>(0, step - last);
@@ -147,14 +136,14 @@ void console::add_row(const metrics_row& row) {
     last.advance_to(row);
   else
     last = row;
-  if (run_.servers == 0)
+  if (run_.roles().servers == 0)
     collect(row);
   else
     collect_with_servers(row);
 }
 
 void console::collect_with_servers(const metrics_row& row) {
-  if (row.node == run_.nodes && !row.crashed) {
+  if (row.node == run_.roles().training_nodes && !row.crashed) {
     pending_rows_.insert(pending_rows_.begin(), row);
     print_evaluation(std::exchange(pending_rows_, {}));
   } else if (run_.result.are_personal && is_scored(row)) {
@@ -169,12 +158,13 @@ void console::collect(const metrics_row& row) {
   if (!pending_rows_.empty() && pending_rows_.front().position != row.position)
     flush_rows();
   pending_rows_.push_back(row);
-  if (pending_rows_.size() + crashed_ == static_cast<size_t>(run_.nodes))
+  if (pending_rows_.size() + crashed_
+      == static_cast<size_t>(run_.roles().training_nodes))
     flush_rows();
 }
 
 void console::flush_rows() {
-  if (run_.servers > 0)
+  if (run_.roles().servers > 0)
     return;
   // Nodes that crashed since the last line have no metrics to average.
   crashed_ += std::erase_if(pending_rows_,
@@ -229,19 +219,20 @@ void console::print_status(const run_end& end) {
 
 void console::draw_bar() {
   auto now = stopwatch_.seconds();
-  if (!terminal_ || run_.runs_program
+  if (!terminal_ || !run_.facts.steps_total
       || now - bar_drawn_at_ < bar_interval_seconds)
     return;
   bar_drawn_at_ = now;
   auto share = std::clamp(static_cast<double>(steps_done_)
-                            / static_cast<double>(run_.steps_total),
+                            / static_cast<double>(*run_.facts.steps_total),
                           0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
   auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
-  auto left = rate > 0
-                ? human_seconds(
-                    static_cast<double>(run_.steps_total - steps_done_) / rate)
-                : "?";
+  auto left
+    = rate > 0
+        ? human_seconds(
+            static_cast<double>(*run_.facts.steps_total - steps_done_) / rate)
+        : "?";
   auto speed = run_.unit == progress_unit::round
                  ? fmt::format("{:.2f} rounds/s", rate)
                  : fmt::format("{:.0f} steps/s", rate);
@@ -265,15 +256,15 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
   auto has_metrics
     = [](const metrics_row& x) { return !x.train.empty() || is_scored(x); };
-  if (run_.runs_program && std::ranges::none_of(rows, has_metrics))
+  if (!run_.facts.has_model && std::ranges::none_of(rows, has_metrics))
     return;
-  auto length = run_.runs_program ? "" : fmt::format("/{}", run_.length);
+  auto length = run_.facts.length ? fmt::format("/{}", *run_.facts.length) : "";
   auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, length,
                           stopwatch_.seconds(), clock, first.time);
-  if (auto nodes = std::ssize(rows) - (run_.servers > 0 ? 1 : 0);
-      nodes > 0 && nodes < run_.nodes)
-    text += fmt::format("  {} of {} nodes", nodes, run_.nodes);
+  if (auto nodes = std::ssize(rows) - (run_.roles().servers > 0 ? 1 : 0);
+      nodes > 0 && nodes < run_.roles().training_nodes)
+    text += fmt::format("  {} of {} nodes", nodes, run_.roles().training_nodes);
   text += progress_metrics(metrics);
   std::optional<double> epsilon;
   for (const auto& row : rows)
@@ -281,7 +272,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   if (epsilon)
     text += fmt::format("  epsilon {:.4g}", *epsilon);
   auto is_trained = !run_.target || !run_.target->timing_only;
-  if (run_.servers == 0 && is_trained && first.consensus_distance)
+  if (run_.roles().servers == 0 && is_trained && first.consensus_distance)
     text += fmt::format("  consensus distance {:.4g}", // never "-nan"
                         std::abs(*first.consensus_distance));
   print(text + "\n");
@@ -298,7 +289,7 @@ void console::print_table(const std::vector<node_id>& excluded) {
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
     // The first server may have the test metrics.
-    if (shown >= table_rows_max && node != run_.nodes)
+    if (shown >= table_rows_max && node != run_.roles().training_nodes)
       continue;
     ++shown;
     auto remark = row.crashed                                  ? "  crashed"
@@ -319,17 +310,18 @@ void console::print_table(const std::vector<node_id>& excluded) {
   if (run_.result.are_personal && scored > 0)
     print(fmt::format(
       "\nmean of the personal models of {} of {} nodes, on {} data:{}\n",
-      scored, run_.nodes,
+      scored, run_.roles().training_nodes,
       (names.empty() ? run_.result.validation : run_.result.test).own.empty()
         ? "common"
         : "their own",
-      progress_metrics(final_aggregate(last_, excluded, run_.nodes))));
+      progress_metrics(
+        final_aggregate(last_, excluded, run_.roles().training_nodes))));
   // The last evaluation may have included nodes that the final metrics do not.
   else if (!excluded.empty())
-    print(fmt::format(
-      "\nfinal mean without {} lost or departed node{}:{}\n", excluded.size(),
-      excluded.size() > 1 ? "s" : "",
-      progress_metrics(final_aggregate(last_, excluded, run_.nodes))));
+    print(fmt::format("\nfinal mean without {} lost or departed node{}:{}\n",
+                      excluded.size(), excluded.size() > 1 ? "s" : "",
+                      progress_metrics(final_aggregate(
+                        last_, excluded, run_.roles().training_nodes))));
 }
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -303,7 +304,7 @@ std::vector<std::string> result_file_names(size_t weights) {
     "metrics.csv",       "protocol.csv",     "report.html",  "rounds.csv",
     "run.caps",          "run.caps-journal", "run.caps-shm", "run.caps-wal",
     "scenario.toml",     "summary.json",     "tensorboard",  "views.csv",
-    "run.caps-snapshot", "clients.csv"};
+    "run.caps-snapshot", "clients.csv",      outline_file};
   std::ranges::copy(weight_file_names(weights), std::back_inserter(result));
   return result;
 }

@@ -4,6 +4,7 @@
 #include "actors/observation/metric_aggregate.hpp"
 #include "actors/observation/progress_unit.hpp"
 #include "actors/observation/run_observer.hpp"
+#include "runtime/engine/planning/run_facts.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -29,9 +30,6 @@ struct run_description {
   std::string scenario;
   std::string clock;
   std::string protocol;
-  std::string model;
-  std::string dataset;
-  std::string topology;
   /// The optimizers that the task brings; empty for none.
   std::string task_optimizer{};
   std::string task_outer_optimizer{};
@@ -39,25 +37,16 @@ struct run_description {
   uint64_t seed = 0;
   size_t threads = 1;
   size_t processes = 1;
-  /// Whether `model` is a user's program. Its size and length are then 0.
-  bool runs_program = false;
-  /// Number of model parameters.
-  int64_t parameters = 0;
-  /// Number of training nodes; parameter servers have higher ids.
-  int64_t nodes = 0;
-  /// Number of parameter servers.
-  int64_t servers = 0;
+  run_facts facts;
   bool is_elastic = false;
   progress_unit unit = progress_unit::epoch;
-  /// Length of the run in `unit`.
-  int64_t length = 0;
-  /// Total steps of all nodes, or the rounds of a federated run.
-  int64_t steps_total = 0;
   metric_selection selection;
   /// Metrics that are listed even if the run ends before measuring them.
   metric_names declared;
   std::optional<target_description> target{};
   result_models result{};
+
+  const node_roles& roles() const noexcept { return facts.outline.roles; }
 };
 
 } // namespace caps

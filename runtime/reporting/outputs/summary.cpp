@@ -165,7 +165,7 @@ int64_t summary::steps() const {
 }
 
 void summary::count_steps(node_id node, int64_t step) {
-  if (node >= run_.nodes)
+  if (node >= run_.roles().training_nodes)
     return; // server versions do not count as steps
   auto& last = steps_[node];
   last = std::max(last, step);
@@ -185,10 +185,11 @@ void summary::add_row(const metrics_row& row) {
 
 void summary::finish(const run_end& end) {
   auto seconds = since_start_.seconds();
-  auto metrics = final_aggregate(last_, end.excluded_nodes, run_.nodes);
+  auto metrics
+    = final_aggregate(last_, end.excluded_nodes, run_.roles().training_nodes);
   metrics.names.insert(run_.declared.begin(), run_.declared.end());
-  if (run_.servers
-      == 0) // else the server's last row has it, unless it was lost
+  // Otherwise the server's last row has it, unless the server was lost.
+  if (run_.roles().servers == 0)
     metrics.mean_model = mean_model_;
   double virtual_seconds = 0;
   uint64_t bytes = 0, messages = 0;
@@ -208,12 +209,12 @@ void summary::finish(const run_end& end) {
   out["error"]
     = end.text.empty() ? json_object(nullptr) : json_object(end.text);
   out["protocol"] = run_.protocol;
-  out["model"] = run_.model;
+  out["model"] = run_.facts.outline.model;
   if (!run_.task_optimizer.empty())
     out["task_optimizer"] = run_.task_optimizer;
   if (!run_.task_outer_optimizer.empty())
     out["task_outer_optimizer"] = run_.task_outer_optimizer;
-  out["parameters"] = run_.parameters;
+  out["parameters"] = run_.facts.parameters;
   if (const auto& target = run_.target)
     out["target"] = {{"name", target->name},
                      {"parameters", target->parameters},
@@ -242,7 +243,7 @@ void summary::finish(const run_end& end) {
   out["consensus_distance"] = to_json(consensus_distance_);
   for (auto node : end.excluded_nodes)
     result_nodes_.erase(node);
-  if (!run_.runs_program)
+  if (run_.facts.has_model)
     out["result"]
       = {{"models", run_.result.name()},
          {"nodes", result_nodes_},

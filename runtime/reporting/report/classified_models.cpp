@@ -80,7 +80,8 @@ std::vector<classified_model> classify(const run_plan& plan,
       if (are_personal && !std::ranges::binary_search(run.excluded_nodes, node))
         result.front().counts += counts[i];
       if (lists_nodes && !plan.result.test.of(node).indices.empty())
-        result.push_back({node, name_of(run, node), std::move(counts[i])});
+        result.push_back(
+          {node, run.outline.roles.name_of(node), std::move(counts[i])});
     }
   }
   if (plan.data.transform != nullptr)

@@ -16,7 +16,7 @@ final_metrics final_metrics_of(const finished_run& run) {
     result.seconds = std::max(result.seconds, x.time);
   }
   result.primary = run.selection.primary(result.metrics.names);
-  auto served = has_servers(run);
+  auto served = run.has_servers();
   for (const auto& x : run.rows) {
     if (x.consensus_distance)
       result.consensus_distance = x.consensus_distance;
@@ -51,18 +51,6 @@ std::map<node_id, metrics_row> last_rows(const finished_run& run) {
   for (const auto& x : run.rows)
     last[x.node] = x;
   return last;
-}
-
-bool has_servers(const finished_run& run) {
-  return std::ranges::any_of(
-    run.rows, [&](const metrics_row& x) { return run.is_server(x.node); });
-}
-
-std::string name_of(const finished_run& run, node_id node) {
-  auto kind = !has_servers(run)     ? "node"
-              : run.is_server(node) ? "server"
-                                    : "worker";
-  return fmt::format("{} {}", kind, node);
 }
 
 std::vector<std::string> names_of(std::span<const finished_run> runs) {

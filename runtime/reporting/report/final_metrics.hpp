@@ -31,12 +31,6 @@ final_metrics final_metrics_of(const finished_run& run);
 /// Returns each node's last metrics row.
 std::map<node_id, metrics_row> last_rows(const finished_run& run);
 
-/// Whether the run has parameter servers.
-bool has_servers(const finished_run& run);
-
-/// Returns "node 3" or, in a run with servers, "worker 3" or "server 5".
-std::string name_of(const finished_run& run, node_id node);
-
 /// Returns display names for runs: the scenario name, plus the source path if
 /// the name is ambiguous.
 std::vector<std::string> names_of(std::span<const finished_run> runs);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_event.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -38,13 +39,11 @@ struct finished_run {
   std::filesystem::path recording;
   /// The resolved scenario as TOML.
   std::string scenario;
+  run_outline outline;
 
   // Selected scenario fields, parsed for convenience.
   std::string name;
   std::string protocol;
-  std::string model;
-  std::string data;
-  std::string topology;
   /// Rows of a grid or torus; 0 for the most nearly square shape.
   int64_t topology_rows = 0;
   std::string clock;
@@ -97,7 +96,9 @@ struct finished_run {
   std::vector<view_row> views;
   std::vector<protocol_metric_row> numbers;
 
-  /// Parameter servers have the highest IDs.
+  bool has_servers() const { return outline.roles.servers > 0; }
+
+  /// Whether `x` is a server or a site.
   bool is_server(node_id x) const { return x >= nodes; }
 };
 

@@ -155,7 +155,7 @@ json_object views_json(const finished_run& run) {
 std::string availability_text(const finished_run& run) {
   if (run.views.empty() || !run.joining)
     return "";
-  availability all{run.nodes, *run.joining, has_servers(run)};
+  availability all{run.nodes, *run.joining, run.has_servers()};
   for (const auto& x : run.views)
     all.notify(x);
   for (const auto& x : run.rows)
@@ -166,6 +166,18 @@ std::string availability_text(const finished_run& run) {
                             0,
                             {{x.name, x.subject, x.bin, x.value}}});
   return to_text(all.conclude());
+}
+
+/// Returns each role with the first id after its nodes.
+json_object roles_json(const node_roles& roles) {
+  auto result = json_object::object();
+  int64_t first = 0;
+  for (auto count : {roles.training_nodes, roles.servers, roles.sites}) {
+    if (count > 0)
+      result[std::string{roles.role_of(first)}] = first + count;
+    first += count;
+  }
+  return result;
 }
 
 } // namespace
@@ -186,12 +198,14 @@ json_object metrics_json(const finished_run& run) {
           {"settings", settings_json(run)},
           {"name", run.name},
           {"protocol", run.protocol},
-          {"model", run.model},
-          {"dataset", run.data},
-          {"topology", run.topology},
+          {"model", run.outline.model},
+          {"dataset", run.outline.dataset},
+          {"topology", run.outline.topology},
           {"clock", run.clock},
           {"seed", run.seed},
           {"nodes", run.nodes},
+          {"roles", roles_json(run.outline.roles)},
+          {"nodes_text", run.outline.describe_nodes()},
           {"unit", unit_name(run.unit)},
           {"planned_length", run.length},
           {"status", run.status},

@@ -31,21 +31,17 @@ std::vector<std::string> mixing_properties(const run_plan& plan) {
 } // namespace
 
 run_graph graph_of(const run_plan& plan, const finished_run& run) {
-  const auto& training = plan.training;
-  auto uses_mixing
-    = training.servers.empty()
-      && plan.scenario.protocol.factory()->uses(training.communication).mixing;
   run_graph result;
   result.nodes = plan.topology.nodes();
   for (size_t from = 0; from < plan.topology.out.size(); ++from)
     for (auto to : plan.topology.out[from]) {
       auto& weight = result.edges[{static_cast<int64_t>(from), to}];
-      if (uses_mixing)
+      if (plan.facts.uses_mixing)
         weight = weight_between(plan.mixing, static_cast<size_t>(to), from);
     }
-  if (uses_mixing)
+  if (plan.facts.uses_mixing)
     result.facts = mixing_properties(plan);
-  else if (training.servers.empty())
+  else if (plan.facts.outline.roles.servers == 0)
     result.facts = {fmt::format("{} edges; {} does not use mixing weights",
                                 plan.topology.edges(), run.protocol)};
   return result;
@@ -75,7 +71,8 @@ run_graph graph_without_weights(const recording_file* file,
 }
 
 int64_t grid_columns(const run_graph& x, const finished_run& run) {
-  auto is_grid = run.topology == "grid" || run.topology == "torus";
+  auto is_grid
+    = run.outline.topology == "grid" || run.outline.topology == "torus";
   // The scenario has not been validated if its dataset is unavailable.
   if (!is_grid || x.nodes != run.nodes || x.nodes <= 0
       || x.nodes > std::ssize(x.edges))

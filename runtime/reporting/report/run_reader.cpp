@@ -148,14 +148,6 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   };
   to.name = table["name"].value_or(std::string{"?"});
   to.protocol = text("protocol", "name");
-  to.model = text("model", "name");
-  to.data = text("data", "name");
-  if (auto python = table["task"]["python"].value_or(std::string{});
-      !python.empty()) {
-    to.model = entry_point_name(python);
-    to.data = task_data_name;
-  }
-  to.topology = text("topology", "kind");
   to.topology_rows = table["topology"]["rows"].value_or(int64_t{0});
   to.clock = text("clock", "kind");
   to.seed = table["seed"].value_or(int64_t{0});
@@ -229,6 +221,8 @@ finished_run read_run_folder(const fs::path& folder) {
         > 0)
       result.unit = unit;
   read_scenario_metadata(scenario.string(), result);
+  auto outline = needed(outline_file);
+  result.outline = run_outline::parse(text_of_file(outline), outline.string());
   read_summary(folder, result);
   read_rows(metrics, result);
   auto read
@@ -373,6 +367,8 @@ finished_run read_recorded_run(recording_file& file) {
   result.scenario = *scenario;
   result.unit = file.unit();
   read_scenario_metadata(file.path().string() + " (scenario)", result);
+  result.outline = run_outline::parse(file.meta(outline_key).value_or(""),
+                                      file.path().string());
   if (auto end = read_run_end(file))
     set_outcome(*end, result);
   else

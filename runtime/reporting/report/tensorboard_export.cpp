@@ -73,11 +73,8 @@ std::string folder_name_of(const finished_run& run) {
 tensorboard_run_info event_run_of(const finished_run& run) {
   tensorboard_run_info result;
   result.settings = hyperparameters_of(run.scenario, run.source.string());
-  result.nodes = run.nodes;
+  result.roles = run.outline.roles;
   result.unit = run.unit;
-  for (const auto& x : run.rows)
-    if (run.is_server(x.node))
-      result.servers = std::max(result.servers, x.node - result.nodes + 1);
   result.started = start_of(run);
   return result;
 }

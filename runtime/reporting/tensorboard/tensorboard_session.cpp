@@ -46,7 +46,7 @@ tensorboard_session::tensorboard_session(fs::path folder,
 
 void tensorboard_session::write_means_when_complete() {
   waits_ = true;
-  for (node_id i = 0; i < run_info_.nodes + run_info_.servers; ++i)
+  for (node_id i = 0; i < run_info_.roles.all_nodes(); ++i)
     expect_node(i);
 }
 
@@ -69,12 +69,9 @@ tensorboard_session::place& tensorboard_session::part(const std::string& name) {
 }
 
 tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
-  if (run_info_.nodes + run_info_.servers > tensorboard_nodes_max)
+  if (run_info_.roles.all_nodes() > tensorboard_nodes_max)
     return nullptr;
-  auto kind = run_info_.servers == 0   ? "node"
-              : node < run_info_.nodes ? "worker"
-                                       : "server";
-  return &part(fmt::format("{}-{}", kind, node));
+  return &part(fmt::format("{}-{}", run_info_.roles.role_of(node), node));
 }
 
 void tensorboard_session::add(const metrics_row& x) {
@@ -82,7 +79,7 @@ void tensorboard_session::add(const metrics_row& x) {
     own->file.append(when(x.time, x.step), scalars_of(x, run_info_.unit));
   if (x.position > closed_)
     open_[x.position].add(x, run_info_.started + x.time,
-                          x.node < run_info_.nodes);
+                          x.node < run_info_.roles.training_nodes);
   lose(x.node);
   auto& last = ended_[x.node];
   last = std::max(last, x.position);
@@ -147,14 +144,14 @@ void tensorboard_session::lose(node_id node) {
 }
 
 void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
-  for (node_id i = 0; i < run_info_.nodes; ++i)
+  for (node_id i = 0; i < run_info_.roles.training_nodes; ++i)
     lose(i);
   for (auto node : live_nodes)
     expect_node(node);
 }
 
 void tensorboard_session::write_complete_means() {
-  auto all = std::ssize(expected_nodes_) == run_info_.nodes + run_info_.servers;
+  auto all = std::ssize(expected_nodes_) == run_info_.roles.all_nodes();
   while (!open_.empty() && !expected_by_position_.empty()
          && open_.begin()->first <= expected_by_position_.begin()->first
          && (all || open_.size() > 1)) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_event.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
@@ -23,9 +24,7 @@ inline constexpr int64_t tensorboard_nodes_max = 100;
 /// Describes the run that a TensorBoard session belongs to.
 struct tensorboard_run_info {
   hyperparameters settings;
-  /// Number of training nodes; parameter servers have higher ids.
-  int64_t nodes = 0;
-  int64_t servers = 0;
+  node_roles roles;
   /// Start of the run in Unix time.
   double started = 0;
   progress_unit unit = progress_unit::epoch;
@@ -44,8 +43,7 @@ struct protocol_metrics_row {
 ///
 ///   events.out.tfevents.*         the session's row in HParams
 ///   mean/events.out.tfevents.*    means over the nodes and global metrics
-///   node-0/events.out.tfevents.*  one node; named worker-0 or server-2 with
-///                                 parameter servers
+///   node-0/events.out.tfevents.*  one node, named after its role
 ///
 /// Timestamps are the start time plus the simulated or elapsed time, which
 /// TensorBoard's "relative" axis therefore shows. Each directory has a manifest

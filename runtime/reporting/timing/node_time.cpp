@@ -176,12 +176,6 @@ std::set<int64_t> offline_starts(recording_file& file) {
   return result;
 }
 
-node_time without_time(const recorded_node& x) {
-  auto is_server = x.role == "parameter_server";
-  auto role = is_server ? "server" : x.role == "worker" ? "worker" : "node";
-  return {fmt::format("{} {}", role, x.id), is_server};
-}
-
 } // namespace
 
 std::vector<node_time> node_times(recording_file& file,
@@ -192,7 +186,7 @@ std::vector<node_time> node_times(recording_file& file,
   std::vector<node_time> result;
   for (const auto& node : file.nodes()) {
     const auto& own = events.of_node(result.size());
-    result.push_back(without_time(node));
+    result.push_back({node.name, node.role == "parameter_server"});
     if (own.empty())
       continue;
     time_splitter splitter{events, path, own.front(), result.back()};

@@ -1,9 +1,9 @@
 #include "runtime/reporting/viewer/run_overview.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/scenario/target_reader.hpp"
-#include "runtime/scenario/task_options.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <toml++/toml.h>
@@ -35,16 +35,13 @@ json scenario_overview(recording_file& file) {
   } catch (const input_error&) {
     // The debugger reports the parse error.
   }
-  for (auto [table, key] : {std::pair{"protocol", "name"},
-                            {"topology", "kind"},
-                            {"model", "name"},
-                            {"data", "name"}})
-    if (auto value = scenario[table][key].value<std::string>())
-      result[table] = *value;
-  if (auto python = scenario["task"]["python"].value_or(std::string{});
-      !python.empty()) {
-    result["model"] = entry_point_name(python);
-    result["data"] = task_data_name;
+  if (auto name = scenario["protocol"]["name"].value<std::string>())
+    result["protocol"] = *name;
+  if (auto text = file.meta(outline_key)) { // a cluster's status has none
+    auto outline = run_outline::parse(*text, file.path().string());
+    result["topology"] = outline.topology;
+    result["model"] = outline.model;
+    result["data"] = outline.dataset;
   }
   if (auto note = recorded_projection_note(file.meta("scenario").value_or(""));
       !note.empty())

@@ -38,8 +38,8 @@ names listed_in(const std::filesystem::path& folder) {
 
 const names three_nodes{"0.safetensors", "1.safetensors", "2.safetensors",
                         "edges.csv",     "files.txt",     "log.txt",
-                        "metrics.csv",   "run.caps",      "scenario.toml",
-                        "summary.json"};
+                        "metrics.csv",   "outline.json",  "run.caps",
+                        "scenario.toml", "summary.json"};
 
 } // namespace
 

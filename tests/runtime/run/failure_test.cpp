@@ -90,7 +90,7 @@ TEST_CASE("divergence in the last step is detected", "[failure]") {
 
 TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
   cli_sandbox sandbox{};
-  small_disk disk{sandbox / "out", "24k"};
+  small_disk disk{sandbox / "out", "28k"};
   if (!disk.mounted()) {
     report_skip("mounting a tmpfs requires root");
     return;
@@ -113,8 +113,8 @@ TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
 
 TEST_CASE("a disk full from the start is an error", "[failure]") {
   cli_sandbox sandbox;
-  // Enough space for files.txt and scenario.toml.
-  small_disk disk{sandbox / "out", "8k"};
+  // Enough space for files.txt, scenario.toml and outline.json.
+  small_disk disk{sandbox / "out", "12k"};
   if (!disk.mounted()) {
     report_skip("mounting a tmpfs requires root");
     return;

@@ -80,8 +80,8 @@ TEST_CASE("a run writes its files", "[outputs]") {
   CHECK(files_in(sandbox / "out")
         == std::set<std::string>{"0.safetensors", "1.safetensors",
                                  "2.safetensors", "edges.csv", "files.txt",
-                                 "log.txt", "metrics.csv", "run.caps",
-                                 "scenario.toml", "summary.json"});
+                                 "log.txt", "metrics.csv", "outline.json",
+                                 "run.caps", "scenario.toml", "summary.json"});
 }
 
 TEST_CASE("metrics.csv has a line per node and epoch", "[outputs]") {

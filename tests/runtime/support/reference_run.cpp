@@ -248,6 +248,7 @@ run_plan plan_of(const reference& x, int64_t steps,
                                        built_in_components()));
   plan.model = make_native_task(std::make_shared<flat_regression>(x.layout));
   plan.training.model = plan.model;
+  plan.facts = derive_facts(plan);
   inject_losses(x, plan);
   if (x.center.empty())
     inject_neighbor_order(x, plan);

@@ -102,9 +102,8 @@ class RunReport:
     @property
     def subtitle(self) -> str:
         run = self.run
-        roles = f"{run.nodes} workers" if run.has_servers else f"{run.nodes} nodes ({run.topology})"
         return (
-            f"{run.protocol}, {run.model} on {run.dataset}, {roles}, "
+            f"{run.protocol}, {run.model} on {run.dataset}, {run.nodes_text}, "
             f"{run.clock} clock, seed {run.seed}"
         )
 
@@ -228,9 +227,7 @@ def _graph_facts(data: Record) -> list[str]:
 def _graph_picture(run: RunData, data: Record) -> Picture | None:
     if not data["drawable"]:
         return None
-    title = f"{run.topology} of {data['nodes']} nodes"
-    if (servers := data["nodes"] - run.nodes) > 0:
-        title = f"{run.nodes} workers, {servers} parameter server{'s' if servers > 1 else ''}"
+    title = run.nodes_text if run.has_servers else f"{run.topology} of {data['nodes']} nodes"
     nodes = [_graph_node(run, node) for node in range(data["nodes"])]
     weights = graph.weights_of(data["edges"])
     return graph.diagram("graph", f"Graph: {title}", nodes, weights, data["columns"])

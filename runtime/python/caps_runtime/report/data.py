@@ -80,6 +80,10 @@ class RunData:
     seed: int
     #: The number of training nodes. Parameter servers have higher IDs.
     nodes: int
+    #: Each role, such as "client", with the first ID after its nodes, in ascending order.
+    roles: dict[str, int]
+    #: Such as "6 clients, 2 sites, 1 server".
+    nodes_text: str
     #: "epoch", "step" or "round".
     unit: str
     #: In `unit`; 0 if the scenario gives it in another unit.
@@ -135,9 +139,9 @@ class RunData:
         """The model that the mean_model_test columns describe."""
         return "server's model" if self.has_servers else "averaged model"
 
-    @cached_property
+    @property
     def has_servers(self) -> bool:
-        return any(node >= self.nodes for node in self.last_rows)
+        return "server" in self.roles
 
     @cached_property
     def assumes_step_time(self) -> bool:
@@ -157,8 +161,8 @@ class RunData:
         return self.final[f"{self.unit}s"]
 
     def node_name(self, node: int) -> str:
-        """Return "node 3" or, in a run with servers, "worker 3" or "server 5"."""
-        role = "node" if not self.has_servers else "worker" if node < self.nodes else "server"
+        """Return a name such as "node 3", "client 3" or "server 5"."""
+        role = next((role for role, end in self.roles.items() if node < end), "node")
         return f"{role} {node}"
 
     def values(self, column: str) -> pd.DataFrame:

@@ -168,9 +168,10 @@ answer show_summary(session& s, const recorded_node& node) {
   size_t waiting = 0;
   for (auto q = inbox_of(s, node.id); q.next();)
     ++waiting;
+  auto is_named = !node.name.empty() && !node.name.starts_with("node ");
   answer result;
   result.text = fmt::format("node {} ({}{}), sends to {}\n", node.id, node.role,
-                            node.name.empty() ? "" : ", " + node.name,
+                            is_named ? ", " + node.name : "",
                             fmt::join(node.neighbors, ", "));
   result.json = {{"node", node.id},   {"role", node.role},
                  {"name", node.name}, {"neighbours", node.neighbors},

@@ -18,7 +18,7 @@ from pytest import approx
 
 import caps_runtime as caps
 from caps_runtime.report import tables
-from caps_runtime.report.data import read_metrics
+from caps_runtime.report.data import parse, read_metrics
 from fashion_files import official_files
 from report_pages import check_self_contained, elements, texts
 
@@ -335,12 +335,26 @@ def test_metrics_that_are_not_finite_differ_from_missing_ones(copy):
     assert ",," in node
 
 
+def test_outputs_agree_on_the_roles(sandbox):
+    federated = "protocol.name=hierarchical_fedavg", "protocol.sites=2", "training.rounds=1"
+    output = train(sandbox, *federated, "report.tensorboard=true")
+    names = ["client 0", "client 1", "client 2", "server 3", "site 4", "site 5"]
+    (sandbox.path / "out/summary.json").unlink()  # as if it was killed
+    for source in "out", "out/run.caps":
+        run = parse(sandbox.command("report-data", source, "--classify=none", "--quiet").encode())
+        assert run.nodes_text == "3 clients, 2 sites, 1 server" and run.nodes_text in output
+        assert [run.node_name(node) for node in range(6)] == names
+        assert [node["name"] for node in run.analysis.time_breakdown["nodes"]] == names
+    folders = {path.name for path in (sandbox.path / "out/tensorboard").glob("*-[0-9]")}
+    assert folders == {name.replace(" ", "-") for name in names}
+
+
 def test_run_without_metrics(copy):
     header = read(copy, "out/metrics.csv").splitlines(keepends=True)[0]
     # A run that is killed during a write leaves a partial line.
     (copy.path / "out/metrics.csv").write_text(f"{header}0,1,5,0.")
     for file in (copy.path / "out").iterdir():
-        if file.name not in ("metrics.csv", "scenario.toml"):
+        if file.name not in ("metrics.csv", "outline.json", "scenario.toml"):
             file.unlink()
     (run,) = report(copy, "out")["runs"]
     assert (run["epochs"], run.get("mean_test_acc"), run["classification"]) == (0, None, [])

@@ -51,8 +51,8 @@ synthetic_recording::synthetic_recording()
   meta("level", "events");
   meta("layout", layout);
   meta("scenario", scenario);
-  execute("INSERT INTO node VALUES (0, 'peer', 'peer 0', '[1, 2]'), (1, "
-          "'peer', 'peer 1', '[0, 2]'), (2, 'peer', 'peer 2', '[0, 1]')");
+  execute("INSERT INTO node VALUES (0, 'peer', 'node 0', '[1, 2]'), (1, "
+          "'peer', 'node 1', '[0, 2]'), (2, 'peer', 'node 2', '[0, 1]')");
 }
 
 void synthetic_recording::meta(const std::string& key,

@@ -108,6 +108,8 @@ TEST_CASE("custom metrics survive snapshots", "[named_metrics]") {
 TEST_CASE("metrics that appear late get columns and means", "[named_metrics]") {
   test::temporary_folder folder;
   folder.write_text("scenario.toml", "nodes.count = 3");
+  folder.write_text(outline_file,
+                    run_outline{"gpt", "text", "ring", {"node", 3}}.json());
   auto directory = folder / ".";
   std::vector rows{language_model_row(0, 1), language_model_row(1, 2),
                    language_model_row(2, 6)};

@@ -187,7 +187,8 @@ TEST_CASE("HPARAMS columns are the union over all sessions", "[event_files]") {
 TEST_CASE("the mean is written once all nodes finish an epoch",
           "[event_files]") {
   temporary_folder folder;
-  tensorboard_session events{folder / "events", {{}, 3, 0, 1'700'000'000}};
+  tensorboard_session events{folder / "events",
+                             {{}, {"node", 3}, 1'700'000'000}};
   events.write_means_when_complete();
   events.add(row_of(0, 1, 1));
   events.add(row_of(0, 2, 2));
@@ -234,7 +235,7 @@ TEST_CASE("large runs write only aggregate events", "[event_files]") {
   temporary_folder folder;
   {
     tensorboard_session events{folder / "events",
-                               {{}, tensorboard_nodes_max, 1, 100}};
+                               {{}, {"worker", tensorboard_nodes_max, 1}, 100}};
     events.add(row_of(0, 1, 1));
     events.add(
       protocol_metrics_row{0, 10, 1, {{"waiting_seconds", "", 0, 0.5}}});
@@ -248,7 +249,7 @@ TEST_CASE("large runs write only aggregate events", "[event_files]") {
 
 TEST_CASE("metric names are sanitized", "[event_files]") {
   temporary_folder folder;
-  tensorboard_session events{folder / "events", {{}, 1, 0, 100}};
+  tensorboard_session events{folder / "events", {{}, {"node", 1}, 100}};
   events.add(protocol_metrics_row{0, 10, 1, {{"a\xFF\n", "of b", 0, 0.5}}});
   auto read = read_event_folder(folder / "events/node-0");
   REQUIRE(read.size() == 1);

@@ -1,0 +1,52 @@
+#include "runtime/engine/planning/run_facts.hpp"
+
+#include "messages/base/errors.hpp"
+#include "runtime/engine/planning/plan.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void run_facts::require_model(std::string_view purpose) const {
+  if (!has_model)
+    throw input_error(
+      fmt::format("{} needs the model of the run, but only the launched "
+                  "program {} has it; train a Python task instead",
+                  purpose, outline.model));
+}
+
+run_facts derive_facts(const run_plan& plan) {
+  const auto& scenario = plan.scenario;
+  const auto& training = plan.training;
+  const auto& protocol = *training.protocol;
+  auto needs = protocol.servers();
+  auto runs_program = protocol.program().has_value();
+  auto role = needs.rounds ? "client" : needs.servers > 0 ? "worker" : "node";
+  run_facts result;
+  result.outline
+    = {.model = scenario.model_name(),
+       .dataset = scenario.data_name(),
+       .topology = runs_program ? "full" : scenario.topology.name(),
+       .roles = {.training_role = role,
+                 .training_nodes = scenario.nodes,
+                 .servers = needs.servers,
+                 .sites = needs.rounds ? needs.rounds->sites : 0}};
+  result.has_model = result.can_save_state = !runs_program;
+  result.has_weights = !runs_program && !scenario.target.timing_only;
+  result.measures_each_step = runs_program && scenario.compute.measure;
+  result.parameters = training.layout().numel();
+  if (!runs_program) {
+    result.length = training.length();
+    result.steps_total
+      = (needs.rounds ? 1 : scenario.nodes) * training.steps_total();
+  }
+  result.local_steps = protocol.local_steps();
+  result.rounds = needs.rounds;
+  result.shares_steps = needs.shared_steps;
+  result.is_ring = protocol.forms_ring();
+  result.uses_mixing
+    = needs.servers == 0 && protocol.uses(training.communication).mixing;
+  return result;
+}
+
+} // namespace caps

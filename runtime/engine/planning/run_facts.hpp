@@ -1,0 +1,54 @@
+#pragma once
+
+#include "actors/node/protocol.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace caps {
+
+struct run_plan;
+
+/// The properties of a run that planning derives from its protocol and task.
+/// Code above the engine reads these instead of asking the protocol.
+struct run_facts {
+  run_outline outline;
+  /// Whether the runtime has the model and the data. A launched program keeps
+  /// both to itself.
+  bool has_model = true;
+  /// Whether the run yields trained weights; see `run_plan::result`.
+  bool has_weights = true;
+  /// Whether the nodes' state can be saved in a snapshot.
+  bool can_save_state = true;
+  /// Whether each computation's time is measured, so a replay must look it up.
+  bool measures_each_step = false;
+
+  /// Number of shared parameters; 0 without a model.
+  int64_t parameters = 0;
+  /// In `training_config::unit`; unset if a program decides when it ends.
+  std::optional<int64_t> length;
+  /// Steps of all nodes, or the rounds of a federated run; unset like `length`.
+  std::optional<int64_t> steps_total;
+  /// Local updates per round of communication.
+  int64_t local_steps = 1;
+  /// Set in a federated run.
+  std::optional<federated_rounds> rounds;
+
+  /// Whether the workers share one step budget.
+  bool shares_steps = false;
+  /// Whether the peers all-reduce over a ring.
+  bool is_ring = false;
+  /// Whether the peers average with the weights of `run_plan::mixing`.
+  bool uses_mixing = false;
+
+  /// @param purpose the subject of the error message, such as "evaluate"
+  /// @throws input_error unless `has_model`
+  void require_model(std::string_view purpose) const;
+};
+
+/// Derives the facts from the plan's `scenario` and `training`.
+run_facts derive_facts(const run_plan& plan);
+
+} // namespace caps

@@ -1,0 +1,76 @@
+#include "runtime/engine/planning/run_outline.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/types.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <limits>
+
+namespace caps {
+
+std::string_view node_roles::role_of(int64_t node) const noexcept {
+  if (node < training_nodes)
+    return training_role;
+  return node < training_nodes + servers ? "server" : "site";
+}
+
+std::string node_roles::name_of(int64_t node) const {
+  return fmt::format("{} {}", role_of(node), node);
+}
+
+std::string run_outline::describe_nodes() const {
+  auto counted = [](int64_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+  };
+  auto result = counted(roles.training_nodes, roles.training_role);
+  if (roles.servers == 0)
+    return fmt::format("{} ({})", result, topology);
+  if (roles.sites > 0)
+    result += ", " + counted(roles.sites, "site");
+  auto server = roles.training_role == "client" ? "server" : "parameter server";
+  return fmt::format("{}, {}", result, counted(roles.servers, server));
+}
+
+std::string run_outline::json() const {
+  nlohmann::json fields{{"model", model},
+                        {"dataset", dataset},
+                        {"topology", topology},
+                        {"training_role", roles.training_role},
+                        {"training_nodes", roles.training_nodes},
+                        {"servers", roles.servers},
+                        {"sites", roles.sites}};
+  return fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+run_outline run_outline::parse(std::string_view text,
+                               const std::string& origin) {
+  auto fields = nlohmann::json::parse(text, nullptr, false);
+  auto require = [&](bool is_valid, const char* key) {
+    if (!is_valid)
+      throw data_error(fmt::format(
+        "{}: corrupt file: the run's outline has no valid '{}'", origin, key));
+  };
+  auto name = [&](const char* key) {
+    require(fields.contains(key) && fields[key].is_string(), key);
+    return fields[key].get<std::string>();
+  };
+  uint64_t unused_ids = std::numeric_limits<node_id>::max();
+  auto count = [&](const char* key) {
+    require(fields.contains(key) && fields[key].is_number_unsigned()
+              && fields[key].get<uint64_t>() <= unused_ids,
+            key);
+    unused_ids -= fields[key].get<uint64_t>();
+    return fields[key].get<int64_t>();
+  };
+  auto role = name("training_role"); // it becomes part of directory names
+  require(role == "node" || role == "worker" || role == "client",
+          "training_role");
+  return {name("model"),
+          name("dataset"),
+          name("topology"),
+          {role, count("training_nodes"), count("servers"), count("sites")}};
+}
+
+} // namespace caps

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+/// Where a run directory and a recording's metadata keep the `run_outline`.
+inline constexpr auto outline_file = "outline.json";
+inline constexpr auto outline_key = "outline";
+
+/// The roles of a run's nodes. The training nodes have the lowest ids, followed
+/// by the servers and then the site aggregators.
+struct node_roles {
+  /// The role of the training nodes: "node", "worker" or "client".
+  std::string training_role = "node";
+  int64_t training_nodes = 0;
+  int64_t servers = 0;
+  int64_t sites = 0;
+
+  int64_t all_nodes() const noexcept {
+    return training_nodes + servers + sites;
+  }
+
+  /// Returns `training_role`, "server" or "site".
+  std::string_view role_of(int64_t node) const noexcept;
+
+  /// Returns a name such as "client 3".
+  std::string name_of(int64_t node) const;
+};
+
+/// The names by which outputs describe a run. They are saved before training,
+/// because rebuilding the plan needs the run's code and data.
+struct run_outline {
+  /// The model, task or launched program.
+  std::string model;
+  std::string dataset;
+  std::string topology;
+  node_roles roles;
+
+  /// Returns a text such as "8 nodes (ring)" or "6 clients, 2 sites, 1 server".
+  std::string describe_nodes() const;
+
+  std::string json() const;
+
+  /// Parses the result of `json`, which may come from another user's run.
+  /// @throws data_error that names `origin` if the text is invalid
+  static run_outline parse(std::string_view text, const std::string& origin);
+};
+
+} // namespace caps
