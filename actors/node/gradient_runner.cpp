@@ -42,9 +42,8 @@ void split_personal_gradient(gradient_job& job, at::Tensor gradient) {
   gradient.copy_(tensors.gradient.slice(0, 0, gradient.numel()));
   tensors.gradient = std::move(gradient);
   auto& missing = tensors.missing;
-  auto shared
-    = std::min(std::ssize(missing),
-               std::ssize(job.environment->model->layout().entries()));
+  auto shared = std::min(std::ssize(missing),
+                         std::ssize(job.environment->layout().entries()));
   job.personal_missing.assign(missing.begin() + shared, missing.end());
   missing.erase(missing.begin() + shared, missing.end());
 }
@@ -77,15 +76,15 @@ void gradient_job::run() {
   };
   auto weights = tensors.weights;
   at::Tensor shared_gradient;
-  if (const auto& personal = environment->model->describe().personal)
+  if (const auto& personal = environment->describe_model().personal)
     shared_gradient
       = std::exchange(tensors.gradient,
                       weights.new_empty({weights.numel() + personal->numel()}));
-  summary = private_batch
-              ? private_batch->compute(*environment, tensors)
-              : accumulate_gradient(tensors, batches.size(),
-                                    environment->model->describe().sums_loss,
-                                    compute);
+  summary
+    = private_batch
+        ? private_batch->compute(*environment, tensors)
+        : accumulate_gradient(tensors, batches.size(),
+                              environment->describe_model().sums_loss, compute);
   auto batch_size
     = private_batch ? summary.samples : std::ssize(batches.front().samples);
   summary = environment->disclosures.release(std::move(summary), batch_size);
@@ -101,7 +100,7 @@ void gradient_job::run() {
 }
 
 double gradient_job::count() const {
-  return environment->model->describe().sums_loss ? 1 : summary.weight();
+  return environment->describe_model().sums_loss ? 1 : summary.weight();
 }
 
 void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
@@ -130,18 +129,18 @@ void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
 void gradient_job::visit_state(state_visitor& visitor,
                                caf::actor_system& system) {
   visit_value(visitor, "gradient", tensors.gradient);
-  if (environment->model->describe().is_dynamic) {
+  if (environment->describe_model().is_dynamic) {
     visit_value(visitor, "weights_change", weights_change);
     visit_value(visitor, "missing", tensors.missing);
   }
-  if (environment->model->describe().personal) {
+  if (environment->describe_model().personal) {
     visit_value(visitor, "personal_gradient", personal_gradient);
     visit_value(visitor, "personal_missing", personal_missing);
   }
-  if (environment->model->describe().has_custom_step) {
+  if (environment->describe_model().has_custom_step) {
     if (!optimizer)
-      optimizer = environment->optimizer->make(environment->model->layout_ptr(),
-                                               environment->options);
+      optimizer = environment->optimizer->make(
+        environment->describe_model().layout, environment->options);
     visit_nested(visitor, "optimizer", *optimizer);
   }
   visit_value(visitor, "batch_count", batch_count);
@@ -169,7 +168,7 @@ gradient_runner::gradient_runner(
     dropout_stream_(environment_->seed, id, "dropout") {
   if (const auto& shared = environment_->shared)
     members_.assign(shared->live_nodes.begin(), shared->live_nodes.end());
-  if (!has_data)
+  if (!has_data || environment_->train == nullptr)
     return;
   sampler_.emplace(std::move(shard), environment_->sampling,
                    shuffle_stream(environment_->seed, id),
@@ -289,7 +288,7 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
 }
 
 void gradient_runner::skip_steps(int64_t steps) {
-  if (begun_ > 0 || !sampler_->has_source())
+  if (begun_ > 0 || !sampler_ || !sampler_->has_source())
     return;
   for (; steps >= steps_per_pass();
        sampler_->start_epoch(sampler_->epochs() + 1))

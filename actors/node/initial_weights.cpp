@@ -12,10 +12,12 @@ namespace {
 
 /// @param owner the node to initialize; `no_node` for the common initialization
 preset_weights draw(const training_config& training, node_id owner) {
-  const auto& layout = training.model->layout();
+  const auto& layout = training.layout();
   preset_weights result;
   result.buffers = at::zeros({layout.buffer_numel()}, training.options);
-  if (training.start_weights.defined()) {
+  if (training.model == nullptr) {
+    result.weights = at::empty({0}, training.options);
+  } else if (training.start_weights.defined()) {
     result.weights = training.start_weights.to(training.options);
   } else {
     result.weights = at::empty({layout.numel()}, training.options);
@@ -49,7 +51,7 @@ void initial_weights::release() {
 at::Tensor initial_weights::zeros(const training_config& training) {
   std::lock_guard guard{mutex_};
   if (!zeros_.defined())
-    zeros_ = at::zeros({training.model->layout().numel()}, training.options);
+    zeros_ = at::zeros({training.layout().numel()}, training.options);
   return zeros_;
 }
 

@@ -240,7 +240,7 @@ void node::handle(const start_training& signal) {
           && parts_.training.is_reset())
         parts_.training.set_step(0);
       if (parts_.config.duties.has_data && !has_inherited_
-          && parts_.environment->model->layout().private_numel() > 0)
+          && parts_.environment->layout().private_numel() > 0)
         parts_.reporter.log(
           parts_.config.is_restarted ? event_severity::warning
                                      : event_severity::info,

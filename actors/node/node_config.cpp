@@ -21,7 +21,7 @@ node_config::attack_at(std::chrono::nanoseconds time) const {
 
 node_config complete(node_config config, const node_environment& environment) {
   if (config.part.numel == 0)
-    config.part = {0, environment.model->layout().numel()};
+    config.part = {0, environment.layout().numel()};
   if (!config.device)
     config.device = environment.options.device();
   return config;
@@ -29,7 +29,7 @@ node_config complete(node_config config, const node_environment& environment) {
 
 std::vector<int64_t> shard_weights(const training_config& training,
                                    std::vector<int64_t> sizes) {
-  if (!training.model->describe().sums_loss)
+  if (!training.describe_model().sums_loss)
     return sizes;
   auto batch_size = training.sampling.batch_size;
   auto steps_for = [n = training.accumulation_steps](int64_t batches) {

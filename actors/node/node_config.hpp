@@ -45,6 +45,7 @@ struct training_config {
   std::vector<server_shard> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;
+  /// Null if the nodes run a user's program. Their vectors are then empty.
   std::shared_ptr<const task> model;
   initialization start = initialization::uniform_fan_in;
   /// Whether all nodes start from the same parameters.
@@ -57,6 +58,7 @@ struct training_config {
   at::Tensor start_buffers;
   /// The dtype and default device of parameters and gradients.
   at::TensorOptions options;
+  /// Null if `model` is.
   std::shared_ptr<const dataset> train;
   /// Data augmentation for training batches.
   caps::augmentation augmentation;
@@ -114,6 +116,11 @@ struct training_config {
 
   /// Describes `model`. Without one, it has no tensors.
   const task_description& describe_model() const;
+
+  /// The shape of `train`. Without it, there are no classes and no tokens.
+  data_shape train_shape() const {
+    return train ? train->shape() : data_shape{};
+  }
 
   const parameter_layout& layout() const { return *describe_model().layout; }
 

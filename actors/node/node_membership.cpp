@@ -260,7 +260,7 @@ void node_membership::join(const std::string& origin,
   load_retained_state(retained);
   if (take && !take(view))
     return;
-  if (take && parts_.environment->model->layout().private_numel() == 0)
+  if (take && parts_.environment->layout().private_numel() == 0)
     parts_.training.set_reset(false);
   parts_.stalls.joined(messenger.now());
   parts_.reporter.log(event_severity::info,

@@ -142,7 +142,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
                         config_.id));
   }
   snapshot.time = messenger_.now().count();
-  batches.move_to(snapshot, environment_.train->shape());
+  batches.move_to(snapshot, environment_.train_shape());
   if (privacy != nullptr && privacy->config().adds_noise(config_.id))
     add_privacy_steps(snapshot, *privacy);
   if (environment_.is_timing_only) {

@@ -227,7 +227,8 @@ void node_stepper::finish() {
 }
 
 bool node_stepper::ensure_finite(const std::string& when) {
-  if (attack() || !parts_.disclosures.allows(disclosure::model))
+  if (parts_.environment->model == nullptr || attack()
+      || !parts_.disclosures.allows(disclosure::model))
     return true;
   if (!parts_.training.are_finite()) {
     parts_.status.diverge("parameters are not finite " + when);
@@ -238,8 +239,8 @@ bool node_stepper::ensure_finite(const std::string& when) {
                           parameters().all_buffers())) {
     parts_.status.diverge(fmt::format(
       "buffers {}are not finite {}",
-      parts_.environment->model->describe().personal ? "or personal parameters "
-                                                     : "",
+      parts_.environment->describe_model().personal ? "or personal parameters "
+                                                    : "",
       when));
     return false;
   }

@@ -23,7 +23,7 @@ private_gradient::private_gradient(privacy_budget& budget,
 
 gradient_summary private_gradient::compute(const training_config& training,
                                            gradient_tensors& tensors) {
-  const auto& model = training.model->describe();
+  const auto& model = training.describe_model();
   clipped_sum sum{tensors.gradient, clip_norm_};
   // If this function throws, a snapshot must find no gradient without noise,
   // which reused memory could also hold.

@@ -19,7 +19,7 @@ namespace {
 /// Returns the layout of the node's parameter range.
 std::shared_ptr<const parameter_layout>
 layout_of(const node_environment& environment, const element_range& part) {
-  const auto& whole = environment.model->layout_ptr();
+  const auto& whole = environment.describe_model().layout;
   if (part.numel == whole->numel())
     return whole;
   return std::make_shared<parameter_layout>(
@@ -46,7 +46,7 @@ parameter_vector initial_parameter_vector(const node_environment& environment,
 parameter_vector placeholders(const node_environment& environment,
                               c10::Device device) {
   auto common = environment.first->of(environment, no_node);
-  return {environment.model->layout_ptr(), common.weights.to(device),
+  return {environment.describe_model().layout, common.weights.to(device),
           environment.first->zeros(environment).to(device),
           common.buffers.to(device)};
 }
@@ -58,7 +58,7 @@ make_node_optimizer(const node_environment& environment,
   const auto& rule = *environment.optimizer;
   auto make = [&](auto layout) { return rule.make(std::move(layout), like); };
   auto whole = make(tensors);
-  if (!environment.model->describe().is_dynamic || whole->skips_tensors())
+  if (!environment.describe_model().is_dynamic || whole->skips_tensors())
     return whole;
   return std::make_unique<per_tensor_optimizer>(tensors, whole->learning_rate(),
                                                 make);
@@ -68,7 +68,7 @@ std::unique_ptr<optimizer>
 make_node_optimizer(const node_environment& environment,
                     const parameter_vector& vectors) {
   auto like = vectors.weights().read().options();
-  if (environment.model->describe().has_custom_step)
+  if (environment.describe_model().has_custom_step)
     return std::make_unique<custom_step_optimizer>(
       [factory = environment.optimizer, layout = vectors.layout_ptr(), like] {
         return factory->make(layout, like);
@@ -80,7 +80,7 @@ make_node_optimizer(const node_environment& environment,
 std::unique_ptr<optimizer>
 make_personal_optimizer(const node_environment& environment,
                         const parameter_vector& vectors) {
-  const auto& personal = environment.model->describe().personal;
+  const auto& personal = environment.describe_model().personal;
   if (personal == nullptr)
     return nullptr;
   return make_node_optimizer(environment, personal,
@@ -278,14 +278,14 @@ void training_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "buffers", vectors_.buffers());
   visit_nested(visitor, "optimizer", *optimizer_);
   visit_local_state(visitor);
-  if (idles_ && environment_->model->describe().personal) {
+  if (idles_ && environment_->describe_model().personal) {
     if (!personal_optimizer_) // restoring a client in the middle of a round
       personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
     visit_nested(visitor, "personal_optimizer", *personal_optimizer_);
   }
   if (environment_->rates)
     optimizer_->schedule_position(position_after(schedule_step()));
-  if (environment_->model->describe().is_dynamic) {
+  if (environment_->describe_model().is_dynamic) {
     auto missing = optimizer_->missing_gradients();
     visit_value(visitor, "missing_gradients", missing);
     optimizer_->missing_gradients(std::move(missing));

@@ -171,7 +171,7 @@ void print_steps(const run_plan& plan) {
   print("# steps: {} per {}{}{}, {}\n", steps_per_node(plan),
         plan.facts.outline.roles.training_role,
         shared ? " on average, more on faster workers" : "",
-        has_known_epochs(*plan.data.train)
+        has_known_epochs(plan)
           ? fmt::format(" ({} epochs of {})", epochs, per_epoch)
           : "",
         batch_text(x));
@@ -437,7 +437,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     result["task_outer_optimizer"] = outer->name;
   if (plan.data.train->loading().has_unknown_sizes())
     result["train_samples"] = nullptr;
-  if (!has_known_epochs(*plan.data.train))
+  if (!has_known_epochs(plan))
     result["steps_per_epoch"] = nullptr;
   if (plan.training.unit == progress_unit::round) {
     result["rounds"] = plan.training.length();

@@ -106,7 +106,8 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
   ensure_threads(settings.threads);
   if (settings.setup != nullptr)
     settings.setup->begin("starting the compute workers");
-  plan.model->reserve(settings.threads);
+  if (plan.facts.has_model)
+    plan.model->reserve(settings.threads);
   virtual_compute compute{settings.threads};
   return run_virtual(plan, settings, services, compute, hooks).end;
 }

@@ -30,7 +30,7 @@ bool lacks_measurement(const compute_model& x) {
 double charged_parameters(const run_plan& plan) {
   const auto& target = plan.training.target;
   return static_cast<double>(
-    (target ? target->layout : plan.model->layout()).numel());
+    (target ? target->layout : plan.training.layout()).numel());
 }
 
 compute_model::duration step_time_of(double seconds) {
@@ -73,7 +73,7 @@ double seconds_per_byte(const run_plan& plan, const std::string& text) {
       "memory_bandwidth: expected at least 1MB/s, found '{}'", text));
   if (plan.scenario.clock != "virtual")
     return 0;
-  auto own = static_cast<double>(plan.model->layout().numel());
+  auto own = static_cast<double>(plan.training.layout().numel());
   return charged_parameters(plan) / std::max(1.0, own) / bandwidth;
 }
 
@@ -242,7 +242,7 @@ token_counts count_tokens(const run_plan& plan) {
     return {.per_batch
             = static_cast<double>(target->tokens_per_step)
               / static_cast<double>(plan.scenario.accumulation_steps)};
-  const auto& shape = plan.data.train->shape();
+  auto shape = plan.training.train_shape();
   // A Python task may count samples in any unit.
   if (shape.vocabulary == 0 || !plan.scenario.task.python.empty())
     return {};

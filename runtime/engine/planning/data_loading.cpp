@@ -75,14 +75,14 @@ std::string find_varying_epoch(const run_plan& plan) {
 
 } // namespace
 
-bool has_known_epochs(const dataset& train) {
-  return why_epochs_are_unknown(train).empty();
+bool has_known_epochs(const run_plan& plan) {
+  return !plan.data.train || why_epochs_are_unknown(*plan.data.train).empty();
 }
 
 std::optional<pass_size> longest_pass(const run_plan& plan) {
-  const auto& train = *plan.data.train;
-  if (!has_known_epochs(train))
+  if (!plan.data.train || !has_known_epochs(plan))
     return std::nullopt;
+  const auto& train = *plan.data.train;
   pass_size result;
   for (int64_t node = 0; node < std::ssize(plan.node_shards); ++node) {
     auto batches = planned_sampler(plan, plan.training.sampling, node);

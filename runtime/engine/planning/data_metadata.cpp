@@ -23,6 +23,8 @@ std::string split_digest(const std::shared_ptr<const dataset>& split,
 
 file_metadata data_metadata(const run_plan& plan) {
   file_metadata result;
+  if (!plan.facts.has_model)
+    return result;
   const auto& data = plan.data;
   const auto& disclosures = plan.training.disclosures;
   if (data.transform != nullptr

@@ -14,7 +14,7 @@ int64_t in_run_units(const run_plan& plan, int64_t epochs, int64_t steps) {
   if (steps > 0)
     return steps;
   const auto& e = plan.training;
-  if (e.unit == progress_unit::step && !has_known_epochs(*plan.data.train))
+  if (e.unit == progress_unit::step && !has_known_epochs(plan))
     return epochs > 0 ? default_interval_steps : 0;
   auto units_per_epoch = e.steps_per_epoch / e.steps_per_unit();
   return std::min(epochs, count_max / units_per_epoch) * units_per_epoch;

@@ -324,7 +324,7 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
   warn("checkpoint.every", no_checkpoint, never_reached + unit_hint);
   warn("checkpoint.every_steps", no_checkpoint, never_reached);
   warn("checkpoint.tensors",
-       x.checkpoint_tensors != "all" && plan.model->layout().frozen().empty(),
+       x.checkpoint_tensors != "all" && e.layout().frozen().empty(),
        "has no effect: the model has no frozen tensors");
   warn("recording.snapshot_every_steps",
        x.recording_every_steps > e.steps_total(), never_reached);
@@ -346,7 +346,7 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
        fmt::format("checkpoints are delayed until the next evaluation; use a "
                    "multiple of evaluation.every ({})",
                    x.evaluation_every));
-  auto classes = plan.data.train->shape().classes;
+  auto classes = plan.training.train_shape().classes;
   warn(
     "evaluation.top_k", classes > 0 && x.evaluation_top_k >= classes,
     fmt::format("every prediction counts as correct: the data has {} classes",
@@ -434,7 +434,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                    fmt::format("the largest shard has {} samples", largest));
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   warn_ineffective("protocol.weighting",
-                   !peers && !plan.training.shared
+                   !peers && plan.facts.has_model && !plan.training.shared
                      && !plan.data.train->loading().has_unknown_sizes()
                      && protocol_choice(x, "weighting") != "count"
                      && x.privacy.level != "client"
@@ -458,7 +458,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   auto preset = "the initial weights are loaded from a file";
   warn_ineffective("model.initialization", has_start, preset);
   warn_ineffective("model.shared_init", has_start, preset);
-  warn_ineffective("evaluation.top_k", plan.data.train->shape().classes == 0,
+  warn_ineffective("evaluation.top_k", plan.training.train_shape().classes == 0,
                    "the data has no classes");
   warn_ineffective("model.initialization",
                    !has_start && x.model.name() == "gpt",

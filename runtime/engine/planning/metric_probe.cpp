@@ -20,7 +20,7 @@ stopping_config stopping_of(const run_plan& plan) {
 }
 
 metric_names declared_metrics(const run_plan& plan) {
-  const auto& shape = plan.data.train->shape();
+  auto shape = plan.training.train_shape();
   metric_names result{loss_metric};
   if (shape.classes > 0)
     result.insert(accuracy_metric);

@@ -76,7 +76,7 @@ void check_private_data_keys(const scenario& scenario,
 std::vector<std::string> load_node_data(const run_plan& plan,
                                         std::span<const node_id> nodes) {
   std::vector<std::string> result;
-  if (plan.data.train->is_private())
+  if (plan.facts.has_model && plan.data.train->is_private())
     for (auto id : nodes)
       if (id < plan.scenario.nodes)
         for (auto& text : plan.data.train->load_node(id).warnings)

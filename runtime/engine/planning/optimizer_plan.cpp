@@ -57,7 +57,7 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
       locations.location("task.python"), x.protocol.name()));
   if (!training.protocol->servers().workers_update)
     require_one_shard(plan, inner, locations);
-  if (inner.couples_tensors && plan.model->describe().personal)
+  if (inner.couples_tensors && plan.training.describe_model().personal)
     throw input_error(fmt::format(
       "{}: the task's {} computes statistics over all tensors, but personal "
       "parameters have an optimizer of their own; use another optimizer, or "
@@ -116,7 +116,7 @@ void check_custom_step(const run_plan& plan, const source_map& locations) {
 } // namespace
 
 void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
-  if (plan.model->describe().has_custom_step)
+  if (plan.training.describe_model().has_custom_step)
     check_custom_step(plan, locations);
   if (const auto& inner = plan.optimizers.inner)
     adopt_inner(plan, *inner, locations);
@@ -125,7 +125,7 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
 }
 
 void check_clipping(const run_plan& plan, const source_map& locations) {
-  if (!plan.model->describe().personal)
+  if (!plan.training.describe_model().personal)
     return;
   auto tables = parse_toml(to_toml(plan.scenario), "scenario");
   if (tables["protocol"]["max_grad_norm"].value_or(0.0) > 0)

@@ -53,7 +53,8 @@ void allow_payloads_of(const parameter_layout& layout) {
 std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
                                            const source_map& locations) {
   return locations.locate("optimizer", [&] {
-    return plan.training.optimizer->make(plan.model->layout_ptr(), at::kFloat);
+    return plan.training.optimizer->make(plan.training.describe_model().layout,
+                                         at::kFloat);
   });
 }
 
@@ -76,6 +77,8 @@ std::vector<server_shard> shard_parameters(const run_plan& plan,
   if (servers == 0)
     return {};
   auto offsets = locations.locate("protocol.servers", [&] {
+    if (plan.model == nullptr)
+      return std::vector<int64_t>(static_cast<size_t>(servers) + 1, 0);
     return shard_boundaries(plan.model->layout(), servers, whole_tensors);
   });
   std::vector<server_shard> result;
@@ -358,6 +361,35 @@ void count_rounds(const scenario& scenario, const federated_rounds& rounds,
   training.steps_per_epoch = 1;
 }
 
+/// Sets how the nodes draw their batches, and the resulting length of the run.
+void plan_batches(const run_plan& plan, const source_map& locations,
+                  training_config& training) {
+  const auto& x = plan.scenario;
+  training.augmentation = plan_augmentation(plan, locations);
+  training.epochs = x.epochs;
+  training.steps = x.steps;
+  training.accumulation_steps = x.accumulation_steps;
+  training.max_grad_norm = x.max_grad_norm;
+  training.sampling = {.batch_size = x.batch_size,
+                       .samples_per_node = x.samples_per_node,
+                       .drop_last = x.drop_last,
+                       .merge_single_sample
+                       = plan.model->layout().unsharded().buffer_numel() > 0};
+  training.steps_per_epoch = steps_per_epoch(plan, training.sampling);
+  check_step_count(x, training.steps_per_epoch, locations);
+  for (const auto& shard : plan.node_shards)
+    training.shard_sizes.push_back(
+      sampler{shard, training.sampling, random_stream{0}}.samples_per_epoch());
+  // Unknown sizes stay equal; `check_data_loading` refuses to weight by them.
+  if (const auto& loading = training.train->loading();
+      !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
+    training.shard_sizes = loading.stream_sizes;
+  if (auto rounds = x.protocol.factory()->servers().rounds)
+    count_rounds(x, *rounds, training);
+  else if (!has_known_epochs(plan))
+    training.steps_per_epoch = count_max;
+}
+
 training_config plan_training(const run_plan& plan,
                               const source_map& locations) {
   const auto& x = plan.scenario;
@@ -368,7 +400,7 @@ training_config plan_training(const run_plan& plan,
   result.start = x.initialization == "he" ? initialization::he
                                           : initialization::uniform_fan_in;
   result.shared_init = x.shared_init;
-  const auto& start = plan.model->describe().start;
+  const auto& start = result.describe_model().start;
   result.start_weights = start.weights;
   result.start_buffers = start.buffers;
   auto device
@@ -376,30 +408,11 @@ training_config plan_training(const run_plan& plan,
   result.options
     = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
   result.train = plan.data.train;
-  result.augmentation = plan_augmentation(plan, locations);
-  result.epochs = x.epochs;
-  result.steps = x.steps;
-  result.accumulation_steps = x.accumulation_steps;
-  result.max_grad_norm = x.max_grad_norm;
-  result.sampling = {.batch_size = x.batch_size,
-                     .samples_per_node = x.samples_per_node,
-                     .drop_last = x.drop_last,
-                     .merge_single_sample
-                     = plan.model->layout().unsharded().buffer_numel() > 0};
-  result.steps_per_epoch = steps_per_epoch(plan, result.sampling);
-  check_step_count(x, result.steps_per_epoch, locations);
-  for (const auto& shard : plan.node_shards)
-    result.shard_sizes.push_back(
-      sampler{shard, result.sampling, random_stream{0}}.samples_per_epoch());
-  // Unknown sizes stay equal; `check_data_loading` refuses to weight by them.
-  if (const auto& loading = result.train->loading();
-      !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
-    result.shard_sizes = loading.stream_sizes;
   result.unit = x.unit();
-  if (auto rounds = x.protocol.factory()->servers().rounds)
-    count_rounds(x, *rounds, result);
-  else if (!has_known_epochs(*result.train))
-    result.steps_per_epoch = count_max;
+  if (result.train != nullptr)
+    plan_batches(plan, locations, result);
+  else
+    plan_open_ended_training(result);
   result.report_every = x.rounds_every;
   result.network = plan_network(x.network, result.nodes, locations);
   if (x.network.connections > 1 && x.clock == "real"
@@ -600,6 +613,39 @@ void assign_devices(run_plan& plan, const source_map& locations) {
   }
 }
 
+/// Loads the model and the data. Returns the directions of the task's metrics.
+metric_directions plan_task(run_plan& plan, const source_map& locations) {
+  auto& x = plan.scenario;
+  auto [model, data, needs_float64, optimizers, privacy, directions]
+    = load_task(x, locations);
+  plan.model = std::move(model);
+  plan.data = std::move(data);
+  plan.optimizers = std::move(optimizers);
+  if (privacy)
+    adopt_task_privacy(plan, *privacy);
+  resolve_privacy(x, locations);
+  plan_timing_only(plan, locations);
+  if (needs_float64)
+    x.dtype = "float64";
+  check_data_loading(plan, locations);
+  check_node_count(plan, locations);
+  check_sample_count(plan, locations);
+  allow_payloads_of(plan.model->layout());
+  return directions;
+}
+
+/// Splits off the validation set. Partitions the other samples and returns
+/// them.
+std::vector<int64_t> plan_shards(run_plan& plan, const source_map& locations) {
+  const auto& x = plan.scenario;
+  auto split = locations.locate("data.validation", [&] {
+    return validation_split(x, plan.data.train->size());
+  });
+  plan.validation_samples = std::move(split.validation);
+  plan.node_shards = partition_samples(x, plan.data, split.train, locations);
+  return std::move(split.train);
+}
+
 } // namespace
 
 node_setting setting_of(const run_plan& plan, const node_config& node,
@@ -631,31 +677,17 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   auto& x = result.scenario;
   check_arithmetic(x, locations);
   begin(x.task.python.empty() ? "loading the data" : "loading the task");
-  auto runs_program = x.protocol.factory()->program().has_value();
-  auto [model, data, needs_float64, optimizers, privacy, directions]
-    = runs_program ? load_program(x, locations) : load_task(x, locations);
-  result.model = std::move(model);
-  result.data = std::move(data);
-  result.optimizers = std::move(optimizers);
-  if (privacy)
-    adopt_task_privacy(result, *privacy);
-  resolve_privacy(x, locations);
-  plan_timing_only(result, locations);
   auto requested_dtype = x.dtype;
-  if (needs_float64)
-    x.dtype = "float64";
-  check_data_loading(result, locations);
-  check_node_count(result, locations);
-  check_sample_count(result, locations);
-  allow_payloads_of(result.model->layout());
-  // Refuses more nodes than samples before their graph is built.
-  begin("partitioning the data");
-  auto split = locations.locate("data.validation", [&] {
-    return validation_split(x, result.data.train->size());
-  });
-  result.validation_samples = std::move(split.validation);
-  result.node_shards
-    = partition_samples(x, result.data, split.train, locations);
+  metric_directions directions;
+  std::vector<int64_t> partitioned;
+  if (x.protocol.factory()->program()) {
+    check_program(x, locations);
+  } else {
+    directions = plan_task(result, locations);
+    // Refuses more nodes than samples before their graph is built.
+    begin("partitioning the data");
+    partitioned = plan_shards(result, locations);
+  }
   auto servers = x.protocol.factory()->servers().servers;
   begin("building the topology");
   exchange_plan communication;
@@ -670,8 +702,6 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     result.mixing_properties = analyze_mixing(result.mixing);
   plan_client_test_sets(result, locations);
   result.training = plan_training(result, locations);
-  if (runs_program)
-    plan_open_ended_training(result.training);
   result.training.evaluation_intervals = evaluation_intervals(result);
   result.training.evaluates_at_start = x.evaluation_at_start;
   auto whole_tensors = servers > 0 && shards_whole_tensors(result, locations);
@@ -680,7 +710,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   plan_target(result, whole_tensors, locations);
   result.training.communication = std::move(communication);
   result.training.averages_buffers
-    = used.buffers && result.model->layout().averaged_numel() > 0;
+    = used.buffers && result.training.layout().averaged_numel() > 0;
   result.training.rates = locations.locate(
     "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
   result.facts = derive_facts(result);
@@ -694,14 +724,16 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   assign_devices(result, locations);
   plan_membership(result, locations);
   result.training.communication.loses_messages = loses_messages(result);
-  check_batch_size(result, locations);
+  if (result.facts.has_model)
+    check_batch_size(result, locations);
   check_protocol(result, locations);
   plan_privacy(result, locations);
   plan_metrics(result, directions, locations);
   plan_compute(result, locations);
   for (const auto& text : find_ineffective_keys(result, locations))
     result.warn_of_scenario(text);
-  add_data_warnings(result, split.train);
+  if (result.facts.has_model)
+    add_data_warnings(result, partitioned);
   add_thread_warnings(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);

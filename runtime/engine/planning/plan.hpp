@@ -46,6 +46,7 @@ struct run_plan {
   graph topology;
   mixing_matrix mixing;
   mixing_report mixing_properties;
+  /// Unless `facts.has_model`, this is null, and the data and shards are empty.
   std::shared_ptr<const task> model;
   dataset_pair data;
   /// Indices of the training samples held out for validation.

@@ -8,70 +8,6 @@ namespace caps {
 
 namespace {
 
-[[noreturn]] void refuse_model_access() {
-  throw input_error("this needs the model and the data of the run, but only "
-                    "the launched program knows them");
-}
-
-task_description describe_placeholder() {
-  auto layout = std::make_shared<parameter_layout>();
-  layout->add("unused", {1}, parameter_role::bias);
-  return {.layout = std::move(layout), .is_fork_safe = false};
-}
-
-class placeholder_task final : public task {
-public:
-  placeholder_task() : task(describe_placeholder()) {}
-
-  void initialize(initialization, const at::Generator&,
-                  const at::Tensor& weights, const at::Tensor&) const override {
-    weights.zero_();
-  }
-
-  gradient_summary gradient(gradient_tensors&,
-                            const gradient_request&) const override {
-    refuse_model_access();
-  }
-
-  evaluation_sum evaluate(const at::Tensor&, const at::Tensor&, const dataset&,
-                          std::span<const int64_t>, int64_t) const override {
-    refuse_model_access();
-  }
-
-  model_prediction predict(const at::Tensor&, const at::Tensor&,
-                           const batch&) const override {
-    refuse_model_access();
-  }
-
-  tensor_file state_dict(const at::Tensor&, const at::Tensor&) const override {
-    refuse_model_access();
-  }
-
-  void load_state_dict(const tensor_file&, const std::string&,
-                       const at::Tensor&, const at::Tensor&) const override {
-    refuse_model_access();
-  }
-};
-
-/// One sample for each node, because no shard may be empty.
-class placeholder_data final : public dataset {
-public:
-  explicit placeholder_data(int64_t nodes) : size_(nodes) {}
-
-  int64_t size() const override { return size_; }
-  data_shape shape() const override { return {.sample = {1}}; }
-  std::span<const int64_t> labels() const override { return {}; }
-  uint64_t digest() const override { return 0; }
-
-  batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
-               random_stream*) const override {
-    refuse_model_access();
-  }
-
-private:
-  int64_t size_;
-};
-
 /// Refuses the keys that a program would ignore.
 class program_key_check {
 public:
@@ -158,13 +94,11 @@ private:
 
 } // namespace
 
-loaded_task load_program(const scenario& x, const source_map& locations) {
+void check_program(const scenario& x, const source_map& locations) {
   program_key_check{x, locations}.run();
   locations.locate("protocol", [&] {
     dynamic_cast<const program_factory&>(*x.protocol.factory()).check_files();
   });
-  return {std::make_shared<placeholder_task>(),
-          {std::make_shared<placeholder_data>(x.nodes), nullptr}};
 }
 
 void plan_open_ended_training(training_config& training) {

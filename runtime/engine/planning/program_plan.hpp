@@ -1,7 +1,6 @@
 #pragma once
 
 #include "actors/node/node_config.hpp"
-#include "models/training/task.hpp"
 #include "runtime/scenario/reader.hpp"
 
 // Planning for nodes that run a user's program; see
@@ -9,10 +8,9 @@
 
 namespace caps {
 
-/// Returns a placeholder for the task, which such nodes never call.
 /// @throws input_error if the program is missing, or the scenario sets a key
 ///   that cannot affect a program
-loaded_task load_program(const scenario& x, const source_map& locations);
+void check_program(const scenario& x, const source_map& locations);
 
 /// Lets the program decide when the run ends.
 void plan_open_ended_training(training_config& training);

@@ -54,7 +54,7 @@ auto plan_with_native_kernels(loaded_scenario loaded) {
 json_object describe_length(loaded_scenario loaded) {
   auto plan = plan_with_native_kernels(std::move(loaded));
   return {{"length", plan.training.length()},
-          {"steps_per_epoch", has_known_epochs(*plan.data.train)
+          {"steps_per_epoch", has_known_epochs(plan)
                                 ? json_object(plan.training.steps_per_epoch)
                                 : json_object(nullptr)}};
 }

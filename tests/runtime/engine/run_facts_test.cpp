@@ -58,3 +58,24 @@ TEST_CASE("an invalid outline is refused", "[run_facts]") {
   refuses("sites", INT32_MAX - 2);
   CHECK_THROWS_AS(run_outline::parse("{", "file"), data_error);
 }
+
+TEST_CASE("a launched program has neither a model nor data", "[run_facts]") {
+  test::temporary_folder folder;
+  folder.write_text("pyproject.toml", "");
+  auto script = folder.write_text("train.py", "");
+  for (const auto& protocol :
+       {"protocol={name='torch_distributed', script='" + script + "'}",
+        "protocol={name='flower', app='" + folder.path() + "'}"}) {
+    auto plan = make_plan(parse_scenario("nodes.count = 3", "test", {protocol},
+                                         built_in_components()));
+    CHECK(plan.model == nullptr);
+    CHECK(plan.data.train == nullptr);
+    CHECK(plan.node_shards.empty());
+    CHECK(plan.warnings.empty());
+    const auto& facts = plan.facts;
+    CHECK_FALSE((facts.has_weights || facts.can_save_state || facts.length));
+    CHECK(facts.parameters == 0);
+    CHECK(facts.outline.roles.all_nodes() == std::ssize(plan.nodes));
+    CHECK_THROWS_AS(facts.require_model("evaluate"), input_error);
+  }
+}

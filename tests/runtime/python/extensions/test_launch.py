@@ -228,6 +228,21 @@ def test_logged_metrics_become_columns(box):
     assert rows == [[3, 0.09, 2, 0, ""], [6, 0.18, 5, 0, 0.5]]
     box.command("report", "out")
     assert "script.py" in (box.path / "out" / "report.html").read_text()
+    data = json.loads(box.command("report-data", "--metrics-only", "out"))
+    assert (data["model"], data["nodes_text"]) == ("script.py", "3 nodes (full)")
+
+
+@pytest.mark.long
+def test_commands_that_need_the_model_refuse(box):
+    launch_code(box, "dist.barrier()")
+    refusal = "only the launched program script.py has it"
+    assert refusal in box.command("landscape", "out", "--trust", code=2)
+    commands = "--command=exact on", "--command=show 0 weights"
+    assert refusal in box.command("replay", "out", "--trust", *commands, code=2)
+    box.command("diagnose", "out", "--trust")
+    box.command("report", "out", "--trust")
+    box.command("check", "out/scenario.toml", "--trust")
+    box.command("compare", "out/scenario.toml", "--out=compared")
 
 
 @pytest.mark.parametrize("compute", ["step_time_std='5ms'", "measure=true"])
