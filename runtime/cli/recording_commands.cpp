@@ -33,9 +33,8 @@ void declare_replay(CLI::App& app, replay_options& options) {
                  "Time limit per command [10min]");
   auto verify
     = app
-        .add_flag(
-          "--verify", options.verify,
-          "Re-execute the run and compare every event with the recording")
+        .add_flag("--verify", options.verify,
+                  "Re-execute the run, and check every event and run snapshot")
         ->excludes(commands)
         ->excludes("--at")
         ->excludes("--json")

@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <set>
 
@@ -234,11 +235,13 @@ replay_report check_in_recorded_order(recording_file& file,
     if (is_skipped || (found && undetermined.explains(*found))) {
       if (result.first)
         break;
-      if (result.skipped++ == 0)
+      if (result.skipped++ == 0) {
+        result.first_skipped = event.sequence;
         result.remarks.push_back(fmt::format(
           "the first skipped one is {}: a shard is missing or ends early, as "
           "after a killed host, a full disk or an incomplete copy",
           printable(event_text(event))));
+      }
       continue;
     }
     if (event.sequence == resume_at && !found)
@@ -278,6 +281,91 @@ bool is_simulation(recording_file& file, const run_plan& plan) {
          && failed_events_of(file).empty();
 }
 
+/// Checks that a run continues from its run snapshots as recorded. Comparing
+/// them with newly saved states would not reveal what both omit.
+class run_snapshot_check {
+public:
+  run_snapshot_check(recording_file& file, const run_plan& plan,
+                     const run_settings& settings)
+    : file_(file), plan_(plan), settings_(settings),
+      is_simulated_(is_simulation(file, plan)),
+      failed_(failed_events_of(file)) {}
+
+  /// @param report of a replay from the start that has not diverged
+  void add_to(replay_report& report) {
+    auto until
+      = report.first_skipped ? *report.first_skipped - 1 : file_.last();
+    auto before = until;
+    int64_t partial = 0;
+    while (auto from = run_states_before(file_, before)) {
+      before = from->position;
+      if (std::ranges::count(from->nodes, absent_node_state) > 0) {
+        ++partial;
+        continue;
+      }
+      report.first = continue_from(*from, until);
+      if (report.first) {
+        report.faulty_snapshot = from->position;
+        return;
+      }
+      ++report.snapshots;
+      until = from->position;
+    }
+    if (partial > 0)
+      report.remarks.push_back(fmt::format(
+        "run snapshots not checked because a process was down: {}", partial));
+  }
+
+private:
+  std::optional<divergence> continue_from(const run_snapshot& from,
+                                          int64_t until) {
+    try {
+      return is_simulated_ && from.position > replay_prefix_length(file_)
+               ? by_simulation(from, until)
+               : in_recorded_order(from, until);
+    } catch (const input_error& e) {
+      throw error(
+        fmt::format("{}: cannot restore the run snapshot after event {}: {}",
+                    file_.path().string(), from.position, e.what()));
+    }
+  }
+
+  /// Also covers the clock, the network and the membership service.
+  std::optional<divergence> by_simulation(const run_snapshot& from,
+                                          int64_t until) {
+    auto settings = settings_;
+    settings.from = &from;
+    resimulation replay{file_, plan_, settings, {.compare_until = until}};
+    replay.run_until([&](const event_end&) {
+      return replay.first_divergence() || replay.matched() == until;
+    });
+    return replay.first_divergence();
+  }
+
+  std::optional<divergence> in_recorded_order(const run_snapshot& from,
+                                              int64_t until) {
+    if (!inputs_)
+      inputs_ = load_rerun_inputs(file_, plan_);
+    rerun again{plan_, settings_.threads, *inputs_, from};
+    event_reader rows{file_, from.position + 1};
+    for (event_row event; again.position() < until && rows.next(event);) {
+      throw_if_interrupted(settings_.interrupted);
+      if (failed_.contains(event.sequence))
+        event.wall = 0; // see `is_incomplete`
+      if (auto found = again.handle(event))
+        return found;
+    }
+    return std::nullopt;
+  }
+
+  recording_file& file_;
+  const run_plan& plan_;
+  const run_settings& settings_;
+  bool is_simulated_;
+  std::set<int64_t> failed_;
+  std::optional<rerun_inputs> inputs_;
+};
+
 void reject_shard(recording_file& file) {
   if (file.meta("part"))
     throw input_error(
@@ -304,6 +392,13 @@ std::string replay_report::text() const {
       lines += "\n" + x;
     return lines + "\n";
   }
+  if (faulty_snapshot)
+    return fmt::format(
+      "{} events as recorded, but the run snapshot after event {} is "
+      "incomplete: the restored run differs at {}\n"
+      "if a protocol, optimizer or task keeps state of its own, declare it; "
+      "'fork --from-start' needs no snapshot\n",
+      events, *faulty_snapshot, first->text());
   auto result = fmt::format(
     "{} events as recorded, then {} at step {} differs (recorded, replayed):\n",
     events, event_text(first->recorded), first->recorded.node_step);
@@ -327,11 +422,12 @@ std::string replay_report::text() const {
 replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings) {
   reject_shard(file);
-  return with_early_end(
-    is_simulation(file, plan)
-      ? check_by_simulation(file, plan, settings)
-      : check_in_recorded_order(file, plan, settings, std::nullopt),
-    file);
+  auto report = is_simulation(file, plan)
+                  ? check_by_simulation(file, plan, settings)
+                  : check_in_recorded_order(file, plan, settings, std::nullopt);
+  if (!report.first)
+    run_snapshot_check{file, plan, settings}.add_to(report);
+  return with_early_end(std::move(report), file);
 }
 
 replay_report check_resumed_replay(recording_file& file, const run_plan& plan,

@@ -27,10 +27,16 @@ struct replay_report {
   int64_t events = 0;
   /// Number of events that depend on events which the recording lacks.
   int64_t skipped = 0;
-  /// Why events were skipped, and why the recording ends early; one line each.
+  /// The first of them.
+  std::optional<int64_t> first_skipped;
+  /// Number of run snapshots from which the run continues as recorded.
+  int64_t snapshots = 0;
+  /// What could not be checked, and why; one line each.
   std::vector<std::string> remarks;
   /// The first divergent event, if any.
   std::optional<divergence> first;
+  /// If only a restored run diverges: the position of its run snapshot.
+  std::optional<int64_t> faulty_snapshot;
   /// `nullopt` if the node has no snapshot at or after the divergence.
   std::optional<tensor_difference> differing_tensor;
 
@@ -50,8 +56,12 @@ struct replay_report {
 /// cause may lie outside the run. If a shard lacks events, a node is skipped
 /// from the first message that depends on them until the run snapshot at the
 /// last gap.
+///
+/// Then each run snapshot is restored, and must reproduce the events up to the
+/// next one. This leaves out those that lack a node or follow a skipped event.
 /// @param plan the plan of the recorded run
 /// @throws error with `exit_code::interrupted` if canceled
+/// @throws error if a run snapshot cannot be restored
 /// @throws input_error if the file is a shard
 replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings);

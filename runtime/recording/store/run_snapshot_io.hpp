@@ -48,4 +48,8 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to);
 std::optional<run_snapshot>
 run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
 
+/// The same without `run_snapshot::observed`, which grows with the run.
+std::optional<run_snapshot> run_states_before(recording_file& file,
+                                              int64_t event, int64_t after = 0);
+
 } // namespace caps

@@ -31,6 +31,40 @@ int64_t digest_of(const at::Tensor& x) {
     checksum({static_cast<const std::byte*>(x.data_ptr()), x.nbytes()}));
 }
 
+/// SGD whose steps shrink with their number, which it may fail to save.
+class decaying_sgd final : public optimizer {
+public:
+  explicit decaying_sgd(bool saves_steps)
+    : optimizer(1e-3), saves_steps_(saves_steps) {}
+
+  void step(const at::Tensor& weights, const at::Tensor& gradient,
+            const at::Tensor& next) override {
+    next.copy_(
+      weights.sub(gradient, learning_rate() / static_cast<double>(++steps_)));
+  }
+
+  void visit_state(state_visitor& visitor) override {
+    optimizer::visit_state(visitor);
+    if (saves_steps_)
+      visitor.integer("steps", steps_);
+  }
+
+private:
+  bool saves_steps_;
+  int64_t steps_ = 0;
+};
+
+struct decaying_sgd_factory final : optimizer_factory {
+  void describe(option_visitor&) override {}
+
+  std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,
+                                  at::TensorOptions) const override {
+    return std::make_unique<decaying_sgd>(saves_steps);
+  }
+
+  bool saves_steps = true;
+};
+
 } // namespace
 
 TEST_CASE("a virtual-clock run replays exactly", "[rerun]") {
@@ -187,6 +221,30 @@ TEST_CASE("replay reports the first divergent event and tensor", "[rerun]") {
   CHECK(report.differing_tensor->largest > 0);
   CHECK(report.differing_tensor->largest < 1e-3);
   CHECK(report.differing_tensor->sequence > report.first->recorded.sequence);
+}
+
+TEST_CASE("replay finds state that run snapshots omit", "[rerun]") {
+  temporary_folder folder;
+  auto clock = GENERATE("virtual", "real");
+  auto rule = std::make_shared<decaying_sgd_factory>();
+  rule->saves_steps = GENERATE(true, false);
+  auto plan = small_plan({fmt::format("clock.kind={}", clock),
+                          "training.epochs=40", "recording.snapshot_every=4"});
+  plan.training.optimizer = rule;
+  auto run = record(folder / "run.caps", plan, 2);
+  REQUIRE(run.end.text == "");
+  recording_file file{run.file};
+  auto report = check_replay(file, plan, {});
+  INFO(clock << ": " << report.text());
+  CHECK(report.events == run.outcome.events);
+  if (rule->saves_steps) {
+    CHECK_FALSE(report.first);
+    CHECK(report.snapshots > 0);
+  } else {
+    REQUIRE((report.first && report.faulty_snapshot));
+    CHECK(report.first->recorded.sequence > *report.faulty_snapshot);
+    CHECK_THAT(report.text(), contains("is incomplete"));
+  }
 }
 
 TEST_CASE("nodes can be inspected after every event", "[rerun]") {
