@@ -118,20 +118,19 @@ void named_values::set(field x) {
 }
 
 void named_values::visit_state(state_visitor& visitor) {
-  // The index alone could also be the name of a field.
-  auto name_key = [](const std::string& index) { return "name of " + index; };
-  visit_list(visitor, "fields", fields_, {"", at::Tensor{}},
-             [&](const std::string& index, field& x) {
-               visitor.bytes(name_key(index), x.name);
-               visit_value(visitor, x.name, x.value);
-             });
-  visit_list(visitor, "compressed", compressed_, {},
-             [&](const std::string& index, auto& entry) {
-               visitor.bytes(name_key(index), entry.name);
-               auto value = to_unchecked(entry.value);
-               visit_value(visitor, entry.name, value);
-               entry.value = to_payload(value);
-             });
+  // The values have a scope of their own, because any name is allowed.
+  auto visit_name = [&](const std::string& index, auto& entry) {
+    visitor.bytes(index, entry.name);
+  };
+  visit_list(visitor, "names", fields_, {"", at::Tensor{}}, visit_name);
+  for (auto& entry : fields_)
+    visit_value(visitor, "fields." + entry.name, entry.value);
+  visit_list(visitor, "compressed_names", compressed_, {}, visit_name);
+  for (auto& entry : compressed_) {
+    auto value = to_unchecked(entry.value);
+    visit_value(visitor, "compressed." + entry.name, value);
+    entry.value = to_payload(value);
+  }
   if (!attachments_.empty())
     throw error("attached values cannot be kept or declared as state");
 }

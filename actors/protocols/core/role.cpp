@@ -619,7 +619,7 @@ void role::visit_state(state_visitor& visitor) {
   // Most clients of a large federated run never compute.
   auto is_used = computation_ || has_uncounted_step_ || !logged_.empty()
                  || computing_since_.count() > 0 || gradient_time_.count() > 0
-                 || is_finished() || is_late_joiner_;
+                 || is_held_ || is_finished() || is_late_joiner_;
   visit_value(visitor, "is_used", is_used);
   if (!is_used)
     return;

@@ -302,10 +302,13 @@ private:
     visit_value(visitor, "steps", steps_);
     // Most snapshots are taken as a round begins, when the node's parameters
     // are still the received ones and need no second copy.
-    if (steps_ == 0)
+    auto is_unchanged = received_.contains("weights")
+                        && received_["weights"].is_same(role::weights());
+    visit_value(visitor, "is_unchanged", is_unchanged);
+    if (is_unchanged)
       received_.set({"weights", at::Tensor{}});
     visit_nested(visitor, "received", received_);
-    if (steps_ == 0)
+    if (is_unchanged)
       received_.set({"weights", role::weights()});
   }
 

@@ -13,7 +13,7 @@ namespace caps {
 /// Version of the serialized run states, stored as `state_format` in `meta`.
 /// States of another version are ignored: the run is re-executed from its
 /// start.
-inline constexpr auto run_state_format = "7";
+inline constexpr auto run_state_format = "8";
 
 /// The kinds and the encoding of the `snapshot` rows that make up a
 /// `run_snapshot`.

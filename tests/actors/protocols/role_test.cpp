@@ -131,6 +131,24 @@ TEST_CASE("pending operations survive a snapshot after any event", "[role]") {
   CHECK(run(true) == run(false));
 }
 
+TEST_CASE("a hold and kept values of any name survive a snapshot", "[role]") {
+  double kept = 0;
+  fake_network network{1, scripted([&](role& self) {
+                         self.on("begin", [&] {
+                           self.hold_computation(true);
+                           self.after(1ms, {"compute", {{"size", 7}}});
+                         });
+                         self.on("compute", [&](const event& timer) {
+                           kept = timer.kept.scalar("size");
+                           self.train(1, {});
+                         });
+                       })};
+  network.restores_after_each_event = true;
+  network.run();
+  CHECK(kept == 7);
+  CHECK(first_weight(network[0]) == 0);
+}
+
 TEST_CASE("a round that takes a thousand timeouts is no failure", "[role]") {
   fake_network network{3, scripted(declare_rounds)};
   network[0].steps = 1;

@@ -135,7 +135,8 @@ void client_model::answer(const event& done, named_values values,
 }
 
 void client_model::progress::visit_state(state_visitor& visitor) {
-  auto was_called = request > 0 || trained_request > 0 || !then.handler.empty();
+  auto was_called = request > 0 || trained_request > 0 || step > 0
+                    || !was_accepted || !then.handler.empty();
   visit_value(visitor, "was_called", was_called);
   if (!was_called)
     return;

@@ -56,7 +56,7 @@ public:
   void end_event() override;
 
 private:
-  /// The state, which snapshots omit for a client that was never called.
+  /// The state, which snapshots omit while it has its initial value.
   struct progress {
     /// The request of the current round; 0 without a model.
     int64_t request = 0;

@@ -356,8 +356,10 @@ void neighbor_group::visit_state(state_visitor& visitor) {
     }
     visitor.leave();
   }
-  if (node_.averages_buffers())
+  if (node_.averages_buffers()) {
     visit_value(visitor, "buffers", buffers_.last);
+    visit_value(visitor, "fresh_buffers", buffers_.fresh);
+  }
   if (codec_)
     visit_nested(visitor, "compression", *codec_);
   visit_value(visitor, "sent_step", sent_step_);

@@ -21,8 +21,7 @@ worker_group::worker_group(role& owner, const parameter_server_options& options,
                            std::string on_push, std::string on_change,
                            push_content content)
   : owner_(owner), options_(options), on_push_(std::move(on_push)),
-    on_change_(std::move(on_change)), codecs_(owner.node(), options_, content),
-    min_workers_(options.min_workers) {
+    on_change_(std::move(on_change)), codecs_(owner.node(), options_, content) {
   const auto& node = owner.node();
   if (node.role() != node_role::parameter_server)
     throw error("only a parameter server can have a group of workers");
@@ -31,8 +30,7 @@ worker_group::worker_group(role& owner, const parameter_server_options& options,
     auto is_absent = !has_neighbor(node.in_neighbors(), id);
     workers_.push_back({.id = id, .is_lost = is_absent, .was_away = is_absent});
   }
-  if (min_workers_ == 0)
-    min_workers_ = std::ranges::count(workers_, false, &worker::is_lost);
+  initial_workers_ = std::ranges::count(workers_, false, &worker::is_lost);
   for (auto kind : {"pull", "gradient"})
     owner.on_message(kind, [this](const event& e) { take_request(e); });
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
@@ -351,8 +349,9 @@ bool worker_group::lose(node_id peer, const std::string& reason,
     return false;
   const auto& node = owner_.node();
   auto left = std::ranges::count(workers_, false, &worker::is_lost) - 1;
-  if (!member(peer).is_active() || phase_ > phase::training
-      || left >= min_workers_) {
+  auto needed
+    = options_.min_workers > 0 ? options_.min_workers : initial_workers_;
+  if (!member(peer).is_active() || phase_ > phase::training || left >= needed) {
     exclude(member(peer), reason);
     return true;
   }
@@ -373,7 +372,7 @@ bool worker_group::lose(node_id peer, const std::string& reason,
     fmt::format("server {} cannot continue at version {} without worker {} "
                 "({}): {} of {} workers are left, protocol.min_workers is {}",
                 node.id(), node.step(), peer, reason, left, workers_.size(),
-                min_workers_));
+                needed));
   return true;
 }
 
@@ -459,6 +458,7 @@ void worker_group::visit_state(state_visitor& visitor) {
     visit_value(visitor, "has_stream", each.has_stream);
     visitor.leave();
   }
+  visit_value(visitor, "initial_workers", initial_workers_);
   visit_value(visitor, "phase", phase_);
   visit_map(visitor, "deferred", deferred_, [&](event& request) {
     visit_value(visitor, "from", request.from);

@@ -159,7 +159,8 @@ private:
   shard_codecs codecs_;
   bool keeps_parameters_ = false;
   std::vector<worker> workers_;
-  int64_t min_workers_ = 0;
+  /// The workers in this node's first view; the default of `min_workers`.
+  int64_t initial_workers_ = 0;
   phase phase_ = phase::training;
   /// The requests that arrived during recovery, by sender.
   std::map<node_id, event> deferred_;
