@@ -94,6 +94,24 @@ void copy_optimizer_state(optimizer& from, optimizer& to, c10::Device device) {
   to.visit_state(reader);
 }
 
+std::string saved_state_of(optimizer& rule) {
+  state_writer writer;
+  rule.visit_state(writer);
+  return to_safetensors(writer.contents());
+}
+
+/// Saves one of the `placeholders` as undefined until it is written to.
+void visit_unless_placeholder(state_visitor& visitor, std::string_view name,
+                              flat_buffer& vector) {
+  // A reader needs the tensor to check the saved one's shape.
+  auto is_restoring = dynamic_cast<state_reader*>(&visitor) != nullptr;
+  auto value
+    = is_restoring || vector.version() > 0 ? vector.read() : at::Tensor{};
+  visitor.tensor(name, value);
+  if (value.defined() && !value.is_same(vector.read()))
+    vector.commit(std::move(value));
+}
+
 } // namespace
 
 training_state::training_state(
@@ -153,12 +171,11 @@ void training_state::count_step() {
 
 void training_state::begin_round(int64_t round) {
   rounds_begun_ = round + 1;
-  is_in_round_ = true;
   restart_optimizer();
+  personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
 }
 
 void training_state::release_model() {
-  is_in_round_ = false;
   auto buffers = vectors_.buffers().read();
   auto local = vectors_.local();
   vectors_ = placeholders(*environment_, vectors_.weights().read().device());
@@ -170,8 +187,7 @@ void training_state::release_model() {
 
 void training_state::restart_optimizer() {
   optimizer_ = make_node_optimizer(*environment_, vectors_);
-  personal_optimizer_
-    = is_in_round_ ? make_personal_optimizer(*environment_, vectors_) : nullptr;
+  personal_optimizer_.reset();
   set_learning_rate();
 }
 
@@ -205,11 +221,15 @@ void training_state::set_global_step(int64_t step) {
 }
 
 void training_state::set_learning_rate() {
+  apply_schedule(*optimizer_);
+}
+
+void training_state::apply_schedule(caps::optimizer& rule) const {
   if (!environment_->rates)
     return;
   auto position = position_after(schedule_step());
-  optimizer_->schedule_position(position);
-  optimizer_->learning_rate(environment_->rates->rate(base_rate_, position));
+  rule.schedule_position(position);
+  rule.learning_rate(environment_->rates->rate(base_rate_, position));
 }
 
 int64_t training_state::position_after(int64_t step) const {
@@ -260,29 +280,47 @@ void training_state::visit_state(state_visitor& visitor) {
     visit_value(visitor, "is_reset", is_reset_);
   if (budget_workers_ > 1)
     visit_value(visitor, "run step", global_step_);
-  if (idles_) {
-    visit_value(visitor, "rounds_begun", rounds_begun_);
-    visit_value(visitor, "is_in_round", is_in_round_);
-    if (!is_in_round_) {
-      if (rounds_begun_ > 0)
-        visit_local_state(visitor);
-      if (rounds_begun_ > 0 && keeps_buffers_)
-        visit_value(visitor, "buffers", vectors_.buffers());
-      set_learning_rate();
-      return;
-    }
-  }
+  if (idles_)
+    return visit_client_state(visitor);
   visit_value(visitor, "weights", vectors_.weights());
-  if (!idles_) // it uses each gradient in the event that delivers it
-    visit_value(visitor, "gradient", vectors_.gradient());
+  visit_value(visitor, "gradient", vectors_.gradient());
   visit_value(visitor, "buffers", vectors_.buffers());
-  visit_nested(visitor, "optimizer", *optimizer_);
+  visit_optimizer(visitor);
   visit_local_state(visitor);
-  if (idles_ && environment_->describe_model().personal) {
-    if (!personal_optimizer_) // restoring a client in the middle of a round
-      personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
-    visit_nested(visitor, "personal_optimizer", *personal_optimizer_);
-  }
+}
+
+void training_state::visit_client_state(state_visitor& visitor) {
+  visit_value(visitor, "rounds_begun", rounds_begun_);
+  visit_unless_placeholder(visitor, "weights", vectors_.weights());
+  visit_unless_placeholder(visitor, "gradient", vectors_.gradient());
+  visit_unless_placeholder(visitor, "buffers", vectors_.buffers());
+  visit_unless_placeholder(visitor, "local", vectors_.local());
+  auto has_optimizer = vectors_.weights().version() > 0 || !is_optimizer_new();
+  visit_value(visitor, "has_optimizer", has_optimizer);
+  if (has_optimizer)
+    visit_optimizer(visitor);
+  else
+    set_learning_rate();
+  if (environment_->describe_model().personal == nullptr)
+    return;
+  auto has_personal_optimizer = personal_optimizer_ != nullptr;
+  visit_value(visitor, "has_personal_optimizer", has_personal_optimizer);
+  if (!has_personal_optimizer)
+    return;
+  if (!personal_optimizer_)
+    personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
+  visit_nested(visitor, "personal_optimizer", *personal_optimizer_);
+}
+
+bool training_state::is_optimizer_new() const {
+  auto unused = make_node_optimizer(*environment_, vectors_);
+  apply_schedule(*unused);
+  return optimizer_->missing_gradients().empty()
+         && saved_state_of(*optimizer_) == saved_state_of(*unused);
+}
+
+void training_state::visit_optimizer(state_visitor& visitor) {
+  visit_nested(visitor, "optimizer", *optimizer_);
   if (environment_->rates)
     optimizer_->schedule_position(position_after(schedule_step()));
   if (environment_->describe_model().is_dynamic) {

@@ -18,7 +18,8 @@ class state_visitor;
 /// A federated client counts its local steps, but its position and learning
 /// rate follow the server's rounds. Between its rounds it holds no model: its
 /// vectors refer to placeholders that all clients share. It keeps only its
-/// local buffers and personal parameters, once it has trained.
+/// local buffers and personal parameters, once it has trained. A protocol may
+/// still write to any of them, so snapshots omit only what is unchanged.
 class training_state {
 public:
   /// Initializes the node's parameters or parameter shard.
@@ -123,6 +124,7 @@ public:
   /// Recreates the optimizer from the environment, preserving its state.
   void change_optimizer();
 
+  /// @pre to restore, this object is newly constructed
   void visit_state(state_visitor& visitor);
 
   /// Visits the part of the state that no other node can restore: the local
@@ -132,6 +134,11 @@ public:
 private:
   void restart_optimizer();
   void set_learning_rate();
+  void apply_schedule(caps::optimizer& rule) const;
+  /// Whether `restart_optimizer` would give the optimizer the same state.
+  bool is_optimizer_new() const;
+  void visit_client_state(state_visitor& visitor);
+  void visit_optimizer(state_visitor& visitor);
   /// Returns the completed units of the schedule after `step` updates.
   /// @pre the environment has a schedule
   int64_t position_after(int64_t step) const;
@@ -161,9 +168,8 @@ private:
   int64_t step_ = 0;
   /// The run's progress as known to this node; used with a shared step budget.
   int64_t global_step_ = 0;
-  /// A client's last round, counted from 1, and whether it is still training.
+  /// A client's last round, counted from 1.
   int64_t rounds_begun_ = 0;
-  bool is_in_round_ = false;
   bool is_reset_ = false;
 };
 

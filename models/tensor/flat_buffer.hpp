@@ -55,7 +55,7 @@ public:
   /// shared.
   at::Tensor writable();
 
-  /// A counter that increases whenever the contents may have changed.
+  /// Starts at 0, and increases whenever the contents may have changed.
   uint64_t version() const noexcept { return version_; }
 
 private:

@@ -56,8 +56,8 @@ parameter_vector::parameter_vector(
     gradient_(std::move(gradient)), buffers_(buffers),
     local_(0, buffers.options()) {
   if (auto averaged = layout_->averaged_numel(); averaged < buffers.numel()) {
-    buffers_.adopt(buffers.slice(0, 0, averaged));
-    local_.adopt(buffers.slice(0, averaged));
+    buffers_ = flat_buffer{buffers.slice(0, 0, averaged)};
+    local_ = flat_buffer{buffers.slice(0, averaged)};
   }
 }
 
