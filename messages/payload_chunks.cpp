@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
-#include <stdexcept>
 #include <utility>
 
 namespace caps {
@@ -36,10 +35,7 @@ private:
 } // namespace
 
 std::vector<tensor_payload> to_payload_chunks(std::string bytes) {
-  auto most = payload_bytes_max();
-  if (bytes.size() > payload_chunks_max * most)
-    throw std::length_error("data exceeds the maximum message size");
-  return to_payload_chunks(std::move(bytes), most);
+  return to_payload_chunks(std::move(bytes), payload_bytes_max());
 }
 
 std::vector<tensor_payload> to_payload_chunks(std::string bytes,

@@ -12,14 +12,8 @@
 
 namespace caps {
 
-/// Maximum number of chunks; leaves room for the rest of an inter-process
-/// message.
-constexpr size_t payload_chunks_max = 48;
-
 /// Splits a byte string into payloads of at most `payload_bytes_max` bytes,
 /// without copying.
-/// @throws std::length_error if this needs more than `payload_chunks_max`
-///   chunks
 std::vector<tensor_payload> to_payload_chunks(std::string bytes);
 
 /// Splits a byte string into payloads of at most `chunk_bytes` bytes, without

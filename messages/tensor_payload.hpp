@@ -158,8 +158,8 @@ size_t wire_size(const tensor_payload& x) noexcept;
 /// Maximum number of dimensions of a payload.
 constexpr size_t payload_rank_max = 8;
 
-/// The largest payload accepted from another process, in bytes. Defaults to 1
-/// GiB; a run lowers it to fit its model.
+/// The largest payload that can be deserialized, in bytes. Defaults to 1 GiB; a
+/// run raises it to fit its messages.
 size_t payload_bytes_max() noexcept;
 void payload_bytes_max(size_t bytes) noexcept;
 

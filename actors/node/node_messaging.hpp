@@ -18,6 +18,7 @@ public:
   /// Stamps a message and sends it to `to`: an out-neighbor, or an in-neighbor
   /// for an answer. Unless the message is `versioned`, it refers to the
   /// parameters of the current step.
+  /// @throws error if it exceeds a limit in message_limits.hpp
   virtual void send(node_id to, protocol_message content) = 0;
 
   /// Calls `protocol::process_timer` after `delay`.

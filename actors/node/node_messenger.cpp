@@ -4,6 +4,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/node/view_tracker.hpp"
+#include "messages/message_limits.hpp"
 #include "messages/message_size.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -25,7 +26,12 @@ node_messenger::node_messenger(caf::scheduled_actor& self,
                                device_timeline& device)
   : self_(self), environment_(environment), config_(config),
     training_(training), events_(events), status_(status), device_(device),
-    outbox_(self, config.id, environment.seed) {}
+    outbox_(self, config.id, environment.seed) {
+  if (environment.protocol->program())
+    return;
+  const auto& layout = environment.model->layout();
+  vector_bytes_ = vector_bytes_max(layout.numel(), layout.buffer_numel());
+}
 
 void node_messenger::open(const peer_table& peers) {
   resolve_peer_ = peers.resolve_peer;
@@ -121,6 +127,8 @@ void node_messenger::send(node_id to, protocol_message content) {
       throw error(fmt::format("cannot send a value of type '{}': register its "
                               "type id block with messages.add in the plugin",
                               message_kind(attachment)));
+  if (vector_bytes_)
+    check_message_limits(system(), content, *vector_bytes_);
   auto version = std::exchange(content.stamp, next_stamp()).version;
   if (content.has(protocol_message::versioned))
     content.stamp.version = version;
@@ -152,6 +160,8 @@ void node_messenger::send_until(duration time) {
 }
 
 void node_messenger::send_transfer(node_id to, state_transfer content) {
+  if (vector_bytes_)
+    check_message_limits(content, *vector_bytes_);
   content.stamp = next_stamp();
   transmit(to, std::move(content));
 }

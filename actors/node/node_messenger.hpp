@@ -14,6 +14,7 @@
 #include "messages/protocol_message.hpp"
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 namespace caps {
@@ -114,6 +115,9 @@ private:
   node_status& status_;
   device_timeline& device_;
   outbox outbox_;
+  /// Scales the limits of messages. Those of a launched program have none,
+  /// because they never leave the process.
+  std::optional<size_t> vector_bytes_;
   /// By ascending `due`, with one timer for each distinct value.
   std::vector<queued_message> queue_;
   std::function<caf::actor(node_id)> resolve_peer_;

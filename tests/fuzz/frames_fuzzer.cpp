@@ -73,6 +73,7 @@ void read_frames(std::unique_ptr<input_stream> stream) {
   events.closed = [&] { over = true; };
   caps::wire_limits limits{payload_bytes, {}, 4 * payload_bytes};
   limits.nodes = 4;
+  limits.message_bytes = 64 * payload_bytes;
   auto link = std::make_shared<caps::wire_link>(io, std::move(stream),
                                                 here.system, limits, events);
   link->start();

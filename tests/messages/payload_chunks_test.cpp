@@ -3,14 +3,12 @@
 #include "messages/payload_chunks.hpp"
 #include "tests/messages/support.hpp"
 
-#include <stdexcept>
-
 using namespace caps;
 using caps::test::payload_limit;
 
 TEST_CASE("bytes round-trip through chunks", "[payload_chunks]") {
   payload_limit limit{10};
-  auto size = GENERATE(size_t{0}, 1, 9, 10, 11, 480);
+  auto size = GENERATE(size_t{0}, 1, 9, 10, 11, 4801);
   std::string bytes(size, 'x');
   for (size_t i = 0; i < size; ++i)
     bytes[i] = static_cast<char>(i);
@@ -22,9 +20,4 @@ TEST_CASE("bytes round-trip through chunks", "[payload_chunks]") {
   for (auto x : bytes_in(pieces))
     together += x;
   CHECK(together == bytes);
-}
-
-TEST_CASE("data that needs too many chunks is rejected", "[payload_chunks]") {
-  payload_limit limit{10};
-  CHECK_THROWS_AS(to_payload_chunks(std::string(481, 'x')), std::length_error);
 }

@@ -4,6 +4,7 @@
 #include "messages/base/checksums.hpp"
 #include "messages/base/files.hpp"
 #include "messages/base/options.hpp"
+#include "messages/message_limits.hpp"
 #include "models/data/preprocessing.hpp"
 #include "runtime/cluster/control/remote_network.hpp"
 #include "runtime/cluster/transport/route_messages.hpp"
@@ -21,14 +22,9 @@ namespace caps {
 
 namespace {
 
-/// Returns the size in bytes of the largest payload that any process accepts.
-size_t largest_payload(const run_plan& plan) {
+size_t vector_bytes_of(const run_plan& plan) {
   const auto& layout = plan.model->layout();
-  auto numel = std::max(layout.numel(), layout.buffer_numel());
-  auto result = static_cast<size_t>(numel) * sizeof(double);
-  // Node state and run snapshots are transferred in chunks of this size.
-  constexpr size_t state_chunk_min = size_t{64} << 10;
-  return std::max(result, state_chunk_min);
+  return vector_bytes_max(layout.numel(), layout.buffer_numel());
 }
 
 /// Counts the edges between process `own` and each other process, taking the
@@ -59,7 +55,7 @@ std::vector<size_t> edges_of(const run_plan& plan, const placement& placement,
 
 /// Returns the limits of a link that carries `edges` edges; identical at both
 /// ends.
-wire_limits limits_for(size_t payload_bytes, size_t edges,
+wire_limits limits_for(size_t vector_bytes, size_t edges,
                        bool drop_superseded) {
   // An edge can have one message being written, one in flight, one waiting for
   // its step and one retained, each with up to two payloads.
@@ -68,14 +64,15 @@ wire_limits limits_for(size_t payload_bytes, size_t edges,
   constexpr size_t slot_bytes_max = size_t{1} << 30;
   constexpr size_t waiting_bytes_min = size_t{64} << 20;
   wire_limits result;
-  result.payload_bytes = payload_bytes;
-  result.slots.bytes = payload_bytes;
+  result.vector_bytes = vector_bytes;
+  result.message_bytes = message_payload_bytes_max(vector_bytes);
+  result.slots.bytes = vector_bytes;
   auto most = std::max(slots_min, slot_bytes_max / result.slots.stride());
   result.slots.count = static_cast<uint32_t>(
     std::clamp(slots_per_edge * edges, slots_min, most));
   // A node that waits for its peers is at most two messages ahead.
   result.waiting_bytes = std::max(
-    waiting_bytes_min, std::max<size_t>(4, 2 * edges) * payload_bytes);
+    waiting_bytes_min, std::max<size_t>(4, 2 * edges) * vector_bytes);
   result.drop_superseded = drop_superseded;
   return result;
 }
@@ -107,7 +104,7 @@ std::vector<wire_limits> limits_of(const run_plan& plan,
                          && e.protocol->tolerates_drops();
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, placement, process)) {
-    result.push_back(limits_for(largest_payload(plan), edges, drop_superseded));
+    result.push_back(limits_for(vector_bytes_of(plan), edges, drop_superseded));
     result.back().nodes = e.nodes;
   }
   return result;
@@ -120,7 +117,7 @@ size_t snapshot_share_bytes_max(const run_plan& plan) {
   for (const auto& x : plan.nodes)
     holders += 1 + x.out_neighbors.size();
   return std::max(static_cast<size_t>(plan.scenario.recording_budget),
-                  vectors_max * holders * largest_payload(plan));
+                  vectors_max * holders * vector_bytes_of(plan));
 }
 
 std::chrono::milliseconds transfer_allowance(const run_plan& plan) {
@@ -163,7 +160,6 @@ void configure_process(caf::actor_system_config& config, size_t threads,
   config.add_message_type<route_report>("caps::route_report");
   config.add_message_type<remote_transfer>("caps::remote_transfer");
   config.add_message_type<transfer_due>("caps::transfer_due");
-  payload_bytes_max(largest_payload(plan));
 }
 
 } // namespace caps

@@ -65,9 +65,6 @@ struct wire_entry {
   payload_reuse reuse = payload_reuse::none;
 };
 
-/// Upper bound on the number of payloads per message.
-constexpr uint32_t wire_payloads_max = 64;
-
 /// Smaller payloads are cheaper to send through the socket than through a slot.
 constexpr size_t slot_payload_min = size_t{16} << 10;
 

@@ -45,9 +45,6 @@ constexpr size_t call_bytes = size_t{64} << 10;
 /// The text that accompanies the descriptors of the shared memory.
 constexpr std::string_view slot_handshake = "caps";
 
-/// A message body may exceed the size of the largest payload by this much.
-constexpr size_t body_overhead_max = size_t{1} << 20;
-
 /// Bytes that a link may read before yielding to other links on its thread.
 constexpr size_t read_quantum_bytes = size_t{8} << 20;
 
@@ -391,8 +388,8 @@ bool wire_link::on_header() {
     return true;
   }
   if (head_.magic != wire_header::magic_number
-      || head_.payloads > wire_payloads_max
-      || head_.message_bytes > limits_.payload_bytes + body_overhead_max)
+      || head_.payloads > message_payloads_max
+      || head_.message_bytes > message_text_bytes_max(limits_.vector_bytes))
     return fail("an invalid frame header");
   text_.resize(head_.message_bytes + head_.payloads * sizeof(wire_entry));
   expect_bytes(text_.data(), text_.size(), &wire_link::on_body);
@@ -405,12 +402,15 @@ bool wire_link::on_body() {
   next_buffer_ = 0;
   next_ = &wire_link::on_payloads;
   auto next = text_.data() + head_.message_bytes;
+  auto room = limits_.message_bytes;
   for (uint32_t i = 0; i < head_.payloads; ++i, next += sizeof(wire_entry)) {
     wire_entry entry;
     std::memcpy(&entry, next, sizeof entry);
-    if (entry.bytes > limits_.payload_bytes)
-      return fail(fmt::format("a payload of {} bytes, but the limit is {}",
-                              entry.bytes, limits_.payload_bytes));
+    if (entry.bytes > room)
+      return fail(fmt::format(
+        "a payload of {} bytes, but the limit is {} for the whole message",
+        entry.bytes, limits_.message_bytes));
+    room -= entry.bytes;
     if (entry.slot == wire_entry::no_slot) {
       if (!expect_inline_payload(entry))
         return false;
@@ -439,6 +439,8 @@ bool wire_link::expect_inline_payload(const wire_entry& entry) {
     = entry.reuse == payload_reuse::keep && limits_.has_node(head_.from);
   if (!keeps && entry.reuse != payload_reuse::none)
     return fail("a payload with an invalid cache mode");
+  if (keeps && !kept_budget_.admit(place, entry.bytes))
+    return fail("a payload that does not fit in the cache");
   if (keeps)
     kept_.erase(place); // its buffer may be reusable
   auto memory = pool_->take(entry.bytes);

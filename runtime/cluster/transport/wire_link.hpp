@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/message_limits.hpp"
 #include "runtime/cluster/transport/byte_stream.hpp"
 #include "runtime/cluster/transport/clock_offset_estimator.hpp"
 #include "runtime/cluster/transport/link_meter.hpp"
@@ -26,8 +27,8 @@ namespace caps {
 
 /// The size limits and queueing policy of a link, identical at both ends.
 struct wire_limits {
-  /// Size of the run's largest payload.
-  size_t payload_bytes = 0;
+  /// The run's `vector_bytes_max`.
+  size_t vector_bytes = 0;
   /// The shared-memory slots that the receiver may hold; none between hosts.
   slot_shape slots;
   /// Capacity of the send queue.
@@ -37,6 +38,8 @@ struct wire_limits {
   bool drop_superseded = false;
   /// Number of nodes in the run, which bounds the deduplication cache.
   node_id nodes = 0;
+  /// Limit on all payloads of one message together.
+  size_t message_bytes = message_payload_bytes_max(vector_bytes);
 
   bool has_node(node_id x) const noexcept { return x > no_node && x < nodes; }
 };
@@ -175,7 +178,7 @@ private:
   bool closed_ = false;
   std::vector<std::pair<node_id, node_id>> replaced_;
   std::vector<iovec> parts_;
-  dedup_cache dedup_;
+  dedup_cache dedup_{dedup_budget{limits_.vector_bytes}};
   std::shared_ptr<link_meter> meter_;
 
   std::atomic<bool> opening_{true};
@@ -191,6 +194,7 @@ private:
   std::vector<char> text_;
   std::vector<payload_segment> payloads_;
   std::map<dedup_key, payload_segment> kept_;
+  dedup_budget kept_budget_{limits_.vector_bytes};
 };
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "actors/node/initial_weights.hpp"
 #include "messages/base/checked_arithmetic.hpp"
+#include "messages/message_limits.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
 #include "models/mixing/fastest_mixing.hpp"
@@ -45,7 +46,8 @@ namespace {
 /// Run snapshots and recordings contain serialized messages, which must remain
 /// readable however large the model is.
 void allow_payloads_of(const parameter_layout& layout) {
-  auto bytes = static_cast<size_t>(layout.numel()) * sizeof(double);
+  auto bytes = message_payload_bytes_max(
+    vector_bytes_max(layout.numel(), layout.buffer_numel()));
   payload_bytes_max(std::max(payload_bytes_max(), bytes));
 }
 

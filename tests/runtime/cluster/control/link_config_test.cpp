@@ -29,7 +29,7 @@ TEST_CASE("the send queue limit scales with the number of edges",
     {"nodes.count=12", "topology.kind=full", "data.features=100000"});
   auto where = placement::round_robin(plan.training.nodes, 2);
   auto limits = limits_of(plan, where, 0).at(1);
-  CHECK(limits.waiting_bytes >= 2 * 36 * limits.payload_bytes);
+  CHECK(limits.waiting_bytes >= 2 * 36 * limits.vector_bytes);
 }
 
 } // namespace link_config_test

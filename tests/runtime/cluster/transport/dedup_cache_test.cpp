@@ -29,10 +29,8 @@ struct two_hosts : system_fixture {
   }
 
   std::array<int, 2> sockets = socket_pair();
-  wire_limits limits{.payload_bytes = bytes,
-                     .slots = {},
-                     .waiting_bytes = 6 * bytes,
-                     .nodes = 8};
+  wire_limits limits{
+    .vector_bytes = bytes, .slots = {}, .waiting_bytes = 6 * bytes, .nodes = 8};
 };
 
 size_t payloads_sent_by(const link_end& x) {
@@ -74,6 +72,18 @@ TEST_CASE_METHOD(two_hosts, "a payload for several nodes crosses the link once",
   b->drop();
   CHECK(own.expired());
   CHECK(old.expired());
+}
+
+TEST_CASE_METHOD(two_hosts, "payloads that the cache cannot hold are repeated",
+                 "[dedup_cache]") {
+  limits.vector_bytes = bytes / 25; // the cache holds two payloads
+  auto a = end(0), b = end(1);
+  auto sent = message_with({}, {full_of(1), full_of(2), full_of(3)});
+  for (node_id to = 4; to < 8; ++to)
+    a->send(caf::make_message(sent), 0, to);
+  REQUIRE(b->wait([&] { return b->arrived.size() == 4; }));
+  CHECK((write(b->arrived[3].get_as<protocol_message>(0)) == write(sent)));
+  CHECK(payloads_sent_by(*a) == 3 + 3 + 1 + 1);
 }
 
 TEST_CASE_METHOD(two_hosts, "no message refers to a superseded payload",

@@ -124,6 +124,65 @@ TEST_CASE_METHOD(system_fixture, "messages of every kind arrive",
   CHECK(y.body.attachments.at(0).get_as<node_report>(0).weights == small);
 }
 
+TEST_CASE_METHOD(system_fixture, "a message at the sender's limits arrives",
+                 "[wire_link]") {
+  auto sockets = socket_pair();
+  auto limits = limits_with(2);
+  link_end a{system, over(sockets[0]), limits};
+  link_end b{system, over(sockets[1]), limits};
+  auto small = make_payload<float>(
+    element_type::float32, std::vector<int64_t>(payload_rank_max, 1), {7});
+  auto sent = parameters_of(1, 3 * large); // it fits in no slot
+  sent.body.compressed.assign(
+    message_fields_max - 1,
+    {std::string(field_name_bytes_max, 'x'), {0, 1, small, small, small}});
+  check_message_limits(system, sent, limits.vector_bytes);
+  a.send(caf::make_message(sent));
+  REQUIRE(b.wait([&] { return b.closed || !b.arrived.empty(); }, 100s));
+  REQUIRE(b.broken == "");
+  CHECK((write(b.arrived[0].get_as<protocol_message>(0)) == write(sent)));
+}
+
+TEST_CASE_METHOD(system_fixture, "the sender names the limit that it exceeds",
+                 "[wire_link]") {
+  auto refusal_of = [&](const protocol_message& content) -> std::string {
+    try {
+      check_message_limits(system, content, large);
+      return "";
+    } catch (const error& e) {
+      return e.what();
+    }
+  };
+  auto content = parameters_of(1, size_t{1} << 18); // 1 MiB
+  auto& body = content.body;
+  auto field = body.tensors[0];
+  SECTION("fields") {
+    body.scalars.resize(message_fields_max);
+    CHECK_THAT(refusal_of(content), contains("it has 16385 fields"));
+  }
+  SECTION("names") {
+    body.tensors[0].name.resize(field_name_bytes_max + 1, 'x');
+    CHECK_THAT(refusal_of(content), contains("has 257 bytes"));
+  }
+  SECTION("dimensions") {
+    body.tensors[0].value = make_payload<float>(
+      element_type::float32, std::vector<int64_t>(9, 1), {7});
+    CHECK_THAT(refusal_of(content), contains("field '0' has 9 dimensions"));
+  }
+  SECTION("bytes, with those of attachments") {
+    body.tensors.resize(256, field);
+    CHECK(refusal_of(content) == "");
+    body.attachments = {caf::make_message(node_report{{}, 0, field.value})};
+    CHECK_THAT(refusal_of(content), contains("this model is 268435456"));
+  }
+  SECTION("the state for a joining node") {
+    state_transfer state;
+    state.rest.assign(257, field.value);
+    CHECK_THROWS_WITH(check_message_limits(state, large),
+                      contains("copied_on_join"));
+  }
+}
+
 TEST_CASE_METHOD(system_fixture, "shared-memory slots are reused",
                  "[wire_link]") {
   auto sockets = socket_pair();
@@ -215,13 +274,17 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
                  "[wire_link]") {
   auto sockets = socket_pair();
   auto limits = limits_with(2);
+  limits.message_bytes = limits.vector_bytes;
+  limits.vector_bytes = 100;
+  limits.nodes = 1;
   link_end b{system, over(sockets[1]), limits};
   slot_shape shape = limits.slots;
   wire_header head;
   wire_entry entry;
   std::string expected;
   auto bad = GENERATE("text", "magic", "payloads", "length", "memory", "slot",
-                      "payload", "nested", "attached", "type", "kept", "keep");
+                      "payload", "nested", "attached", "type", "kept", "keep",
+                      "total", "cache");
   std::string text;
   std::string description = bad;
   if (description == "memory") {
@@ -233,7 +296,7 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
     head.magic = 1;
     expected = "invalid frame header";
   } else if (description == "payloads") {
-    head.payloads = 65;
+    head.payloads = message_payloads_max + 1;
     expected = "invalid frame header";
   } else if (description == "length") {
     head.message_bytes = 1u << 30;
@@ -266,6 +329,15 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
     head.payloads = 1;
     entry.reuse = payload_reuse::keep;
     expected = "invalid cache mode";
+  } else if (description == "total") {
+    head.payloads = 2;
+    entry.bytes = 200'001;
+    expected = "the limit is 400000 for the whole message";
+  } else if (description == "cache") {
+    head.from = 0;
+    head.payloads = 2;
+    entry = {.bytes = 4000, .reuse = payload_reuse::keep};
+    expected = "does not fit in the cache";
   } else if (description == "payload") {
     head.payloads = 1;
     entry.bytes = uint64_t{1} << 30;
@@ -276,7 +348,7 @@ TEST_CASE_METHOD(system_fixture, "a malformed frame fails the link",
     head.message_bytes = static_cast<uint32_t>(text.size());
   std::string bytes(reinterpret_cast<const char*>(&head), sizeof head);
   bytes += text;
-  if (head.payloads == 1)
+  for (uint32_t i = 0; i < std::min(head.payloads, 2u); ++i)
     bytes.append(reinterpret_cast<const char*>(&entry), sizeof entry);
   // The peer may already have closed the socket.
   static_cast<void>(
