@@ -11,6 +11,7 @@ from numpy.testing import assert_allclose
 import caps_runtime as caps
 from extensions import test_example_protocols as quadratic
 from extensions.test_protocols import assert_same_weights
+from faults.test_recovery import query
 
 DILOCO = f"protocol.python={quadratic.EXAMPLES}/diloco.py:DiLoCo"
 JITTER = ["link.latency=4ms", "link.jitter=3ms", "compute.step_time_std=3ms"]
@@ -103,6 +104,41 @@ def test_pending_operations_survive_a_snapshot(everything):
     everything.command("replay", "out/run.caps", "--trust", "--verify", "--resume-at=100")
     everything.command("fork", "out/run.caps", "--at=150", "--trust", "--out=fork")
     assert_same_weights(everything, "fork", "out")
+
+
+def check_snapshots(sandbox, node):
+    """Verifies all run snapshots, and forks from one."""
+    sql = "SELECT sequence FROM snapshot WHERE kind = 'run' ORDER BY sequence"
+    positions = query(sandbox.path / "out/run.caps", sql)
+    sandbox.command("replay", "out", "--trust", "--verify")
+    sandbox.command("fork", "out", f"--at={positions[0] + 1}", "--trust", "--out=fork")
+    assert_same_weights(sandbox, "fork", "out", nodes=[node])
+
+
+@pytest.mark.parametrize("protocol", ["'unusual.py:Ticker', sites=2", "'unusual.py:Uncalled'"])
+def test_snapshots_keep_what_changes_outside_a_round(sandbox, protocol):
+    sandbox.train("unusual", f"protocol={{python={protocol}}}", "training.rounds=8")
+    check_snapshots(sandbox, node=4)
+
+
+PIECES = "unusual", "protocol.python=unusual.py:Pieces", "nodes.count=2", "training.steps=3"
+
+
+@pytest.mark.parametrize("pieces", [161, pytest.param(3000, marks=pytest.mark.long)])
+def test_many_and_large_fields_work_on_both_clocks(sandbox, pieces):
+    settings = *PIECES, f"protocol.pieces={pieces}", "protocol.padding=100000"
+    sandbox.train(*settings, "recording={level='payloads', snapshot_every_steps=1}")
+    sandbox.train(*settings, "communication.timeout=200s", flags=["--processes=2"], out="real")
+    assert_same_weights(sandbox, "real", "out", nodes=[0, 1])
+    check_snapshots(sandbox, node=0)
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes=2"]], ids=str)
+@pytest.mark.matrix(2)
+def test_the_sender_checks_the_limits_of_a_message(sandbox, flags):
+    output = sandbox.train(*PIECES, f"protocol.padding_name={'x' * 257}", flags=flags, code=1)
+    assert "cannot send the 'parameters' message" in output
+    assert "has 257 bytes, but the limit is 256" in output
 
 
 def test_a_killed_worker_repeats_no_operation(everything):
