@@ -6,6 +6,7 @@ caps_sources(actors GROUP core
   protocols/core/attributed.cpp
   protocols/core/channel.cpp
   protocols/core/channel_timers.cpp
+  protocols/core/collective_id.cpp
   protocols/core/compressed_payload.cpp
   protocols/core/compression_metrics.cpp
   protocols/core/continuation.cpp

@@ -44,7 +44,9 @@ enum class message_purpose : uint8_t {
   request,
   /// Answers request `number`.
   reply,
-  /// Is queued until the receiver collects round `number` of `kind`.
+  /// Is queued until the receiver collects round `number` of `kind`. `detail`
+  /// is
+  /// the tag that a group has given it.
   post,
   /// Ask for a missing reply or post, or check only for liveness. `detail`
   /// is that of the last `alive`.

@@ -449,7 +449,6 @@ void channel::receive_reply(const protocol_message& content) {
 }
 
 void channel::receive_post(peer_record& peer, const protocol_message& content) {
-  listener_.check_post(content);
   auto from = content.stamp.source;
   auto& queue = peer.posts[content.kind];
   auto later = std::ranges::upper_bound(queue.arrived, content.number, {},
@@ -464,6 +463,7 @@ void channel::receive_post(peer_record& peer, const protocol_message& content) {
              && std::prev(later)->number == content.number) {
     return;
   }
+  listener_.check_post(content);
   queue.arrived.insert(later, content);
   for (auto& [id, wait] : waits_)
     if (wait.awaits == pending_wait::type::posts && wait.kind == content.kind

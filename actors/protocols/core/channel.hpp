@@ -19,7 +19,7 @@ public:
   /// A plain message or a new request has arrived.
   virtual void handle_message(const protocol_message& content) = 0;
 
-  /// A post has arrived. Throws to refuse it.
+  /// A new post has arrived. Throws to refuse it.
   virtual void check_post(const protocol_message& content) = 0;
 
   /// The channel has stopped waiting for `peer`.

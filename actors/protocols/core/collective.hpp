@@ -6,7 +6,8 @@
 namespace caps {
 
 /// A group of peers that all take part in the same operations, in the same
-/// steps: the neighbors of a graph, or a ring of all nodes.
+/// steps: the neighbors of a graph, or a ring of all nodes. The continuation
+/// must name the same handler on all of them; see `collective_id`.
 ///
 /// The model's buffers are averaged along with each operation if
 /// their policy says so. One operation may be pending at a time.

@@ -58,6 +58,8 @@ struct message {
   int64_t round = 0;
   /// On this node's device. Other nodes may share the tensors.
   named_values values{};
+  /// `send_options::tag` of a post.
+  int64_t tag = 0;
 
   /// @throws error if there is no such field
   const at::Tensor& operator[](std::string_view field) const {

@@ -31,11 +31,16 @@ const handler_function& handler_table::handler(std::string_view name) const {
   auto i = std::ranges::find(handlers_, name, &named_handler::name);
   if (i != handlers_.end())
     return i->function;
+  auto names = handler_names();
+  throw error(fmt::format("there is no handler '{}'; declared: {}", name,
+                          names.empty() ? "none" : join(names)));
+}
+
+std::vector<std::string> handler_table::handler_names() const {
   std::vector<std::string> names;
   for (const auto& known : handlers_)
     names.push_back(known.name);
-  throw error(fmt::format("there is no handler '{}'; declared: {}", name,
-                          names.empty() ? "none" : join(names)));
+  return names;
 }
 
 const handler_table::message_kind*

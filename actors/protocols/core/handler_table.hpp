@@ -41,6 +41,8 @@ public:
   /// @throws error listing the handlers if there is none of that name
   const handler_function& handler(std::string_view name) const;
 
+  std::vector<std::string> handler_names() const;
+
   /// Returns null for an undeclared kind.
   const message_kind* find_message(std::string_view name) const noexcept;
 

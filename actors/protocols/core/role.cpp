@@ -129,6 +129,8 @@ void role::check_post(const protocol_message& content) {
                             "has not declared that message",
                             protocol_name_, content.stamp.source,
                             content.label()));
+  for (auto group : groups_)
+    group->observe_post(content);
 }
 
 void role::handle_loss(node_id peer, const std::string& reason,
@@ -466,6 +468,8 @@ protocol_message role::encode(node_id to, std::string kind, named_values values,
 message role::decode(const protocol_message& content) {
   const auto& stamp = content.stamp;
   message result{stamp.source, stamp.step, stamp.version, content.number};
+  if (content.purpose == message_purpose::post)
+    result.tag = content.detail;
   try {
     result.values = to_values(content.body, weights().device());
     if (auto declared = handlers_.find_message(content.kind)) {
@@ -549,6 +553,7 @@ void role::post(const std::vector<node_id>& to, const std::string& kind,
   auto content_for = [&](node_id id) {
     auto content = encode(id, kind, values, options);
     content.number = round;
+    content.detail = options.tag;
     if (best_effort)
       content.flags |= protocol_message::best_effort;
     return content;

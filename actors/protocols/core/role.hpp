@@ -31,6 +31,8 @@ struct send_options {
   /// Also reaches a former neighbor, whose edge a view has removed.
   bool outlives_edge = false;
   std::optional<privacy_permit> permit{};
+  /// Only for a post; see `collective_id`.
+  int64_t tag = 0;
 };
 
 /// A member of `role::gather`, with the fields that only its request has.
@@ -174,6 +176,9 @@ public:
     return computation_.has_value() && !computation_->is_deferred;
   }
 
+  /// Unlike `is_computing`, also true while the computation is held.
+  bool has_computation() const noexcept { return computation_.has_value(); }
+
   /// Whether no computation, timer or wait for a message is pending.
   bool is_idle() const noexcept {
     return !computation_ && !channel_.has_waits();
@@ -265,6 +270,10 @@ public:
   }
 
   // -- for groups -------------------------------------------------------------
+
+  std::vector<std::string> handler_names() const {
+    return handlers_.handler_names();
+  }
 
   /// Checks a continuation and binds it to the request being answered. A group
   /// stores the result until its operation completes.

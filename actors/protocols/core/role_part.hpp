@@ -38,6 +38,9 @@ public:
   /// A neighbor has announced the end of its training.
   virtual void neighbor_finished(node_id) {}
 
+  /// A new post has arrived, which the node may not be collecting yet.
+  virtual void observe_post(const protocol_message&) {}
+
   /// The node has started to compute a gradient.
   virtual void begin_gradient() {}
 

@@ -48,13 +48,24 @@ neighbor_group::neighbor_group(role& owner, neighbor_options options)
 // -- operations ---------------------------------------------------------------
 
 void neighbor_group::average(at::Tensor own, continuation then) {
-  all_gather({{"weights", own.contiguous()}}, std::move(then));
-  operation_ = operation::average;
+  begin_collective(operation::average, {{"weights", own.contiguous()}},
+                   std::move(then));
 }
 
 void neighbor_group::all_gather(named_values own, continuation then) {
+  begin_collective(operation::all_gather, std::move(own), std::move(then));
+}
+
+void neighbor_group::begin_collective(operation use, named_values own,
+                                      continuation then) {
+  collective_id id{use == operation::average ? collective_id::type::average
+                                             : collective_id::type::all_gather,
+                   collective_id::hash(then.handler)};
+  // `neighbor_options::answer` is the same for all operations.
+  if (node_.communication().mode != communication_mode::async)
+    tag_ = id.tag();
   exchange(own, std::move(then));
-  operation_ = operation::all_gather;
+  operation_ = use;
   own_ = std::move(own);
 }
 
@@ -87,7 +98,8 @@ void neighbor_group::send(int64_t schedule_step,
     return initiate(schedule_step, own);
   for (auto to : node_.out_neighbors())
     if (schedule_step < 0 || plan.schedule->due(schedule_step, node_.id(), to))
-      owner_.post({to}, options_.kind, node_.step(), encode(to, own(to)), true);
+      owner_.post({to}, options_.kind, node_.step(), encode(to, own(to)), true,
+                  {.tag = tag_});
 }
 
 named_values neighbor_group::encode(node_id to, named_values values) {
@@ -169,6 +181,10 @@ void neighbor_group::complete(const event& collected) {
     if (!admit(arrival))
       arrival.values = {};
   std::erase_if(received, [](const message& x) { return x.values.empty(); });
+  select_by_tag(received);
+  tag_ = 0;
+  if (owner_.is_finished())
+    return;
   for (size_t i = 0; i < edges_.size(); ++i) {
     edges_[i].owes_answer = false;
     // In async mode, a node that only answers on an edge has no timeout there.
@@ -207,6 +223,41 @@ void neighbor_group::add_requests(std::vector<message>& arrivals) {
   std::ranges::stable_sort(arrivals, {}, [](const message& arrival) {
     return std::pair{arrival.from, arrival.step};
   });
+}
+
+/// Postpones the messages of other operations, and adds those that were
+/// postponed for this one.
+void neighbor_group::select_by_tag(std::vector<message>& arrivals) {
+  for (const auto& arrival : arrivals) {
+    if (arrival.tag == tag_)
+      continue;
+    if (arrival.round == node_.step()) {
+      auto own = collective_id::from_tag(tag_);
+      auto theirs = collective_id::from_tag(arrival.tag);
+      own.step = theirs.step = node_.step();
+      return require_same_collective(owner_, own, arrival.from, theirs);
+    }
+    auto& postponed = edges_[index_of(arrival.from)].postponed;
+    std::erase_if(postponed, [&](const auto& older) {
+      return older.detail == arrival.tag;
+    });
+    postponed.push_back({.number = arrival.step,
+                         .detail = arrival.tag,
+                         .body = to_body(arrival.values)});
+  }
+  std::erase_if(arrivals, [this](const message& x) { return x.tag != tag_; });
+  for (size_t i = 0; i < edges_.size(); ++i) {
+    auto& postponed = edges_[i].postponed;
+    auto due = std::ranges::find(postponed, tag_, &protocol_message::detail);
+    if (due == postponed.end())
+      continue;
+    auto from = node_.in_neighbors()[i].id;
+    arrivals.insert(
+      std::ranges::lower_bound(arrivals, from, {}, &message::from),
+      {from, due->number, static_cast<uint64_t>(due->number), due->number,
+       to_values(due->body, owner_.weights().device())});
+    postponed.erase(due);
+  }
 }
 
 /// Returns whether to deliver a message.
@@ -251,7 +302,8 @@ void neighbor_group::unpack(size_t index, message& received) {
     codec_->decode(received);
   if (options_.fields && !values.empty())
     check_fields(values, *options_.fields);
-  if (operation_ == operation::average && !values.empty())
+  if (operation_ == operation::average && received.tag == tag_
+      && !values.empty())
     require_like(values["weights"], own_["weights"], "its vector");
 }
 
@@ -293,6 +345,7 @@ at::Tensor neighbor_group::mean_of(const at::Tensor& own,
   for (const auto& arrival : received) {
     auto index = index_of(arrival.from);
     newest[index] = arrival["weights"];
+    require_like(newest[index], own, "a postponed vector");
     fresh[index] = true;
   }
   auto mean = at::empty_like(own);
@@ -349,6 +402,7 @@ void neighbor_group::visit_state(state_visitor& visitor) {
     visit_value(visitor, "newest", from.newest);
     visit_value(visitor, "is_excluded", from.is_excluded);
     visit_nested(visitor, "silence", from.silence);
+    node_.visit_serialized(visitor, "postponed", from.postponed);
     if (node_.communication().mode == communication_mode::async) {
       visit_value(visitor, "owes_answer", from.owes_answer);
       node_.visit_serialized(visitor, "requests", from.requests);
@@ -364,6 +418,7 @@ void neighbor_group::visit_state(state_visitor& visitor) {
     visit_nested(visitor, "compression", *codec_);
   visit_value(visitor, "sent_step", sent_step_);
   visit_value(visitor, "operation", operation_);
+  visit_value(visitor, "tag", tag_);
   visit_value(visitor, "schedule_step", schedule_step_);
   visit_nested(visitor, "own", own_);
   visit_nested(visitor, "then", then_);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/protocols/core/collective.hpp"
+#include "actors/protocols/core/collective_id.hpp"
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/neighbors/replica_codec.hpp"
 #include "actors/protocols/groups/neighbors/silence_detector.hpp"
@@ -51,6 +52,11 @@ struct neighbor_options {
 ///     sync     for the messages that are due, until the timeout
 ///     overlap  not at all; an operation delivers what has arrived
 ///     async    for the answers to the exchanges that this node initiates
+///
+/// Outside `async` mode, a message of `average` or `all_gather` is delivered
+/// only to an operation of the same type and continuation handler. If it is
+/// from another step, it waits for the next such operation; otherwise the run
+/// fails.
 ///
 /// An `async` node answers at once, even while it waits itself, so waits cannot
 /// form a cycle on any graph.
@@ -141,6 +147,8 @@ private:
     int64_t newest = -1;
     bool is_excluded = false;
     silence_detector silence{};
+    /// For each tag, the newest message that arrived during another operation.
+    std::vector<protocol_message> postponed{};
     /// `async` mode: whether the next `collect` waits for its answer, and the
     /// exchanges that it has initiated since the last one.
     bool owes_answer = false;
@@ -148,6 +156,7 @@ private:
     stall_detector stall{};
   };
 
+  void begin_collective(operation use, named_values own, continuation then);
   int64_t current_schedule_step() const;
   bool is_due(int64_t schedule_step, node_id from) const;
   named_values encode(node_id to, named_values values);
@@ -155,6 +164,7 @@ private:
   void answer(const event& request);
   void complete(const event& collected);
   void add_requests(std::vector<message>& arrivals);
+  void select_by_tag(std::vector<message>& arrivals);
   bool admit(message& received);
   void unpack(size_t index, message& received);
   void detect_silence(size_t index);
@@ -175,6 +185,8 @@ private:
   int64_t sent_step_ = -1;
   /// The pending operation.
   operation operation_ = operation::none;
+  /// Of its `collective_id`; 0 for an exchange.
+  int64_t tag_ = 0;
   int64_t schedule_step_ = 0;
   named_values own_;
   continuation then_;

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "actors/protocols/core/role.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+/// Identifies an operation of a `collective` among its members. It travels as
+/// the tag of each post, so it adds no bytes.
+struct collective_id {
+  enum class type : uint8_t { none, average, all_gather, barrier };
+
+  /// `number` wraps around at this value.
+  static constexpr int64_t numbers = 4;
+
+  type use = type::none;
+  /// A hash of the name of the continuation's handler.
+  int64_t handler = 0;
+  /// Unset if the members may start the operation in different steps.
+  std::optional<int64_t> step{};
+  /// Tells an operation from those just before and after it.
+  int64_t number = 0;
+
+  static int64_t hash(std::string_view handler_name);
+
+  static collective_id from_tag(int64_t tag);
+
+  /// Returns 0 for the default value.
+  int64_t tag() const;
+
+  void visit_state(state_visitor& visitor);
+};
+
+/// Fails the run, naming both operations, if node `peer` has started another
+/// one than `owner`. Ignores their numbers.
+void require_same_collective(role& owner, const collective_id& own,
+                             node_id peer, const collective_id& theirs);
+
+} // namespace caps
