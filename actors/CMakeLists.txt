@@ -70,6 +70,7 @@ caps_sources(actors GROUP collectives
   protocols/groups/ring/ring_allreduce.cpp
   protocols/groups/ring/ring_group.cpp
   protocols/groups/ring/ring_links.cpp
+  protocols/groups/ring/ring_operation.cpp
   protocols/groups/ring/ring_options.cpp
   protocols/groups/ring/ring_reducer.cpp
   protocols/groups/ring/ring_replica.cpp

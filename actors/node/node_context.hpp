@@ -78,6 +78,7 @@ public:
   bool is_last_step() const noexcept { return training_.is_last_step(); }
   void set_global_step(int64_t step) { training_.set_global_step(step); }
   void skip_to(int64_t step) { training_.skip_to(step); }
+  void repeat_from(int64_t step) { training_.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) {
     training_.recover(step, weights);
   }

@@ -183,8 +183,9 @@ bool node_stepper::finish_step() {
   const auto& environment = *parts_.environment;
   auto& training = parts_.training;
   auto& reporter = parts_.reporter;
+  auto is_repeated = training.steps_to_repeat() > 0;
   training.count_step();
-  if (training.idles()) // it reports in `end_round`
+  if (is_repeated || training.idles()) // a client reports in `end_round`
     return parts_.status.is_training();
   if (environment.is_elastic)
     parts_.stalls.updated(parts_.messenger.now());

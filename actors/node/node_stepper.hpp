@@ -90,7 +90,9 @@ public:
   bool has_batch_statistics() const noexcept override {
     return parts_.disclosures.allows(disclosure::batch_statistics);
   }
-  int64_t step() const noexcept override { return parts_.step(); }
+  int64_t step() const noexcept override {
+    return parts_.step() - parts_.training.steps_to_repeat();
+  }
   int64_t steps_total() const noexcept override {
     return parts_.training.steps_total();
   }
@@ -101,6 +103,7 @@ public:
     parts_.training.set_global_step(step);
   }
   void skip_to(int64_t step) override { parts_.training.set_step(step); }
+  void repeat_from(int64_t step) override { parts_.training.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
   int64_t round() const noexcept override { return parts_.training.round(); }
   bool has_data() const noexcept override {

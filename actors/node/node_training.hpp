@@ -98,6 +98,11 @@ public:
   /// @pre no gradient is being computed, and `step` < `steps_total()`
   virtual void skip_to(int64_t step) = 0;
 
+  /// Goes back to an earlier `step`. Only the protocol and the learning rate
+  /// follow; the repeated steps are neither counted nor reported again.
+  /// @pre no gradient is being computed, and membership is elastic
+  virtual void repeat_from(int64_t step) = 0;
+
   /// Resumes at `step` after a loss of state.
   /// @param weights flat parameters recovered from other nodes
   virtual void recover(int64_t step, const at::Tensor& weights) = 0;

@@ -163,7 +163,10 @@ bool training_state::is_evaluation_due() const noexcept {
 void training_state::count_step() {
   if (auto custom = custom_step())
     custom->require_applied();
-  ++step_;
+  if (steps_to_repeat_ > 0)
+    --steps_to_repeat_;
+  else
+    ++step_;
   ++global_step_;
   is_reset_ = false;
   set_learning_rate();
@@ -196,9 +199,15 @@ void training_state::set_step(int64_t step) {
   set_learning_rate();
 }
 
+void training_state::repeat_from(int64_t step) {
+  steps_to_repeat_ = step_ - step;
+  set_learning_rate();
+}
+
 void training_state::resume_from(int64_t step, const at::Tensor& weights,
                                  const at::Tensor& buffers) {
   step_ = step;
+  steps_to_repeat_ = 0;
   vectors_.weights().writable().copy_(weights);
   if (vectors_.layout().averaged_numel() > 0)
     vectors_.buffers().writable().copy_(buffers);
@@ -276,8 +285,10 @@ void training_state::visit_local_state(state_visitor& visitor) {
 
 void training_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "step", step_);
-  if (environment_->is_elastic)
+  if (environment_->is_elastic) {
     visit_value(visitor, "is_reset", is_reset_);
+    visit_value(visitor, "steps_to_repeat", steps_to_repeat_);
+  }
   if (budget_workers_ > 1)
     visit_value(visitor, "run step", global_step_);
   if (idles_)

@@ -121,6 +121,11 @@ public:
   /// Sets the step counter and learning rate, leaving the parameters unchanged.
   void set_step(int64_t step);
 
+  /// See `node_training::repeat_from`. It leaves `step` unchanged.
+  void repeat_from(int64_t step);
+
+  int64_t steps_to_repeat() const noexcept { return steps_to_repeat_; }
+
   /// Recreates the optimizer from the environment, preserving its state.
   void change_optimizer();
 
@@ -147,7 +152,7 @@ private:
   int64_t schedule_step() const noexcept {
     if (idles_)
       return round();
-    return budget_workers_ > 1 ? global_step_ : step_;
+    return budget_workers_ > 1 ? global_step_ : step_ - steps_to_repeat_;
   }
 
   std::shared_ptr<const node_environment> environment_;
@@ -166,6 +171,7 @@ private:
   /// The optimizer's learning rate as the scenario gives it.
   double base_rate_;
   int64_t step_ = 0;
+  int64_t steps_to_repeat_ = 0;
   /// The run's progress as known to this node; used with a shared step budget.
   int64_t global_step_ = 0;
   /// A client's last round, counted from 1.

@@ -104,7 +104,7 @@ state_reader::state_reader(tensor_file contents, std::string origin,
 
 void state_reader::tensor(std::string_view name, at::Tensor& value) {
   auto saved = take(full(name));
-  if (saved.defined() && value.defined()
+  if (checks_shapes_ && saved.defined() && value.defined()
       && (saved.scalar_type() != value.scalar_type()
           || saved.sizes() != value.sizes()))
     throw input_error(

@@ -70,6 +70,9 @@ public:
   void bytes(std::string_view name, std::string& value) override;
   void integers(std::string_view name, std::vector<int64_t>& value) override;
 
+  /// From now on, a tensor may replace one of another dtype or shape.
+  void accept_any_shape() noexcept { checks_shapes_ = false; }
+
   /// Throws `input_error` if the archive has fields that were not visited.
   void finish() const;
 
@@ -85,6 +88,7 @@ private:
   std::map<std::string, at::Tensor> tensors_;
   std::string origin_;
   c10::Device device_;
+  bool checks_shapes_ = true;
 };
 
 /// Calls `visit` under the prefix `name`, for state that an archive may lack.

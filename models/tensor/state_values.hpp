@@ -54,7 +54,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<int64_t, int64_t>& value);
 
-/// Visits an optional value.
+/// Visits an optional value, or an optional component with `visit_state`.
 template <class T>
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::optional<T>& value) {
@@ -64,7 +64,10 @@ void visit_value(state_visitor& visitor, std::string_view name,
   if (present) {
     if (!value)
       value.emplace();
-    visit_value(visitor, "value", *value);
+    if constexpr (requires { value->visit_state(visitor); })
+      visit_nested(visitor, "value", *value);
+    else
+      visit_value(visitor, "value", *value);
   } else {
     value.reset();
   }

@@ -52,6 +52,7 @@ struct option_declarer {
 
 state_field parse_state_field(const nlohmann::json& x) {
   const auto& start = x.at("initial");
+  const auto& copied = x.at("copied_on_join");
   return {.name = x.at("name"),
           .start = start.is_number()    ? initial::scalar
                    : start == "weights" ? initial::weights
@@ -61,7 +62,8 @@ state_field parse_state_field(const nlohmann::json& x) {
           .value = start.is_number() ? start.get<double>() : 0,
           .per_neighbor = x.at("per_neighbor"),
           .reset_on_view_change = x.at("reset_on_view_change"),
-          .copied_on_join = x.at("copied_on_join"),
+          .copied_on_join
+          = copied.is_null() ? std::nullopt : std::optional{copied.get<bool>()},
           .shape = x.at("shape"),
           .type = parse_dtype(x.at("dtype"))};
 }

@@ -187,7 +187,7 @@ private:
     offer_collective(call, "ring", ring_);
   }
 
-  bool awaits_group() const override { return ring_.has_operation(); }
+  bool awaits_group() const override { return ring_.is_awaited(); }
 
   ring_group ring_;
 };

@@ -48,16 +48,16 @@ python_role::python_role(node_context& node, const role_class& code,
 void python_role::declare_state(const std::string& attribute) {
   auto fields = code_.code().state(attribute);
   state_ = {fields, false};
-  auto policy = [this](bool is_common) {
-    return state_policy{.copied_on_join = is_common,
-                        .retained = setup_.retains_state,
-                        .replicated = is_common};
+  auto policy = [this](std::optional<bool> is_copied) {
+    return state_policy{.copied_on_join = is_copied,
+                        .retained = setup_.retains_state};
   };
   for (const auto& [field, value] : state_.entries())
     state(field.name, state_.buffer(field.name), policy(field.copied_on_join));
   std::erase_if(fields, [](const auto& field) { return !field.per_neighbor; });
   if (!fields.empty())
-    state("per_neighbor", edges_.emplace(node(), std::move(fields)));
+    state("per_neighbor", edges_.emplace(node(), std::move(fields)),
+          never_copied);
   for (const auto& declared : code_.optimizers()) {
     if (declared.attribute != attribute)
       continue;
@@ -81,7 +81,7 @@ void python_role::declare_messages() {
     if (std::ranges::count(compressed, nlohmann::json(kind)) > 0
         && !setup_.compression->none()) {
       auto& added = codecs_.emplace_back(node(), setup_.compression->factory());
-      state("compression." + kind, added);
+      state("compression." + kind, added, never_copied);
       options.codec = &added;
     }
     return options;
@@ -157,11 +157,9 @@ named_values python_role::call_python(const std::string& method,
                                       method_call::access access) {
   const auto& handler
     = *std::ranges::find(code_.handlers(), method, &role_class::handler::name);
-  if (!std::exchange(is_initialized_, true)) {
-    state_.initialize(node().parameters());
-    if (edges_)
-      edges_->initialize();
-  }
+  state_.initialize(node().parameters());
+  if (edges_)
+    edges_->initialize();
   method_call call{method, access, weights().device()};
   auto attributes = bind_node(call, *this);
   offer_state(call, attributes);

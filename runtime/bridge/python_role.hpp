@@ -101,7 +101,6 @@ private:
   state_table state_;
   /// The per-neighbor state, if there is any.
   std::optional<caps::declared_state> edges_;
-  bool is_initialized_ = false;
   /// By their names in the state.
   std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
   std::list<update_codec> codecs_;

@@ -281,6 +281,44 @@ void channel::cancel(wait_id id) {
     std::erase(completed_, id);
 }
 
+void channel::cancel_all() {
+  while (!waits_.empty())
+    cancel(waits_.begin()->first);
+  expected_.clear();
+}
+
+std::vector<pending_wait> channel::copy_waits() const {
+  std::vector<pending_wait> copies;
+  for (const auto& [id, wait] : waits_) {
+    auto& copy = copies.emplace_back(wait);
+    for (const auto& [member, state] : std::exchange(copy.members, {}))
+      copy.missing.push_back(member);
+    for (const auto& answer : std::exchange(copy.received, {}))
+      copy.missing.push_back(answer.stamp.source);
+    copy.request = {};
+    copy.answers = 0;
+    copy.is_complete = false;
+    copy.failure
+      = fmt::format("the wait is a copy from node {}, so it must not "
+                    "be required",
+                    node_.id());
+  }
+  return copies;
+}
+
+void channel::adopt_waits(std::vector<pending_wait> copies) {
+  cancel_all();
+  for (auto& copy : copies) {
+    auto& wait = waits_[copy.id];
+    wait = std::move(copy);
+    last_id_ = std::max(last_id_, wait.id);
+    if (wait.awaits == pending_wait::type::timer)
+      wake_at(wait.ends.value());
+    else
+      complete(wait);
+  }
+}
+
 std::optional<pending_wait> channel::take_completed() {
   if (completed_.empty())
     return std::nullopt;
@@ -474,8 +512,7 @@ void channel::receive_post(peer_record& peer, const protocol_message& content) {
 // -- closing ------------------------------------------------------------------
 
 void channel::begin_closing() {
-  while (!waits_.empty())
-    cancel(waits_.begin()->first);
+  cancel_all();
   closing_since_ = node_.now();
   next_resend_ = node_.now() + retry_interval();
   if (plan().loses_messages)

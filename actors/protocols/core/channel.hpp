@@ -95,6 +95,16 @@ public:
   /// Ends a wait without its continuation. Ignores one that has ended.
   void cancel(wait_id id);
 
+  void cancel_all();
+
+  /// Returns the waits as another node can continue them: timers as they are,
+  /// and waits for messages with all their members missing.
+  std::vector<pending_wait> copy_waits() const;
+
+  /// Replaces all waits by those of another node's `copy_waits`. They keep
+  /// their ids, which copied state may refer to.
+  void adopt_waits(std::vector<pending_wait> copies);
+
   /// Removes and returns the wait that completed first, if any.
   std::optional<pending_wait> take_completed();
 

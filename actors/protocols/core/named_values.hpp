@@ -95,6 +95,8 @@ public:
     return nullptr;
   }
 
+  bool has_attachments() const noexcept { return !attachments_.empty(); }
+
   /// @throws error if there are attachments
   void visit_state(state_visitor& visitor);
 

@@ -65,8 +65,13 @@ void role::for_each_part(std::string_view callback, F f) {
 
 void role::process_start(duration elapsed) {
   is_late_joiner_ = elapsed.count() > 0 || node_.step() > 0;
-  handle_event(
-    [&] { for_each_part("start", [](role_part& part) { part.start(); }); });
+  auto is_replaced = std::ranges::any_of(groups_, &role_part::replaces_start);
+  handle_event([&] {
+    for_each_part("start", [&](role_part& part) {
+      if (&part != this || !is_replaced)
+        part.start();
+    });
+  });
 }
 
 void role::process_gradient(const gradient_ready& batch) {
@@ -387,6 +392,44 @@ void role::take_gradient(const gradient_ready& batch) {
   resume(std::move(done.then), std::move(result));
 }
 
+// -- phases -------------------------------------------------------------------
+
+std::optional<role::phase> role::current_phase() const {
+  if (is_counting_step_)
+    return std::nullopt;
+  return phase{computation_, channel_.copy_waits(), has_uncounted_step_,
+               computation_ ? at::Tensor{} : last_gradient()};
+}
+
+void role::leave_phase(continuation then) {
+  channel_.cancel_all();
+  interrupt(std::move(then));
+}
+
+void role::enter_phase(phase other) {
+  computation_ = std::move(other.work);
+  if (computation_)
+    computation_->is_deferred = true;
+  channel_.adopt_waits(std::move(other.waits));
+  has_uncounted_step_ = other.has_uncounted_step;
+  if (other.gradient.defined()) {
+    require_like(other.gradient, weights(), "the gradient of another node");
+    node_.parameters().gradient().adopt(std::move(other.gradient));
+  }
+}
+
+void role::phase::visit_state(state_visitor& visitor, node_context& node) {
+  visit_value(visitor, "work", work);
+  visit_list(visitor, "waits", waits, {},
+             [&](const std::string& index, pending_wait& wait) {
+               visitor.enter(index);
+               wait.visit_state(visitor, node);
+               visitor.leave();
+             });
+  visit_value(visitor, "has_uncounted_step", has_uncounted_step);
+  visit_value(visitor, "gradient", gradient);
+}
+
 // -- the end of training ------------------------------------------------------
 
 bool role::finish_step() {
@@ -396,10 +439,12 @@ bool role::finish_step() {
   if (node_.is_last_step()
       && std::ranges::any_of(groups_, &role_part::delays_last_step))
     return false;
+  is_counting_step_ = true;
   if (node_.is_last_step() && node_.communication().loses_messages)
     begin_ending(ending::last_step);
   else if (!node_.finish_step())
     begin_ending(ending::unannounced);
+  is_counting_step_ = false;
   return !is_finished();
 }
 
@@ -609,11 +654,13 @@ void role::computation::visit_state(state_visitor& visitor) {
 }
 
 void role::share_state(state_visitor& visitor) {
-  state_.visit(visitor, &state_policy::copied_on_join);
+  state_.visit_copied(visitor);
+  for (auto group : groups_)
+    group->share_phase(visitor);
 }
 
 void role::visit_retained_state(state_visitor& visitor) {
-  state_.visit(visitor, &state_policy::retained);
+  state_.visit_retained(visitor);
 }
 
 void role::visit_state(state_visitor& visitor) {

@@ -287,6 +287,21 @@ public:
   /// that may be about to replace the parameters.
   void hold_computation(bool is_held);
 
+  struct phase;
+
+  /// Returns nothing inside `finish_step`, whose caller has yet to start its
+  /// next operations.
+  /// @pre no other handler of the protocol is running
+  std::optional<phase> current_phase() const;
+
+  /// Cancels all waits, and then acts as `interrupt`.
+  void leave_phase(continuation then);
+
+  /// Replaces the pending operations by those of another node. A computation
+  /// continues after `hold_computation(false)`, on this node's data.
+  /// @pre !is_computing()
+  void enter_phase(phase other);
+
   // -- implementation of protocol ---------------------------------------------
 
   void process_start(duration elapsed) final;
@@ -393,6 +408,19 @@ private:
   /// Set while an event is handled, and the request of the running handler.
   bool is_in_event_ = false;
   request_id current_request_;
+  bool is_counting_step_ = false;
+};
+
+/// The pending operations of a role. With the step and the declared state, they
+/// determine which handlers run next.
+struct role::phase {
+  std::optional<computation> work{};
+  std::vector<pending_wait> waits{};
+  bool has_uncounted_step = false;
+  /// `last_gradient`; undefined if `work` is about to replace it.
+  at::Tensor gradient{};
+
+  void visit_state(state_visitor& visitor, node_context& node);
 };
 
 } // namespace caps

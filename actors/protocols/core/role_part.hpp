@@ -19,6 +19,13 @@ public:
   /// copied or retained is already restored.
   virtual void start() {}
 
+  /// A group that returns true keeps the role's `start` from running. It calls
+  /// either that or `role::enter_phase` itself.
+  virtual bool replaces_start() const { return false; }
+
+  /// Visits what a joining node copies from a group besides declared state.
+  virtual void share_phase(state_visitor&) {}
+
   /// The node has entered a membership view, between two updates: either
   /// between two events, or inside `role::finish_step`. Waits for nodes whose
   /// edge was removed or reset have completed, and continue afterward unless

@@ -25,11 +25,20 @@ void state_list::add_visited(std::string name, visit_function visit,
                       }});
 }
 
-void state_list::visit(state_visitor& visitor, bool state_policy::* selected) {
+void state_list::visit(state_visitor& visitor) {
   for (const auto& state : entries_)
-    if (selected == nullptr || state.policy.*selected
-        || (selected == &state_policy::copied_on_join
-            && state.policy.replicated))
+    state.visit(visitor, state.name);
+}
+
+void state_list::visit_copied(state_visitor& visitor) {
+  for (const auto& state : entries_)
+    if (state.policy.copied_on_join.value_or(copies_by_default_))
+      state.visit(visitor, state.name);
+}
+
+void state_list::visit_retained(state_visitor& visitor) {
+  for (const auto& state : entries_)
+    if (state.policy.retained)
       state.visit(visitor, state.name);
 }
 

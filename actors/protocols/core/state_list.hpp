@@ -3,6 +3,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,13 +12,14 @@ namespace caps {
 /// Where a piece of declared state goes, besides into run snapshots.
 struct state_policy {
   /// A joining node copies it from the node that gives it its parameters.
-  bool copied_on_join = false;
+  /// Unset, it does so only on a ring; see `ring_group`.
+  std::optional<bool> copied_on_join{};
   /// It survives the node's eviction, unless the node has crashed.
   bool retained = false;
-  /// It is equal on all nodes of a ring, which repairs it after a failure.
-  /// Implies `copied_on_join`.
-  bool replicated = false;
 };
+
+/// For state that is valid only at its own node, such as an error buffer.
+inline constexpr state_policy never_copied{.copied_on_join = false};
 
 /// The members of a role that change during a run, by name. Snapshots, replay,
 /// forks, joining and the debugger all follow from this list.
@@ -44,8 +46,12 @@ public:
   void add_visited(std::string name, visit_function visit,
                    state_policy policy = {});
 
-  /// Visits all state, or that whose policy has `selected` set.
-  void visit(state_visitor& visitor, bool state_policy::* selected = nullptr);
+  /// Makes `copied_on_join` true wherever it is unset.
+  void copy_by_default() noexcept { copies_by_default_ = true; }
+
+  void visit(state_visitor& visitor);
+  void visit_copied(state_visitor& visitor);
+  void visit_retained(state_visitor& visitor);
 
 private:
   struct entry {
@@ -57,6 +63,7 @@ private:
   std::string checked(std::string name) const;
 
   std::vector<entry> entries_;
+  bool copies_by_default_ = false;
 };
 
 } // namespace caps

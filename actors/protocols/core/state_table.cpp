@@ -61,7 +61,7 @@ state_table::state_table(std::span<const state_field> fields, bool per_neighbor)
   for (const auto& x : fields) {
     if (std::ranges::count(fields, x.name, &state_field::name) > 1)
       throw error(fmt::format("state '{}' is declared twice", x.name));
-    if (x.per_neighbor && x.copied_on_join)
+    if (x.per_neighbor && x.copied_on_join.value_or(false))
       throw error(fmt::format(
         "state '{}' is per neighbor, so it cannot be copied on a join",
         x.name));
@@ -138,7 +138,7 @@ void state_table::visit_state(state_visitor& visitor) {
 
 void state_table::share_state(state_visitor& visitor) {
   for (auto& x : entries_)
-    if (x.field.copied_on_join)
+    if (x.field.copied_on_join.value_or(false))
       visit_entry(visitor, x);
 }
 

@@ -43,8 +43,8 @@ struct state_field {
   /// Whether the value restarts in every membership view.
   bool reset_on_view_change = false;
   /// Whether a joining node copies the value from the node that gives it its
-  /// parameters. Not for per-neighbor state.
-  bool copied_on_join = false;
+  /// parameters. Not for per-neighbor state. Unset, it does so only on a ring.
+  std::optional<bool> copied_on_join{};
   /// Only for `initial::scalar`.
   std::vector<int64_t> shape{};
   /// The dtype of a tensor; by default, that of the parameters.

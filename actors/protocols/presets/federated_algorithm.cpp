@@ -51,7 +51,7 @@ void federated_algorithm::check(const node_setting& node) const {
       name()));
   for (const auto& fields : {server_state(), client_state()})
     for (const auto& field : fields)
-      if (field.per_neighbor || field.copied_on_join)
+      if (field.per_neighbor || field.copied_on_join.value_or(false))
         throw input_error(fmt::format(
           "{}: state '{}': per_neighbor and copied_on_join apply only to peers",
           name(), field.name));

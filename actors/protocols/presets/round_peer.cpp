@@ -26,7 +26,7 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
     outer = std::make_unique<sgd>(sgd_options{.learning_rate = 1});
   if (outer) {
     outer_rate_ = outer->learning_rate();
-    state("outer", outer_.emplace(std::move(outer)), {.replicated = true});
+    state("outer", outer_.emplace(std::move(outer)), {.copied_on_join = true});
   }
   if (options.follows_inner_rate)
     state("gamma", gamma_, {.copied_on_join = true});

@@ -14,7 +14,7 @@ public:
       momentum_(node.parameters(), options) {
     on("share", &demo_peer::share);
     on("update", &demo_peer::update);
-    state("momentum", momentum_);
+    state("momentum", momentum_, never_copied);
   }
 
   void start() override { gradient("share"); }

@@ -17,14 +17,14 @@ public:
       updates_(node.parameters(), options) {
     on("synchronize", &sparseloco_peer::synchronize);
     on("outer_step", &sparseloco_peer::outer_step);
-    state("anchor", anchor_, {.copied_on_join = true, .replicated = true});
-    state("updates", updates_);
+    state("anchor", anchor_);
+    state("updates", updates_, never_copied);
   }
 
   void start() override {
     if (!anchor_.defined())
       anchor_ = weights();
-    train(local_steps_ - step() % local_steps_, "synchronize");
+    train(local_steps_, "synchronize");
   }
 
 private:

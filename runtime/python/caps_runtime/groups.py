@@ -74,9 +74,9 @@ class Neighbors(_Collective):
 class Ring(_Collective):
     """All peers in a ring. Every node gets the same bits, also if messages are lost.
 
-    The compressor expects gradients or other updates. A node that has missed an operation copies
-    the parameters, the optimizers and the state declared with ``copied_on_join`` from another, and
-    its ``start`` runs again.
+    The compressor expects gradients or other updates. All nodes must start the same operations,
+    with the same ``then``. A joining node does not run ``start``. It copies another node's
+    parameters, optimizers, state and pending operations, and adds no values to these operations.
     """
 
 

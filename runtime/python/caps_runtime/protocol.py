@@ -66,7 +66,8 @@ class State:
             reset edge starts with the initial one.
         reset_on_view_change: Whether the value restarts in every membership view.
         copied_on_join: Whether a joining node copies the value from the node that gives it its
-            parameters. Only for a peer's per-node state. On a ring, it must be equal on all nodes.
+            parameters. Only for a peer's per-node state. By default, it does so only on a ring,
+            where False suits an error buffer or a personal model.
         shape: Only with a number.
         dtype: The dtype of a tensor; by default, that of the parameters.
     """
@@ -74,7 +75,7 @@ class State:
     initial: Literal["zeros", "weights", "buffers", "empty"] | float = "zeros"
     per_neighbor: bool = False
     reset_on_view_change: bool = False
-    copied_on_join: bool = False
+    copied_on_join: bool | None = None
     shape: Sequence[int] = ()
     dtype: torch.dtype | None = None
 

@@ -65,13 +65,15 @@ public:
     return out;
   }
 
-  double self_weight() const noexcept override { return 1.0 / nodes_; }
+  double self_weight() const noexcept override {
+    return is_cut_off ? 0 : 1.0 / nodes_;
+  }
 
   std::optional<int64_t> view() const noexcept override { return view_number; }
 
   const exchange_plan& communication() const noexcept override;
 
-  bool shared_init() const noexcept override { return true; }
+  bool shared_init() const noexcept override { return has_shared_init; }
 
   bool averages_buffers() const noexcept override { return false; }
 
@@ -92,6 +94,8 @@ public:
   void set_global_step(int64_t) override {}
 
   void skip_to(int64_t later) override { step_ = later; }
+
+  void repeat_from(int64_t earlier) override { step_ = earlier; }
 
   void recover(int64_t, const at::Tensor&) override {}
 
@@ -154,6 +158,8 @@ public:
   std::vector<neighbor> in;
   std::vector<node_id> out;
   std::optional<int64_t> view_number;
+  bool is_cut_off = false;
+  bool has_shared_init = true;
   int64_t steps = 1000;
   duration gradient_time = std::chrono::milliseconds{10};
   /// A node that has finished, failed or crashed handles no events.
@@ -256,6 +262,8 @@ public:
     = [](const protocol_message&, node_id) { return 1; };
   /// Replaces each role by a new one that has only its saved state.
   bool restores_after_each_event = false;
+  /// Drops the messages that were sent in an earlier view.
+  bool resets_edges = false;
   /// Messages sent, by label.
   std::map<std::string, int> sent;
 
@@ -302,9 +310,12 @@ inline void fake_node::send(node_id to, protocol_message content) {
   content.stamp = {id_, step_, ++sequence_, static_cast<uint64_t>(step_)};
   ++network_.sent[std::string{content.label()}];
   for (auto left = network_.copies(content, to); left > 0; --left)
-    network_.deliver(to, network_.latency, [content](caps::role& self) {
-      self.process_message(content);
-    });
+    network_.deliver(to, network_.latency,
+                     [this, content, sent_in = view_number](caps::role& self) {
+                       if (!network_.resets_edges
+                           || self.node().view() == sent_in)
+                         self.process_message(content);
+                     });
 }
 
 inline void fake_node::set_timer(duration delay) {

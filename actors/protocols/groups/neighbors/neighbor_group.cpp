@@ -32,7 +32,7 @@ neighbor_group::neighbor_group(role& owner, neighbor_options options)
            [this](const event& collected) { complete(collected); });
   owner.declared_state().add_visited(
     collected_handler_,
-    [this](state_visitor& visitor) { visit_state(visitor); });
+    [this](state_visitor& visitor) { visit_state(visitor); }, never_copied);
   if (node_.communication().mode != communication_mode::async)
     return;
   if (!options_.answer || codec_)

@@ -9,21 +9,26 @@ namespace caps {
 bucketed_allreduce::bucketed_allreduce(role& owner, ring_links& links,
                                        const ring_roster& roster,
                                        const ring_options& options,
-                                       ring_reducer::callback on_mean)
-  : owner_(owner), options_(options), on_mean_(std::move(on_mean)),
+                                       ring_reducer::callbacks listener)
+  : owner_(owner), options_(options), on_mean_(std::move(listener.on_mean)),
     reducer_(owner, links, roster, options,
-             std::bind_front(&bucketed_allreduce::finish_bucket, this)) {
+             {std::move(listener.on_sum),
+              std::bind_front(&bucketed_allreduce::finish_bucket, this)}) {
   if (options.allreduce.buckets == 1)
     return; // it starts at once, so nothing is kept between events
   owner.on("ring.bucket", [this] { start_next_bucket(); });
-  owner.declared_state().add_visited("ring_buckets", [this](auto& visitor) {
-    visit_value(visitor, "term", term_);
-    visit_value(visitor, "missing", missing_);
-    visit_value(visitor, "means", means_);
-    visit_value(visitor, "backward_end", backward_end_);
-    visit_value(visitor, "backward_time", backward_time_);
-    visit_value(visitor, "timer", timer_);
-  });
+  owner.declared_state().add_visited(
+    "ring_buckets",
+    [this](auto& visitor) {
+      visit_value(visitor, "term", term_);
+      visit_value(visitor, "missing", missing_);
+      visit_value(visitor, "abstains", abstains_);
+      visit_value(visitor, "means", means_);
+      visit_value(visitor, "backward_end", backward_end_);
+      visit_value(visitor, "backward_time", backward_time_);
+      visit_value(visitor, "timer", timer_);
+    },
+    never_copied);
 }
 
 void bucketed_allreduce::overlap_backward_pass() {
@@ -35,17 +40,19 @@ void bucketed_allreduce::overlap_backward_pass() {
   timer_ = owner_.after({}, "ring.bucket");
 }
 
-void bucketed_allreduce::start(at::Tensor term, tensor_mask missing) {
+void bucketed_allreduce::start(at::Tensor term, tensor_mask missing,
+                               bool abstains) {
   owner_.cancel(timer_);
   backward_end_.reset();
   term_ = std::move(term);
   missing_ = std::move(missing);
+  abstains_ = abstains;
   if (!reducer_.is_running())
     start_next_bucket();
 }
 
 void bucketed_allreduce::reset() {
-  owner_.cancel(timer_);
+  owner_.cancel(std::exchange(timer_, 0));
   backward_end_.reset();
   term_.reset();
   means_.clear();
@@ -73,11 +80,11 @@ void bucketed_allreduce::start_next_bucket() {
   auto numel = term_.numel() - appended_numel();
   auto bucket = next_bucket_of(term_.slice(0, 0, numel));
   if (std::ssize(means_) + 1 < options_.allreduce.buckets)
-    return reducer_.start(bucket, bucket.numel(), {});
+    return reducer_.start(bucket, bucket.numel(), {}, abstains_);
   auto term = std::exchange(term_, {});
   reducer_.start(means_.empty() ? term
                                 : at::cat({bucket, term.slice(0, numel)}),
-                 bucket.numel(), std::exchange(missing_, {}));
+                 bucket.numel(), std::exchange(missing_, {}), abstains_);
 }
 
 void bucketed_allreduce::start_early_bucket() {
@@ -98,7 +105,7 @@ void bucketed_allreduce::start_early_bucket() {
     bucket = bucket.mul(gradient->count);
   // The node deals with divergence when the computation is complete.
   if (bucket.isfinite().all().item<bool>())
-    reducer_.start(bucket, bucket.numel(), {});
+    reducer_.start(bucket, bucket.numel(), {}, false);
 }
 
 void bucketed_allreduce::finish_bucket(at::Tensor mean, tensor_mask missing) {

@@ -19,14 +19,14 @@ public:
   /// See `ring_reducer`.
   bucketed_allreduce(role& owner, ring_links& links, const ring_roster& roster,
                      const ring_options& options,
-                     ring_reducer::callback on_mean);
+                     ring_reducer::callbacks listener);
 
   /// Lets all buckets but the last start during the computation that has just
   /// begun. Its gradient must be the term of the next `start`.
   void overlap_backward_pass();
 
   /// Averages the buckets that have not started yet.
-  void start(at::Tensor term, tensor_mask missing);
+  void start(at::Tensor term, tensor_mask missing, bool abstains);
 
   /// Abandons all buckets, along with `ring_links::reset`.
   void reset();
@@ -44,11 +44,12 @@ private:
 
   role& owner_;
   const ring_options& options_;
-  ring_reducer::callback on_mean_;
+  std::function<void(at::Tensor, tensor_mask)> on_mean_;
   ring_reducer reducer_;
   /// The arguments of `start`, until the last bucket starts.
   at::Tensor term_;
   tensor_mask missing_;
+  bool abstains_ = false;
   /// Of the completed buckets.
   std::vector<at::Tensor> means_;
   /// Set while the gradient is being computed.

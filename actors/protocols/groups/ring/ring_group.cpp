@@ -17,41 +17,30 @@
 
 namespace caps {
 
-namespace {
-
-/// Names of the fields that the group adds to its messages.
-constexpr auto term_field = "ring_term";
-
-} // namespace
-
 ring_group::ring_group(role& owner, ring_options options)
   : owner_(owner), options_(std::move(options)), links_(owner),
-    replica_(owner, links_,
-             [this](bool is_void) {
-               if (is_void)
-                 operation_.reset();
-               launch();
-             }),
+    replica_(owner, links_, operation_,
+             {std::bind_front(&ring_group::apply, this), [this] { launch(); }}),
     allreduce_(owner, links_, replica_.roster(), options_,
-               std::bind_front(&ring_group::finish_allreduce, this)) {
+               {[this] { replica_.release_result(); },
+                std::bind_front(&ring_group::finish_allreduce, this)}) {
   owner.attach(*this);
   owner.declare_message("ring_values");
   owner.on("ring.values", std::bind_front(&ring_group::receive_values, this));
-  owner.declared_state().add_visited("ring_operation", [this](auto& visitor) {
-    auto is_pending = operation_.has_value();
-    visit_value(visitor, "is_pending", is_pending);
-    if (is_pending)
-      (operation_ ? *operation_ : operation_.emplace()).visit_state(visitor);
+  auto visit_own = [this](state_visitor& visitor) {
+    visit_value(visitor, "pending", operation_);
     visit_value(visitor, "is_launched", is_launched_);
-    visit_value(visitor, "own_missing", own_missing_);
     visit_value(visitor, "missing", missing_);
     visit_list(visitor, "gathered", gathered_, {},
                [&](const std::string& index, named_values& values) {
                  visit_nested(visitor, index, values);
                });
-  });
-  owner.state("ring_center", center_, {.replicated = true});
-  owner.state("ring_has_passed_barrier", has_passed_barrier_);
+  };
+  owner.declared_state().add_visited("ring_operation", visit_own, never_copied);
+  owner.state("ring_own_missing", own_missing_);
+  owner.state("ring_overlaps", overlaps_);
+  owner.state("ring_center", center_);
+  owner.state("ring_has_passed_barrier", has_passed_barrier_, never_copied);
   if (options_.weights_by_count)
     owner.state("ring_count", own_count_);
   if (options_.compression.none())
@@ -61,14 +50,8 @@ ring_group::ring_group(role& owner, ring_options options)
   // Nodes that sample the same elements tend to skip the same blocks.
   if (options_.sends_sums())
     codec_->share_samples();
-  owner.state("ring_codec", *codec_);
-  owner.state("ring_bytes_saved", bytes_saved_);
-}
-
-void ring_group::operation::visit_state(state_visitor& visitor) {
-  visit_value(visitor, "use", use);
-  visit_nested(visitor, "own", own);
-  visit_nested(visitor, "then", then);
+  owner.state("ring_codec", *codec_, never_copied);
+  owner.state("ring_bytes_saved", bytes_saved_, never_copied);
 }
 
 // -- operations ---------------------------------------------------------------
@@ -77,7 +60,7 @@ void ring_group::average(at::Tensor own, continuation then) {
   if (own.dim() != 1)
     throw error(fmt::format("cannot average {}; a flat vector is needed",
                             describe_tensor(own)));
-  message term{.values = {{term_field, own}}};
+  message term{.values = {{ring_term_field, own}}};
   const auto& layout = owner_.node().parameters().layout();
   // Codecs and clipping zero these tensors, so the protocol must not have added
   // anything to them.
@@ -90,90 +73,137 @@ void ring_group::average(at::Tensor own, continuation then) {
   if (codec_ && options_.sends_sums())
     codec_->decode(term);
   if (options_.weights_by_count && options_.sends_sums())
-    term.values.set({term_field, at::cat({term[term_field].mul(own_count_),
-                                          own.new_full({1}, own_count_)})});
+    term.values.set(
+      {ring_term_field, at::cat({term[ring_term_field].mul(own_count_),
+                                 own.new_full({1}, own_count_)})});
   else if (options_.weights_by_count)
     term.values.set({count_field, own_count_});
-  begin(options_.sends_sums() ? operation::type::all_reduce
-                              : operation::type::aggregate,
-        std::move(term.values), std::move(then));
+  begin(collective_id::type::average, std::move(term.values), std::move(then));
 }
 
 void ring_group::all_gather(named_values own, continuation then) {
   set_missing(own, own_missing_);
-  begin(operation::type::all_gather, std::move(own), std::move(then));
+  begin(collective_id::type::all_gather, std::move(own), std::move(then));
 }
 
-void ring_group::begin(operation::type use, named_values own,
+bool ring_group::is_all_reduce(collective_id::type use) const {
+  return use == collective_id::type::average && options_.sends_sums();
+}
+
+void ring_group::begin(collective_id::type use, named_values own,
                        continuation then) {
+  if (operation_ && operation_->is_barrier())
+    return; // training has ended
   if (operation_)
     throw error("cannot start an operation on the ring before the pending one "
                 "has completed");
   if (auto& node = owner_.node(); node.averages_buffers()) {
     const auto& buffers = node.parameters().buffers().read();
-    if (use == operation::type::all_reduce)
-      own.set({term_field, at::cat({own[term_field], buffers})});
+    if (is_all_reduce(use))
+      own.set({ring_term_field, at::cat({own[ring_term_field], buffers})});
     else
       own.set({buffers_field, buffers});
   }
-  operation_ = {use, std::move(own), owner_.bind(std::move(then))};
+  ring_operation next{.id = {use, collective_id::hash(then.handler)},
+                      .own = std::move(own),
+                      .then = owner_.bind(std::move(then))};
+  if (auto term = next.own.find(ring_term_field))
+    next.numel = term->numel();
+  if (!owner_.has_computation())
+    next.step = owner_.step();
+  if (!overlaps_)
+    next.id.step = next.step;
+  operation_ = std::move(next);
   launch();
 }
 
 void ring_group::launch() {
   if (!operation_ && replica_.is_closed())
-    operation_ = {operation::type::barrier};
+    operation_ = ring_operation{.id = {collective_id::type::barrier}};
   if (!operation_ || !replica_.is_formed() || owner_.is_finished()
       || std::exchange(is_launched_, true))
     return;
+  links_.begin_operation(operation_->id);
+  if (owner_.is_finished())
+    return;
   const auto& own = operation_->own;
+  auto abstains = operation_->abstains();
   missing_ = missing_in(own, owner_.node().parameters().layout());
-  if (operation_->use == operation::type::all_reduce)
-    allreduce_.start(own[term_field], missing_);
-  else if (codec_ && own.find(term_field) != nullptr)
+  if (is_all_reduce(operation_->id.use))
+    allreduce_.start(abstains
+                       ? own[ring_term_field].new_zeros({operation_->numel})
+                       : own[ring_term_field],
+                     missing_, abstains);
+  else if (abstains)
+    pass_on({{abstentions_field, 1.0}});
+  else if (codec_ && own.find(ring_term_field) != nullptr)
     pass_on(codec_->encode(no_node, own));
   else
     pass_on(own);
 }
 
-void ring_group::complete(event result) {
-  auto use = operation_->use;
-  auto then = std::move(operation_->then);
-  operation_.reset();
+void ring_group::complete(ring_result result) {
   is_launched_ = false;
-  if (use == operation::type::barrier) {
+  links_.end_operation();
+  if (operation_.value().is_barrier()) {
+    operation_.reset();
     has_passed_barrier_ = true;
     owner_.finish_step();
     return;
   }
-  replica_.count_operation();
-  owner_.node().optimizer().missing_gradients(std::exchange(missing_, {}));
-  owner_.resume(std::move(then), std::move(result));
+  if (result.mean.defined() && options_.max_norm > 0)
+    clip_gradient_norm(result.mean, options_.max_norm);
+  result.id = operation_->id;
+  result.missing = std::exchange(missing_, {});
+  replica_.count_operation(result);
+  apply(std::move(result));
   launch(); // the barrier may be due
+}
+
+void ring_group::apply(ring_result result) {
+  auto then = std::move(operation_->then);
+  operation_.reset();
+  overlaps_ = overlaps_ || owner_.has_computation();
+  auto& node = owner_.node();
+  if (node.averages_buffers())
+    node.parameters().buffers().writable().copy_(result.buffers);
+  node.optimizer().missing_gradients(std::move(result.missing));
+  event argument{{}, std::move(result.members)};
+  for (auto& member : argument.received) {
+    member.step = owner_.step();
+    member.version = static_cast<uint64_t>(owner_.step());
+  }
+  if (result.mean.defined()) {
+    if (options_.aggregation.needs_center())
+      center_ = result.mean.clone();
+    argument.values.set({"mean", std::move(result.mean)});
+  }
+  owner_.resume(std::move(then), std::move(argument));
 }
 
 // -- all-reduce ---------------------------------------------------------------
 
 void ring_group::finish_allreduce(at::Tensor mean, tensor_mask missing) {
   missing_ = std::move(missing);
+  at::Tensor buffers;
   if (auto& own = owner_.node().parameters();
       owner_.node().averages_buffers()) {
     auto numel = mean.numel() - own.layout().averaged_numel();
-    own.buffers().writable().copy_(mean.slice(0, numel));
+    buffers = mean.slice(0, numel);
     mean = mean.slice(0, 0, numel);
   }
   if (options_.weights_by_count) {
     auto count = mean[-1].item<double>();
     mean = mean.slice(0, 0, -1).div_(count > 0 ? count : 1);
   }
-  complete({{.values = {{"mean", finish_average(std::move(mean))}}}});
+  complete({.mean = std::move(mean), .buffers = std::move(buffers)});
 }
 
 // -- all-gather ---------------------------------------------------------------
 
 void ring_group::pass_on(named_values values) {
   for (const auto& [name, payload] : values.compressed_fields())
-    if (name == term_field && replica_.roster().size() > 1)
+    if (name == ring_term_field && replica_.roster().size() > 1)
       bytes_saved_ += static_cast<int64_t>(owner_.weights().nbytes())
                       - static_cast<int64_t>(size_bytes(to_unchecked(payload)));
   links_.send("ring_values", gathered_.emplace_back(std::move(values)));
@@ -190,30 +220,31 @@ void ring_group::receive_values(const event& result) {
 }
 
 void ring_group::finish_gathering() {
-  auto use = operation_.value().use;
-  event result;
-  auto& members = result.received;
-  for (auto& values : std::exchange(gathered_, {})) {
+  auto use = operation_.value().id.use;
+  ring_result result;
+  auto& members = result.members;
+  for (size_t position = 0; auto& values : std::exchange(gathered_, {})) {
+    auto from = replica_.roster().members.at(position++).id;
+    if (values.contains(abstentions_field))
+      continue;
     intersect(missing_,
               missing_in(values, owner_.node().parameters().layout()));
-    if (use == operation::type::all_gather)
+    if (use == collective_id::type::all_gather)
       values.erase(missing_field);
-    auto from = replica_.roster().members.at(members.size()).id;
-    members.push_back({.from = static_cast<node_id>(from),
-                       .step = owner_.step(),
-                       .version = static_cast<uint64_t>(owner_.step()),
-                       .values = std::move(values)});
+    members.push_back(
+      {.from = static_cast<node_id>(from), .values = std::move(values)});
   }
+  if (members.empty())
+    throw error("no node of the ring has contributed to its operation");
   std::ranges::sort(members, {}, &message::from);
-  if (owner_.node().averages_buffers() && use != operation::type::barrier)
-    average_buffers(members);
-  if (use == operation::type::aggregate)
-    result.values.set(
-      {"mean", finish_average(aggregate(std::exchange(members, {})))});
+  if (owner_.node().averages_buffers() && use != collective_id::type::barrier)
+    result.buffers = average_buffers(members);
+  if (use == collective_id::type::average)
+    result.mean = aggregate(std::exchange(members, {}));
   complete(std::move(result));
 }
 
-void ring_group::average_buffers(std::vector<message>& members) {
+at::Tensor ring_group::average_buffers(std::vector<message>& members) {
   auto& own = owner_.node().parameters();
   std::vector<at::Tensor> all;
   for (auto& member : members) {
@@ -225,13 +256,14 @@ void ring_group::average_buffers(std::vector<message>& members) {
   auto next = at::empty_like(all.front());
   std::vector shares(all.size(), 1 / static_cast<double>(all.size()));
   options_.aggregation.for_buffers().aggregate(all, shares, all.front(), next);
-  own.buffers().adopt(std::move(next));
+  return next;
 }
 
 at::Tensor ring_group::aggregate(std::vector<message> members) {
   const auto& rule = options_.aggregation;
   auto result
-    = at::zeros_like(codec_ ? owner_.weights() : operation_->own[term_field]);
+    = codec_ ? at::zeros_like(owner_.weights())
+             : operation_->own[ring_term_field].new_zeros({operation_->numel});
   std::vector<at::Tensor> terms;
   double total = 0;
   for (auto& member : members) {
@@ -239,11 +271,11 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
     total += weight;
     if (codec_)
       codec_->decode(member);
-    require_like(member[term_field], result, "the term of another node");
+    require_like(member[ring_term_field], result, "the term of another node");
     if (rule.is_mean()) // needs only one decoded term at a time
-      result.add_(member[term_field], weight);
+      result.add_(member[ring_term_field], weight);
     else
-      terms.push_back(member[term_field]);
+      terms.push_back(member[ring_term_field]);
     member.values = {};
   }
   if (rule.is_mean())
@@ -255,14 +287,6 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
       rule.needs_center() && result.numel() == layout.numel())
     zero_tensors(missing_, layout, result);
   return result;
-}
-
-at::Tensor ring_group::finish_average(at::Tensor mean) {
-  if (options_.max_norm > 0)
-    clip_gradient_norm(mean, options_.max_norm);
-  if (options_.aggregation.needs_center())
-    center_ = mean.clone();
-  return mean;
 }
 
 // -- callbacks ----------------------------------------------------------------
@@ -286,6 +310,7 @@ void ring_group::begin_gradient() {
 void ring_group::observe(const gradient_ready& batch) {
   own_missing_ = owner_.node().optimizer().missing_gradients();
   own_count_ = batch.count;
+  overlaps_ = overlaps_ || operation_.has_value();
   if (codec_)
     codec_->observe(batch);
 }
@@ -293,6 +318,9 @@ void ring_group::observe(const gradient_ready& batch) {
 bool ring_group::delays_last_step() {
   if (!owner_.node().view() || has_passed_barrier_)
     return false;
+  // With fixed membership, training would end before this continuation.
+  if (operation_ && operation_->step == owner_.step())
+    operation_->then = {};
   replica_.close();
   launch();
   return true;

@@ -22,20 +22,23 @@ namespace caps {
 ///       start();
 ///     }
 ///
-/// The replica is the parameters, the averaged buffers, the node's optimizer
-/// and all state that is declared `replicated`. The continuation of an
-/// operation must update it before it returns or counts the step.
+/// All nodes must start the same operations in the same order, or the run
+/// fails. Their steps must be equal too, unless operations overlap
+/// computations.
 ///
 /// Each operation also tells the optimizer which tensors have no gradient on
 /// any node, as DDP does with `find_unused_parameters`.
 ///
-/// A new view interrupts the pending operation. If no node of the new ring has
-/// completed it, they repeat it with the same arguments. Otherwise the others
-/// copy the newest replica and count the steps that they missed, and the group
-/// calls their `role::start` again in place of the continuation. As on a
-/// joining node, `start` must therefore keep restored state and continue from
-/// `role::step`. The same happens to a node that was cut off from the ring, and
-/// to all but node 0 if the initial weights differ.
+/// A new view interrupts the pending operation. If a node of the new ring has
+/// completed it, the others get its result. Otherwise they repeat it with the
+/// same arguments.
+///
+/// A node that joins or has missed more does not run `role::start`. It copies
+/// another node's step, `role::phase` and replica: the parameters, the averaged
+/// buffers, the optimizer and all declared state that is not `never_copied`. It
+/// contributes nothing to an operation that it copies, but gets the result.
+/// Only if no node is left to copy a phase from, `start` runs again on all
+/// nodes, with the newest replica.
 ///
 /// A finished node cannot be copied from. With elastic membership, the last
 /// step therefore ends with a barrier.
@@ -54,8 +57,18 @@ public:
   /// @throws error if an operation is pending
   void all_gather(named_values own, continuation then) override;
 
-  bool has_operation() const noexcept { return operation_.has_value(); }
+  /// Whether an operation is pending, or the ring is being formed.
+  bool is_awaited() const noexcept {
+    return operation_ || !replica_.is_formed();
+  }
 
+  bool replaces_start() const override { return replica_.replaces_start(); }
+  void share_phase(state_visitor& visitor) override {
+    replica_.share_phase(visitor);
+  }
+  void observe_post(const protocol_message& post) override {
+    links_.check(post);
+  }
   void start() override { replica_.start(); }
   void enter_view(const edge_changes& changes) override;
   void begin_gradient() override;
@@ -64,40 +77,32 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 private:
-  /// Kept until it completes, to be repeated in a new view.
-  struct operation {
-    enum class type : uint8_t { all_reduce, aggregate, all_gather, barrier };
-
-    type use = type::barrier;
-    /// This node's contribution.
-    named_values own{};
-    continuation then{};
-
-    void visit_state(state_visitor& visitor);
-  };
-
-  void begin(operation::type use, named_values own, continuation then);
+  bool is_all_reduce(collective_id::type use) const;
+  void begin(collective_id::type use, named_values own, continuation then);
   /// Sends the first message of the pending operation, if the ring is ready.
   void launch();
-  void complete(event result);
+  void complete(ring_result result);
+  /// Ends the pending operation and runs its continuation.
+  void apply(ring_result result);
   void finish_allreduce(at::Tensor mean, tensor_mask missing);
   void pass_on(named_values values);
   void receive_values(const event& result);
   void finish_gathering();
-  void average_buffers(std::vector<message>& members);
+  at::Tensor average_buffers(std::vector<message>& members);
   at::Tensor aggregate(std::vector<message> members);
-  /// Clips the result of `average`, and keeps it if the rule needs a center.
-  at::Tensor finish_average(at::Tensor mean);
 
   role& owner_;
   ring_options options_;
   std::optional<update_codec> codec_;
   ring_links links_;
+  std::optional<ring_operation> operation_;
   ring_replica replica_;
   /// Of this node's last gradient.
   tensor_mask own_missing_;
   double own_count_ = 0;
-  std::optional<operation> operation_;
+  /// Whether an operation has ever been pending during a computation. The step
+  /// in which the next one begins may then depend on timing.
+  bool overlaps_ = false;
   /// The tensors without a gradient on all nodes heard from in this operation.
   tensor_mask missing_;
   /// Whether `operation_` has begun in this view.

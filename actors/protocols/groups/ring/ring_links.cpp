@@ -7,9 +7,10 @@
 namespace caps {
 
 ring_links::ring_links(role& owner) : owner_(owner) {
-  owner.state("ring_sent", sent_);
-  owner.state("ring_received", received_);
-  owner.state("ring_wait", wait_);
+  owner.state("ring_sent", sent_, never_copied);
+  owner.state("ring_received", received_, never_copied);
+  owner.state("ring_wait", wait_, never_copied);
+  owner.state("ring_operation_id", operation_, never_copied);
 }
 
 int64_t ring_links::distance(node_id from, node_id to) const {
@@ -41,15 +42,44 @@ int64_t ring_links::first_round() const {
 }
 
 void ring_links::reset() {
-  owner_.cancel(wait_);
+  cancel_receive();
   sent_.clear();
   received_.clear();
+  operation_ = {};
+}
+
+void ring_links::cancel_receive() {
+  owner_.cancel(std::exchange(wait_, 0));
+}
+
+void ring_links::begin_operation(const collective_id& id) {
+  operation_ = {id.use, id.handler, id.step, operation_.number};
+  for (const auto& from : owner_.node().in_neighbors())
+    if (auto peer = owner_.peers().find(from.id))
+      for (const auto& [kind, queue] : peer->posts)
+        for (const auto& post : queue.arrived)
+          check(post);
+}
+
+void ring_links::end_operation() {
+  operation_ = {.number = (operation_.number + 1) % collective_id::numbers};
+}
+
+void ring_links::check(const protocol_message& post) {
+  // Early buckets precede their operation, but the last bucket never does.
+  constexpr auto none = collective_id::type::none;
+  auto theirs = collective_id::from_tag(post.detail);
+  if (operation_.use != none && theirs.use != none
+      && theirs.number == operation_.number && post.number >= first_round()
+      && post.kind.starts_with("ring_"))
+    require_same_collective(owner_, operation_, post.stamp.source, theirs);
 }
 
 void ring_links::send(node_id to, const std::string& kind,
                       named_values values) {
   if (to != no_node)
-    owner_.post({to}, kind, first_round() + sent_[to]++, std::move(values));
+    owner_.post({to}, kind, first_round() + sent_[to]++, std::move(values),
+                false, {.tag = operation_.tag()});
 }
 
 void ring_links::receive(node_id from, std::string kind, continuation then) {

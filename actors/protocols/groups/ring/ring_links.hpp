@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/protocols/core/collective_id.hpp"
 #include "actors/protocols/core/role.hpp"
 
 #include <cstdint>
@@ -9,7 +10,8 @@
 namespace caps {
 
 /// A node's edges in the ring of the current view. In each view, the k-th
-/// `receive` from a node gets that node's k-th `send` to this one.
+/// `receive` from a node gets that node's k-th `send` to this one. Posts carry
+/// the id of their operation, which must match the receiver's.
 class ring_links {
 public:
   /// @param owner must outlive this object
@@ -25,6 +27,17 @@ public:
 
   /// Cancels `receive`, and starts over with the edges of a new view.
   void reset();
+
+  void cancel_receive();
+
+  /// Tags the posts until `end_operation`, and checks those that have arrived.
+  void begin_operation(const collective_id& id);
+  void end_operation();
+
+  /// Fails the run if the sender has started another operation in place of the
+  /// current one. A post of another kind would never be collected, so each is
+  /// checked on arrival.
+  void check(const protocol_message& post);
 
   /// Does nothing for `no_node`.
   void send(node_id to, const std::string& kind, named_values values);
@@ -51,6 +64,8 @@ private:
   std::map<int64_t, int64_t> sent_;
   std::map<int64_t, int64_t> received_;
   wait_id wait_ = 0;
+  /// Between two operations, it has only the number of the next.
+  collective_id operation_;
 };
 
 } // namespace caps

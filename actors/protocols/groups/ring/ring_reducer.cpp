@@ -2,6 +2,7 @@
 
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
+#include "actors/protocols/groups/ring/ring_operation.hpp"
 #include "models/compression/parts.hpp"
 
 #include <algorithm>
@@ -12,14 +13,15 @@ namespace caps {
 
 ring_reducer::ring_reducer(role& owner, ring_links& links,
                            const ring_roster& roster,
-                           const ring_options& options, callback on_mean)
+                           const ring_options& options, callbacks listener)
   : owner_(owner), links_(links), roster_(roster), options_(options),
-    on_mean_(std::move(on_mean)) {
+    listener_(std::move(listener)) {
   owner.declare_message("ring_chunk");
   owner.declare_message("ring_site_chunk");
   owner.on("ring.chunk", std::bind_front(&ring_reducer::receive, this));
   owner.declared_state().add_visited(
-    "ring_allreduce", std::bind_front(&ring_reducer::visit_state, this));
+    "ring_allreduce", std::bind_front(&ring_reducer::visit_state, this),
+    never_copied);
 }
 
 allreduce_route ring_reducer::find_route() const {
@@ -38,12 +40,13 @@ allreduce_route ring_reducer::find_route() const {
 }
 
 void ring_reducer::start(at::Tensor term, int64_t roundable,
-                         tensor_mask missing) {
+                         tensor_mask missing, bool abstains) {
   auto route = find_route();
   position_across_sites_ = route.across_sites;
   like_ = term.new_empty({0});
   roundable_ = options_.allreduce.rounds() ? roundable : 0;
   missing_ = std::move(missing);
+  own_abstentions_ = abstentions_ = abstains ? 1 : 0;
   continue_in_site(
     in_site_.start(std::move(term), route.in_site, route.slices));
 }
@@ -57,6 +60,7 @@ void ring_reducer::reset() {
 void ring_reducer::continue_in_site(const at::Tensor& chunk) {
   stage_ = stage::in_site;
   if (in_site_.has_sum()) {
+    own_abstentions_ = abstentions_;
     const auto& position = position_across_sites_;
     continue_across_sites(across_sites_.start(chunk, position, position.size));
   } else if (!in_site_.is_complete()) {
@@ -65,7 +69,7 @@ void ring_reducer::continue_in_site(const at::Tensor& chunk) {
     exchange({}, {}); // `start` must return before its continuation runs
   } else {
     stage_ = stage::idle;
-    on_mean_(in_site_.take_result(), std::exchange(missing_, {}));
+    listener_.on_mean(in_site_.take_result(), std::exchange(missing_, {}));
   }
 }
 
@@ -74,7 +78,9 @@ void ring_reducer::continue_across_sites(at::Tensor chunk,
   stage_ = stage::across_sites;
   auto rounded = rounded_in(across_sites_.latest_range());
   if (across_sites_.has_sum()) {
-    chunk = chunk.div(roster_.size());
+    if (across_sites_.position().size > 1)
+      listener_.on_sum();
+    chunk = chunk.div(roster_.size() - std::exchange(abstentions_, 0));
     // This node must use the result as the others will decode it.
     if (rounded > 0) {
       encoded = encode(chunk, rounded);
@@ -115,6 +121,8 @@ void ring_reducer::exchange(const ring_position& position,
                             named_values values) {
   values.erase(missing_field);
   set_missing(values, missing_);
+  if (abstentions_ > 0)
+    values.set({abstentions_field, static_cast<double>(abstentions_)});
   // Collecting a round discards the earlier ones of its kind from all senders.
   auto kind = stage_ == stage::in_site ? "ring_site_chunk" : "ring_chunk";
   links_.send(position.successor, kind, std::move(values));
@@ -126,11 +134,17 @@ void ring_reducer::receive(const event& result) {
     throw input_error("invalid snapshot: no all-reduce awaits this chunk");
   if (result.received.empty()) { // this node is alone
     stage_ = stage::idle;
-    return on_mean_(in_site_.take_result(), std::exchange(missing_, {}));
+    return listener_.on_mean(in_site_.take_result(),
+                             std::exchange(missing_, {}));
   }
   const auto& values = result.received.front().values;
   intersect(missing_, missing_in(values, owner_.node().parameters().layout()));
   auto& ring = stage_ == stage::in_site ? in_site_ : across_sites_;
+  if (!ring.is_gathering())
+    abstentions_
+      = own_abstentions_
+        + (values.contains(abstentions_field) ? values.count(abstentions_field)
+                                              : 0);
   auto range = ring.expected_range();
   auto chunk
     = ring.receive(decode_chunk(values, range.numel, rounded_in(range), like_));
@@ -152,6 +166,8 @@ void ring_reducer::visit_state(state_visitor& visitor) {
   visit_value(visitor, "like", like_);
   visit_value(visitor, "roundable", roundable_);
   visit_value(visitor, "missing", missing_);
+  visit_value(visitor, "own_abstentions", own_abstentions_);
+  visit_value(visitor, "abstentions", abstentions_);
 }
 
 } // namespace caps

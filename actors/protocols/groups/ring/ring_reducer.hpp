@@ -16,17 +16,23 @@ namespace caps {
 /// accumulated in the vector's dtype, and all nodes get identical bits.
 class ring_reducer {
 public:
-  /// Gets the mean, and the tensors that are missing on all nodes.
-  using callback = std::function<void(at::Tensor, tensor_mask)>;
+  struct callbacks {
+    /// All nodes have started the all-reduce. The mean is allocated next.
+    std::function<void()> on_sum;
+    /// Gets the mean, and the tensors that are missing on all nodes.
+    std::function<void(at::Tensor, tensor_mask)> on_mean;
+  };
 
   /// @param owner, links, roster, options must outlive this object
   ring_reducer(role& owner, ring_links& links, const ring_roster& roster,
-               const ring_options& options, callback on_mean);
+               const ring_options& options, callbacks listener);
 
   /// @param term shape [N], the same on all nodes
   /// @param roundable the elements after that many are always sent exactly
+  /// @param abstains whether `term` is zero and does not count for the mean
   /// @pre the roster is complete
-  void start(at::Tensor term, int64_t roundable, tensor_mask missing);
+  void start(at::Tensor term, int64_t roundable, tensor_mask missing,
+             bool abstains);
 
   bool is_running() const noexcept { return stage_ != stage::idle; }
 
@@ -54,7 +60,7 @@ private:
   ring_links& links_;
   const ring_roster& roster_;
   const ring_options& options_;
-  callback on_mean_;
+  callbacks listener_;
   stage stage_ = stage::idle;
   ring_allreduce in_site_;
   ring_allreduce across_sites_;
@@ -64,6 +70,9 @@ private:
   int64_t roundable_ = 0;
   /// On all nodes heard from.
   tensor_mask missing_;
+  /// Abstaining nodes in this stage's term, and in the latest partial sum.
+  int64_t own_abstentions_ = 0;
+  int64_t abstentions_ = 0;
   int64_t bytes_saved_ = 0;
 };
 

@@ -8,42 +8,66 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 namespace caps {
 
 ring_replica::ring_replica(role& owner, ring_links& links,
-                           std::function<void(bool)> on_formed)
-  : owner_(owner), links_(links), on_formed_(std::move(on_formed)) {
-  if (!owner.node().shared_init())
-    progress_.version.ring = owner.node().id();
+                           std::optional<ring_operation>& operation,
+                           callbacks listener)
+  : owner_(owner), links_(links), operation_(operation),
+    listener_(std::move(listener)) {
+  owner.declared_state().copy_by_default();
   owner.declare_message("ring_member");
   owner.declare_message(replica_message_kind);
   owner.on("ring.member", std::bind_front(&ring_replica::receive_member, this));
-  owner.on("ring.replica", std::bind_front(&ring_replica::receive_copy, this));
+  owner.on("ring.replica",
+           std::bind_front(&ring_replica::receive_update, this));
   owner.on("ring.catch_up", [this] { catch_up(); });
-  owner.state("ring_progress", progress_, {.copied_on_join = true});
-  owner.state("ring_roster", roster_);
-  owner.state("ring_is_formed", is_formed_);
-  owner.state("ring_restarts", restarts_);
+  owner.state("ring_version", version_);
   owner.state("ring_is_closed", is_closed_);
+  auto visit_own = [this](state_visitor& visitor) {
+    visit_nested(visitor, "roster", roster_);
+    visit_value(visitor, "last_result", last_result_);
+    visit_nested(visitor, "previous", previous_);
+    visit_value(visitor, "is_in_phase", is_in_phase_);
+    visit_value(visitor, "is_formed", is_formed_);
+    auto catches_up = entry_.has_value();
+    visit_value(visitor, "catches_up", catches_up);
+    if (catches_up)
+      visit_entry_point(visitor,
+                        entry_ ? *entry_ : entry_.emplace(entry_point{}));
+  };
+  owner.declared_state().add_visited("ring_replica", visit_own, never_copied);
+}
+
+bool ring_replica::replaces_start() const {
+  return entry_ || owner_.is_late_joiner() || !owner_.node().shared_init();
 }
 
 void ring_replica::start() {
-  restarts_ = owner_.step() < progress_.next_step;
+  is_in_phase_ = !replaces_start();
+  if (entry_ && entry_->phase)
+    enter_phase();
   enter_ring();
 }
 
-void ring_replica::count_operation() {
-  progress_.version = {progress_.version.terms + roster_.size(),
-                       owner_.node().view().value_or(0), roster_.lowest_id()};
-  progress_.next_step = owner_.step() + 1;
+void ring_replica::count_operation(const ring_result& result) {
+  auto view = owner_.node().view();
+  previous_ = version_;
+  version_
+    = {previous_.terms + roster_.size(), view.value_or(0), roster_.lowest_id()};
+  last_result_.reset();
+  if (view
+      && std::ranges::none_of(result.members, &named_values::has_attachments,
+                              &message::values))
+    last_result_ = result;
 }
 
 void ring_replica::close() {
   is_closed_ = true;
-  restarts_ = false;
   owner_.hold_computation(true);
 }
 
@@ -51,109 +75,180 @@ void ring_replica::close() {
 
 void ring_replica::enter_ring() {
   is_formed_ = false;
+  entry_.reset();
   owner_.hold_computation(true);
   links_.reset();
   if (links_.is_cut_off())
     return;
-  progress_.id = owner_.node().id();
-  progress_.skips = restarts_ ? 1 : 0;
-  progress_.edges = std::ssize(owner_.node().out_neighbors());
-  roster_.members = {progress_};
-  links_.send("ring_member", progress_.to_values());
+  ring_member own{.id = owner_.node().id(),
+                  .version = version_,
+                  .abstained = operation_ && operation_->abstains(),
+                  .edges = std::ssize(owner_.node().out_neighbors())};
+  if (is_in_phase_)
+    own.stage = operation_ ? ring_member::activity::in_operation
+                           : ring_member::activity::between_operations;
+  roster_.members = {own};
+  links_.send("ring_member", own.to_values());
   links_.receive("ring_member", "ring.member");
 }
 
 void ring_replica::receive_member(const event& result) {
+  if (roster_.members.empty())
+    throw input_error("invalid snapshot: a ring has no members");
+  auto own = roster_.members.front();
   auto member = result.received.empty()
-                  ? progress_
+                  ? own
                   : ring_member::from_values(result.received.front().values);
-  if (member.id != progress_.id) {
+  if (member.id != own.id) {
     links_.send("ring_member", member.to_values());
     roster_.members.push_back(member);
     links_.receive("ring_member", "ring.member");
-  } else if (roster_.members.empty()) {
-    throw input_error("invalid snapshot: a ring has no members");
-  } else if (progress_.version != roster_.source().version) {
+  } else if (roster_.is_outdated(own)) {
     links_.receive(replica_message_kind, "ring.replica");
+  } else if (roster_.must_start()) {
+    // A node outside of this ring may have the old version and the old phase.
+    version_ = {version_.terms + 1, owner_.node().view().value_or(0), own.id};
+    is_closed_ = is_closed_ && owner_.node().is_last_step();
+    entry_ = entry_point{owner_.step()};
+    leave_phase();
   } else {
     finish_forming();
   }
 }
 
-// -- copies -------------------------------------------------------------------
+// -- results and copies -------------------------------------------------------
 
-void ring_replica::visit_copied(state_visitor& visitor) {
+void ring_replica::visit_model(state_visitor& visitor) {
   auto& node = owner_.node();
+  visitor.enter(
+    "@model"); // the names of declared state follow without a prefix
   visit_value(visitor, "weights", node.parameters().weights());
   if (node.averages_buffers())
     visit_value(visitor, "buffers", node.parameters().buffers());
   visitor.enter("optimizer");
   visit_state_except_lr(visitor, node.optimizer());
   visitor.leave();
-  visitor.enter("state");
-  owner_.declared_state().visit(visitor, &state_policy::replicated);
   visitor.leave();
 }
 
-void ring_replica::send_copy() {
+void ring_replica::visit_entry_point(state_visitor& visitor,
+                                     entry_point& entry) {
+  visitor.enter("ring_entry");
+  visit_value(visitor, "step", entry.step);
+  auto has_phase = entry.phase.has_value();
+  visit_value(visitor, "has_phase", has_phase);
+  if (has_phase)
+    (entry.phase ? *entry.phase : entry.phase.emplace())
+      .visit_state(visitor, owner_.node());
+  visit_value(visitor, "operation", entry.operation);
+  visitor.leave();
+}
+
+void ring_replica::share_phase(state_visitor& visitor) {
+  if (dynamic_cast<state_reader*>(&visitor) != nullptr)
+    return visit_entry_point(visitor, entry_.emplace(entry_point{}));
+  entry_point own{owner_.node().step()};
+  if (is_in_phase_)
+    own.phase = owner_.current_phase();
+  if (own.phase) {
+    std::erase_if(own.phase->waits, [](const pending_wait& wait) {
+      return wait.then.handler.starts_with("ring.");
+    });
+    if (operation_ && !operation_->is_barrier())
+      own.operation = operation_->for_other_node();
+  }
+  visit_entry_point(visitor, own);
+}
+
+void ring_replica::update_successor() {
+  const auto& successor = roster_.successor();
+  std::optional<ring_result> lacking;
+  if (successor.stage == ring_member::activity::in_operation
+      && successor.version == previous_)
+    lacking = last_result_;
   state_writer writer;
-  visit_copied(writer);
+  visit_value(writer, "ring_result", lacking);
+  if (!lacking) {
+    visit_model(writer);
+    owner_.share_state(writer);
+  }
   named_values pieces;
   for (const auto& piece : to_payload_chunks(to_safetensors(writer.contents())))
     pieces.set({std::to_string(pieces.fields().size()), to_tensor(piece)});
   links_.send(replica_message_kind, std::move(pieces));
 }
 
-void ring_replica::receive_copy(const event& result) {
-  const auto& copy = result.received.at(0);
+void ring_replica::receive_update(const event& result) {
+  const auto& update = result.received.at(0);
   std::vector<tensor_payload> pieces;
-  for (const auto& piece : copy.values.fields())
+  for (const auto& piece : update.values.fields())
     pieces.push_back(to_payload(piece.value.cpu()));
-  auto name = fmt::format("the replica of node {}", copy.from);
+  auto name = fmt::format("the replica of node {}", update.from);
   state_reader reader{from_safetensors(bytes_in(pieces), name), name,
                       owner_.weights().device()};
-  visit_copied(reader);
+  last_result_.reset();
+  visit_value(reader, "ring_result", last_result_);
+  if (last_result_) {
+    reader.finish();
+    require_same_collective(owner_, operation_.value().id, update.from,
+                            last_result_->id);
+    previous_ = std::exchange(version_, roster_.source().version);
+    if (!owner_.is_finished())
+      listener_.on_result(*last_result_);
+    return finish_forming();
+  }
+  visit_model(reader);
+  reader.accept_any_shape(); // declared state may grow
+  owner_.share_state(reader);
   reader.finish();
-  restarts_ = true;
-  finish_forming();
+  if (entry_->step > owner_.step() + 1)
+    owner_.node().note(fmt::format(
+      "node {} skips from step {} to step {}, which another node of its ring "
+      "has reached",
+      owner_.node().id(), owner_.step(), entry_->step));
+  leave_phase();
 }
 
 // -- continuing ---------------------------------------------------------------
 
-void ring_replica::finish_forming() {
-  progress_.version = roster_.source().version;
-  progress_.next_step = roster_.next_step();
-  if (roster_.successor().version != progress_.version)
-    send_copy();
-  is_formed_ = true;
-  // If a step has several operations, all nodes skip the rest of it.
-  auto is_behind = !roster_.is_aligned() && owner_.step() < progress_.next_step;
-  auto is_repaired = restarts_ || is_behind;
-  restarts_ = is_repaired && !is_closed_;
-  // A node that copies the result of its current step skips nothing.
-  if (progress_.next_step > owner_.step() + 1)
-    owner_.node().note(fmt::format(
-      "node {} skips from step {} to step {}, which another node of its ring "
-      "has reached",
-      progress_.id, owner_.step(), progress_.next_step));
-  on_formed_(is_repaired);
-  if (restarts_)
-    owner_.interrupt("ring.catch_up");
-  else
-    owner_.hold_computation(is_closed_);
+void ring_replica::leave_phase() {
+  is_in_phase_ = false;
+  operation_.reset();
+  last_result_.reset();
+  links_.cancel_receive(); // a copied wait may have the same id
+  owner_.leave_phase("ring.catch_up");
 }
 
 /// Counts one step per event, so that each is reported.
 void ring_replica::catch_up() {
-  if (!is_formed_ || !restarts_ || owner_.is_computing())
+  if (!entry_)
     return; // a later view has taken over
-  if (owner_.step() >= progress_.next_step) {
-    restarts_ = false;
-    owner_.hold_computation(false);
-    owner_.start();
+  if (owner_.step() >= entry_->step) {
+    enter_phase();
+    finish_forming();
   } else if (owner_.finish_step()) {
     owner_.after({}, "ring.catch_up");
   }
+}
+
+void ring_replica::enter_phase() {
+  auto entry = *std::exchange(entry_, std::nullopt);
+  if (entry.step < owner_.step())
+    owner_.node().repeat_from(entry.step);
+  operation_ = std::move(entry.operation);
+  is_in_phase_ = entry.phase.has_value();
+  if (entry.phase)
+    owner_.enter_phase(std::move(*entry.phase));
+}
+
+void ring_replica::finish_forming() {
+  if (roster_.is_outdated(roster_.successor()))
+    update_successor();
+  is_formed_ = true;
+  if (!std::exchange(is_in_phase_, true) && !is_closed_)
+    owner_.start();
+  listener_.on_formed();
+  owner_.hold_computation(is_closed_);
 }
 
 } // namespace caps

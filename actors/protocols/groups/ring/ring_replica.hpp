@@ -1,29 +1,43 @@
 #pragma once
 
 #include "actors/protocols/groups/ring/ring_links.hpp"
+#include "actors/protocols/groups/ring/ring_operation.hpp"
 #include "actors/protocols/groups/ring/ring_roster.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 namespace caps {
 
-/// Makes a node's replica equal to the others whenever a ring is formed. The
+/// Brings a node into phase with the others whenever a ring is formed. The
 /// role's computation is held meanwhile.
 ///
-/// 1. Each node sends its `ring_member` and forwards the others, until its own
-///    returns.
-/// 2. Each node whose version differs from that of the roster's source gets a
-///    copy from its predecessor. Without a failure, nothing is copied.
-/// 3. A node that got a copy, or whose step another node has completed, skips
-///    to the first open step and restarts its role.
+/// Each node sends its `ring_member` and forwards the others, until its own
+/// returns. Then each outdated node gets one message from its predecessor:
+///
+///     it lacks only the last result   that result, for its own continuation
+///     otherwise                       a copy of the replica and the phase
+///
+/// The state transfer to a joining node includes the phase, so that node is
+/// only outdated if its donor is. If the ring `must_start`, the copies have no
+/// phase, and all roles start at the step of the source.
 class ring_replica {
 public:
-  /// @param owner, links must outlive this object
-  /// @param on_formed is called after phase 2. Its argument says whether the
-  ///   pending operation is void.
+  struct callbacks {
+    /// Completes the pending operation.
+    std::function<void(ring_result)> on_result;
+    std::function<void()> on_formed;
+  };
+
+  /// @param owner, links, operation must outlive this object
+  /// @param operation the group's pending operation, which a copy replaces
   ring_replica(role& owner, ring_links& links,
-               std::function<void(bool)> on_formed);
+               std::optional<ring_operation>& operation, callbacks listener);
+
+  /// See `role_part`.
+  bool replaces_start() const;
+  void share_phase(state_visitor& visitor);
 
   /// Enters the first ring of this node.
   void start();
@@ -31,14 +45,17 @@ public:
   /// Announces this node to the ring of the current view.
   void enter_ring();
 
-  /// Whether phase 2 is complete.
+  /// Whether this node is ready for the operations of the current view.
   bool is_formed() const noexcept { return is_formed_; }
 
   /// Complete only if `is_formed`.
   const ring_roster& roster() const noexcept { return roster_; }
 
-  /// Records that an operation of the current step is being applied.
-  void count_operation();
+  /// Records that an operation has completed in this ring.
+  void count_operation(const ring_result& result);
+
+  /// Frees the last result, once no member can lack it.
+  void release_result() { last_result_.reset(); }
 
   /// The role has done its last step, so it neither computes nor restarts any
   /// more.
@@ -47,22 +64,38 @@ public:
   bool is_closed() const noexcept { return is_closed_; }
 
 private:
+  /// Where a node continues after a copy.
+  struct entry_point {
+    int64_t step = 0;
+    /// Unset if the role must start.
+    std::optional<role::phase> phase{};
+    std::optional<ring_operation> operation{};
+  };
+
   void receive_member(const event& result);
-  void receive_copy(const event& result);
-  void send_copy();
-  void visit_copied(state_visitor& visitor);
-  void finish_forming();
+  void update_successor();
+  void receive_update(const event& result);
+  void visit_model(state_visitor& visitor);
+  void visit_entry_point(state_visitor& visitor, entry_point& entry);
+  void leave_phase();
   void catch_up();
+  void enter_phase();
+  void finish_forming();
 
   role& owner_;
   ring_links& links_;
-  std::function<void(bool)> on_formed_;
+  std::optional<ring_operation>& operation_;
+  callbacks listener_;
   ring_roster roster_;
-  /// Of this node. A joining node copies it along with the replica.
-  ring_member progress_;
+  replica_version version_;
+  /// With elastic membership: the result that led from `previous_` to
+  /// `version_`.
+  std::optional<ring_result> last_result_;
+  replica_version previous_;
+  /// Set from a copy until the node has reached its step.
+  std::optional<entry_point> entry_;
+  bool is_in_phase_ = false;
   bool is_formed_ = false;
-  /// Whether phase 3 is due or in progress.
-  bool restarts_ = false;
   bool is_closed_ = false;
 };
 

@@ -3,7 +3,8 @@
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
+#include <type_traits>
 
 namespace caps {
 
@@ -16,15 +17,21 @@ void for_each_member_field(Member& member, F f) {
   f("terms", member.version.terms);
   f("last_view", member.version.view);
   f("last_ring", member.version.ring);
-  f("next_step", member.next_step);
-  f("skips", member.skips);
+  f("stage", member.stage);
+  f("abstained", member.abstained);
 }
 
 } // namespace
 
+void replica_version::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "terms", terms);
+  visit_value(visitor, "view", view);
+  visit_value(visitor, "ring", ring);
+}
+
 named_values ring_member::to_values() const {
   named_values result;
-  for_each_member_field(*this, [&](const char* name, int64_t value) {
+  for_each_member_field(*this, [&](const char* name, auto value) {
     result.set({name, static_cast<double>(value)});
   });
   if (edges > 1)
@@ -34,8 +41,9 @@ named_values ring_member::to_values() const {
 
 ring_member ring_member::from_values(const named_values& values) {
   ring_member result;
-  for_each_member_field(result, [&](const char* name, int64_t& value) {
-    value = values.count(name);
+  for_each_member_field(result, [&](const char* name, auto& value) {
+    value = static_cast<std::remove_reference_t<decltype(value)>>(
+      values.count(name));
   });
   if (values.contains("edges"))
     result.edges = values.count("edges");
@@ -43,7 +51,7 @@ ring_member ring_member::from_values(const named_values& values) {
 }
 
 void ring_member::visit_state(state_visitor& visitor) {
-  for_each_member_field(*this, [&](const char* name, int64_t& value) {
+  for_each_member_field(*this, [&](const char* name, auto& value) {
     visit_value(visitor, name, value);
   });
 }
@@ -59,26 +67,27 @@ int64_t ring_roster::lowest_id() const {
 
 const ring_member& ring_roster::source() const {
   return *std::ranges::max_element(members, {}, [](const ring_member& x) {
-    return std::pair{x.version.terms, -x.id};
+    return std::tuple{x.is_in_phase(), x.version.terms, -x.id};
   });
 }
 
-int64_t ring_roster::next_step() const {
-  return std::ranges::max(members, {}, &ring_member::next_step).next_step;
+bool ring_roster::must_start() const {
+  auto newest = source().version;
+  return std::ranges::none_of(members, [&](const ring_member& x) {
+    return x.is_in_phase() && x.version == newest && !x.abstained;
+  });
 }
 
-bool ring_roster::is_aligned() const {
-  return std::ranges::all_of(members, [this](const ring_member& x) {
-    return x.skips == 0 && x.version == members.front().version
-           && x.next_step == members.front().next_step;
-  });
+bool ring_roster::is_outdated(const ring_member& member) const {
+  if (must_start())
+    return member.id != source().id;
+  return !member.is_in_phase() || member.version != source().version;
 }
 
 void ring_roster::visit_state(state_visitor& visitor) {
   visit_list(visitor, "members", members, {},
              [&](const std::string& index, ring_member& member) {
                visit_nested(visitor, index, member);
-               // It belongs to the view, so a joining node does not copy it.
                visit_value(visitor, index + ".edges", member.edges);
              });
 }

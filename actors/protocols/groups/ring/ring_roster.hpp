@@ -8,7 +8,7 @@
 namespace caps {
 
 /// Identifies a replica by the last operation that it applied. A ring starts
-/// with equal replicas, so equal versions mean identical state.
+/// with equal replicas, so equal versions mean the same history of results.
 struct replica_version {
   /// Sum of the ring sizes of all operations applied.
   int64_t terms = 0;
@@ -17,19 +17,29 @@ struct replica_version {
   int64_t ring = 0;
 
   bool operator==(const replica_version&) const = default;
+
+  void visit_state(state_visitor& visitor);
 };
 
 /// A node's progress when it entered the view.
 struct ring_member {
+  enum class activity : uint8_t {
+    /// Its role has neither started nor copied the phase of another.
+    out_of_phase,
+    between_operations,
+    in_operation,
+  };
+
   int64_t id = 0;
   replica_version version{};
-  /// The steps before this one need no further operation.
-  int64_t next_step = 0;
-  /// 1 if the node has yet to skip to `next_step`.
-  int64_t skips = 0;
+  activity stage = activity::out_of_phase;
+  /// See `ring_operation::abstains`.
+  bool abstained = false;
   /// Number of out-neighbors. More than 1 at any member means that the view has
   /// the edges of a hierarchical all-reduce.
   int64_t edges = 1;
+
+  bool is_in_phase() const { return stage != activity::out_of_phase; }
 
   named_values to_values() const;
 
@@ -53,15 +63,16 @@ struct ring_roster {
 
   const ring_member& successor() const { return members.back(); }
 
-  /// The member whose replica all others copy: the one that has applied the
-  /// most terms, and among those the lowest id.
+  /// The member with the newest replica: preferably one that is in phase, then
+  /// the one that has applied the most terms, then the lowest id.
   const ring_member& source() const;
 
-  /// The largest `next_step`.
-  int64_t next_step() const;
+  /// Whether no member can contribute to the next operation of the source, so
+  /// that all must start their roles.
+  bool must_start() const;
 
-  /// Whether all members can continue where they are.
-  bool is_aligned() const;
+  /// Whether a member needs a result or a copy from its predecessor.
+  bool is_outdated(const ring_member& member) const;
 
   void visit_state(state_visitor& visitor);
 };

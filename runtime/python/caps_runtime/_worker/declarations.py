@@ -306,5 +306,7 @@ def _state(attribute: str, fields: Any) -> list[dict[str, Any]]:
         if not is_named and x.dtype and not x.shape:
             raise TaskError(f"state '{name}' is a scalar, which is a float; give it a shape")
         flags = {key: bool(y) for key, y in vars(x).items() if key != "initial"}
+        if x.copied_on_join is None:  # the group decides
+            flags["copied_on_join"] = None
         result.append({"name": name, "initial": x.initial, **flags, **layout})
     return result

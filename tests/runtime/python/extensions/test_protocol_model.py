@@ -55,6 +55,38 @@ def test_a_group_gives_the_weights_of_the_built_in(sandbox, python, built_in, co
     assert_same_weights(sandbox, "out", "built_in", tolerance=1e-12, nodes=[node])
 
 
+@pytest.mark.parametrize("at", [62, 75, 130])
+@pytest.mark.parametrize("overlaps", ["false", "true"])
+@pytest.mark.parametrize("kind", ["restart", "partition"])
+@pytest.mark.matrix(12)
+def test_a_node_returns_to_a_ring_in_phase(sandbox, kind, overlaps, at):
+    sandbox.train(
+        "protocols",
+        role("TwoAverages"),
+        f"protocol.overlaps={overlaps}",
+        "training.epochs=6",
+        "link.latency=5ms",
+        "membership.failure_timeout=30ms",
+        f"fault=[{{kind='{kind}', node=1, at='{at}ms', duration='150ms'}}]",
+    )
+    assert len(summary(sandbox)["views"]) >= 2
+    assert {x["step"] for x in summary(sandbox)["nodes"]} == {24}
+
+
+@pytest.mark.long
+def test_a_late_message_of_a_neighbor_waits_for_its_operation(sandbox):
+    sandbox.train(
+        "protocols", role("Alternating"), "communication.mode=overlap", "link.latency=5ms"
+    )
+    assert summary(sandbox)["protocol_metrics"]["0"]["mean"] > 0
+
+
+@pytest.mark.long
+def test_neighbors_refuse_mismatched_operations(sandbox):
+    output = sandbox.train("protocols", role("Alternating"), "protocol.offset=1", code=1)
+    assert "node 0 starts an average for 'odd' in step 0" in output
+
+
 def test_sites_that_relay_give_the_weights_of_fedavg(sandbox):
     sandbox.train("protocols", "protocol.name=fedavg", out="flat")
     sandbox.train("protocols", role("FedAvg"), "protocol.hierarchical=true", "protocol.sites=2")

@@ -285,3 +285,65 @@ class WorkerReport(caps.Protocol):
 
 class WrongReport(Gossip):
     reported_weights = "personal"
+
+
+class TwoAverages(caps.Protocol):
+    """Averages ones in each round and hundreds in every third, also during the next steps."""
+
+    group = "ring"
+    steps_per_round = 2
+    overlaps = caps.option(False, "whether the next round starts at once")
+    state = {"rounds": caps.State(0), "pending": caps.State(0), "seen": caps.State("empty")}
+
+    def start(self, node):
+        node.state["pending"] = 1
+        node.train(then=self.join)
+
+    def join(self, node):
+        node.state["pending"] -= 1
+        if node.state["pending"]:
+            return
+        node.state["rounds"] += 1
+        assert node.step + 1 == 2 * node.state["rounds"]
+        node.state["seen"] = torch.zeros(node.step)  # a copy has another shape
+        node.ring.average(torch.ones_like(node.weights), then=self.ones)
+        if self.overlaps:
+            node.state["pending"] = 2
+            node.train(then=self.join)
+
+    def ones(self, node, event):
+        assert (event["mean"] == 1).all()
+        if node.state["rounds"] % 3:
+            self.proceed(node)
+        else:
+            node.ring.average(torch.full_like(node.weights, 100), then=self.hundreds)
+
+    def hundreds(self, node, event):
+        assert (event["mean"] == 100).all()
+        self.proceed(node)
+
+    def proceed(self, node):
+        (self.join if self.overlaps else self.start)(node)
+
+
+class Alternating(caps.Protocol):
+    """Neighbors average their ids in even steps, and these plus 100 in odd ones."""
+
+    offset = caps.option(0, "steps by which node 0 is ahead in this order", min=0, max=1)
+
+    def start(self, node):
+        node.train(then=self.share)
+
+    def share(self, node):
+        is_odd = (node.step + self.offset * (node.id == 0)) % 2
+        own = torch.full_like(node.weights, node.id + 100 * is_odd)
+        node.neighbors.average(own, then=self.odd if is_odd else self.even)
+
+    def even(self, node, event):
+        assert event["mean"][0] < node.nodes
+        node.log_metric("mean", float(event["mean"][0]))
+        self.start(node)
+
+    def odd(self, node, event):
+        assert event["mean"][0] > 99
+        self.start(node)

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "actors/protocols/core/collective_id.hpp"
+#include "models/tensor/tensor_mask.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// The field with a node's argument of `ring_group::average`.
+inline constexpr const char* ring_term_field = "ring_term";
+
+/// The number of nodes that have added no values to a message; absent for 0.
+inline constexpr const char* abstentions_field = "@abstentions";
+
+/// An operation of a `ring_group`. It is kept until it completes, to be
+/// repeated in a new view.
+struct ring_operation {
+  collective_id id{};
+  /// This node's contribution.
+  named_values own{};
+  continuation then{};
+  /// The length of an uncompressed term.
+  int64_t numel = 0;
+  /// The step in which it began, unless it did so during a computation.
+  std::optional<int64_t> step{};
+
+  bool is_barrier() const { return id.use == collective_id::type::barrier; }
+
+  /// Whether another node started it, so that this one has no contribution.
+  bool abstains() const { return own.contains(abstentions_field); }
+
+  /// Returns a copy that `abstains`. Its term keeps only the dtype.
+  ring_operation for_other_node() const;
+
+  void visit_state(state_visitor& visitor);
+};
+
+/// The outcome of a `ring_operation`, which is the same on all nodes.
+struct ring_result {
+  collective_id id{};
+  /// Of `average`.
+  at::Tensor mean{};
+  /// Of `all_gather`.
+  std::vector<message> members{};
+  /// The mean of the model's buffers, if they are averaged.
+  at::Tensor buffers{};
+  /// The tensors that have a gradient on no node.
+  tensor_mask missing{};
+
+  void visit_state(state_visitor& visitor);
+};
+
+} // namespace caps
