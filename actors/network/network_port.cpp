@@ -43,16 +43,23 @@ bool network_port::carries(node_id to) const {
   return !network.is_ideal() && network.host_of(own_) != network.host_of(to);
 }
 
-size_t network_port::repeated_bytes(caf::actor_system& system, node_id to,
-                                    const caf::message& content) {
+size_t network_port::repeated_bytes(
+  caf::actor_system& system, node_id to, const caf::message& content,
+  const std::map<const payload_storage*, double>& factors) {
   auto host = (*topology_)->host_of(to);
   if (!(*topology_)->is_shared(host))
     return 0;
   size_t result = 0;
   size_t index = 0;
-  for (const auto& x : payloads_of(system, content))
-    if (is_same_payload(x, std::exchange(sent_[{host, index++}], x)))
-      result += x.bytes;
+  for (const auto& x : payloads_of(system, content)) {
+    if (!is_same_payload(x, std::exchange(sent_[{host, index++}], x)))
+      continue;
+    auto factor = factors.find(x.storage.get());
+    result
+      += factor == factors.end()
+           ? x.bytes
+           : static_cast<size_t>(static_cast<double>(x.bytes) * factor->second);
+  }
   return result;
 }
 

@@ -34,9 +34,12 @@ public:
   /// Returns the bytes of the payloads in `content` that have been sent to the
   /// host of `to` during this event. Like the real transport, the network
   /// carries a payload only once per host.
+  /// @param factors multiply the bytes of these payloads
   /// @pre `carries(to)`
-  size_t repeated_bytes(caf::actor_system& system, node_id to,
-                        const caf::message& content);
+  size_t
+  repeated_bytes(caf::actor_system& system, node_id to,
+                 const caf::message& content,
+                 const std::map<const payload_storage*, double>& factors);
 
   /// Releases the payloads of the current event.
   void end_event() noexcept { sent_.clear(); }

@@ -7,6 +7,7 @@
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
+#include "models/tensor/target_model.hpp"
 #include "models/training/accumulation.hpp"
 
 #include <caf/scheduled_actor.hpp>
@@ -314,9 +315,14 @@ gradient_runner::start(caf::scheduled_actor* self, parameter_vector& parameters,
   if (privacy_ != nullptr)
     job->private_batch.emplace(*privacy_, sampler_->samples(), id_);
   // A target's step is not shortened by the end of a pass over the proxy's
-  // data.
-  job->batch_count = environment_->target ? environment_->accumulation_steps
-                                          : std::ssize(job->batches);
+  // data, unless the target is just the proxy.
+  const auto& target = environment_->target;
+  auto has_own_steps
+    = target != nullptr
+      && (target->tokens_per_step > 0
+          || target->layout.numel() != parameters.layout().numel());
+  job->batch_count = has_own_steps ? environment_->accumulation_steps
+                                   : std::ssize(job->batches);
   job->attack = attack;
   if (custom_step != nullptr)
     job->optimizer = custom_step->lend();

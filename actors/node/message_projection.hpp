@@ -1,18 +1,20 @@
 #pragma once
 
+#include "actors/node/field_growth.hpp"
 #include "messages/membership.hpp"
 #include "messages/protocol_message.hpp"
+#include "models/tensor/field_size.hpp"
 #include "models/tensor/target_model.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 namespace caps {
-
-class protocol_factory;
 
 /// The kind of the protocol message whose tensors are the pieces of a node's
 /// state in a safetensors file.
@@ -23,21 +25,18 @@ struct payload_sizes {
   size_t actual = 0;
   /// If the nodes trained the target model.
   size_t projected = 0;
-
-  /// Returns the projected size of a part of the actual bytes.
-  size_t scaled(size_t bytes) const;
+  /// Projected bytes per actual byte of each tensor.
+  std::map<const payload_storage*, double> factors{};
 };
 
 /// Computes the sizes that messages would have if the nodes trained a target
 /// model instead of its proxy. Immutable.
 ///
-/// - A tensor stands for the same fraction of the target as it is of the proxy,
-///   or of the shard of the server that sends or receives it. float32 and
-///   float64 elements get the target's dtype.
+/// - A tensor grows as its `field_size` declares. Without one, it must
+///   evidently be the model or a part of it, and grows in proportion.
+/// - Unless its size is fixed, a tensor of the proxy's dtype gets the target's.
 /// - A compressed vector follows the formula of its format.
-/// - A field in `protocol_factory::field_bytes` has the size given there.
-/// - Scalars, attachments and the fields that start with '@', such as the
-///   proxy's buffers, keep their size.
+/// - Scalars and attachments keep their size.
 class message_projection {
 public:
   /// The same part of both models.
@@ -49,36 +48,68 @@ public:
     double scale() const;
   };
 
+  /// @param proxy_type the dtype of the proxy's parameters
   /// @param by_server the parameters of each server
-  message_projection(const parameter_layout& proxy, const target_model& target,
-                     std::map<node_id, part> by_server,
-                     const protocol_factory& protocol);
+  /// @param sizes the first that matches a field applies
+  /// @throws input_error if a size needs shapes that the target does not have
+  message_projection(const parameter_layout& proxy, element_type proxy_type,
+                     const target_model& target,
+                     const std::map<node_id, part>& by_server,
+                     std::vector<field_size> sizes);
 
-  /// @throws error if a compressed vector has no counterpart in the target
+  /// Also removes the scalars with `growth_prefix` from the message.
+  /// @throws input_error with the declaration to add, if the size of a field is
+  ///   unknown; so do the next two functions
   payload_sizes project(node_id from, node_id to,
-                        const protocol_message& message) const;
+                        protocol_message& message) const;
 
   payload_sizes project(node_id from, node_id to,
                         const state_transfer& transfer) const;
+
+  /// Returns the growth of a vector of `numel` elements whose average continues
+  /// with `handler`.
+  double growth_of_average(const std::string& handler, int64_t numel) const;
 
   /// Returns how much larger a node's share of the target is than its share of
   /// the proxy; 1 unless it is the server of a shard.
   double relative_share(node_id node) const;
 
 private:
-  const part& part_between(node_id from, node_id to) const;
-  double bytes_per_element(element_type type) const;
-  double tensor_bytes(const tensor_payload& tensor, const part& model) const;
-  double compressed_bytes(const compressed_payload& vector,
-                          const part& model) const;
-  /// @param pieces a safetensors file with a node's state
-  double archive_bytes(const std::vector<tensor_payload>& pieces,
-                       const part& model) const;
+  struct sized_part : part {
+    /// Of each entry of `sizes_`.
+    std::vector<double> growths{};
+  };
 
-  part whole_;
-  std::map<node_id, part> shards_;
+  sized_part with_growths(const part& model) const;
+  const sized_part& part_between(node_id from, node_id to) const;
+  /// @param path "kind/name"
+  /// @param name empty to consider only declarations with a kind
+  std::optional<double> declared_growth(const std::string& path,
+                                        const std::string& name,
+                                        const sized_part& model) const;
+  std::optional<double> evident_growth(const std::string& name,
+                                       std::span<const int64_t> shape,
+                                       const part& model) const;
+  /// Returns the growth of each field that has elements, by name.
+  std::map<std::string, double> take_growths(protocol_message& message,
+                                             const sized_part& model) const;
+  double grown_bytes(size_t bytes, bool has_proxy_type, double growth) const;
+  double tensor_bytes(const tensor_payload& tensor, double growth) const;
+  double compressed_bytes(const compressed_payload& vector, double growth,
+                          const part& model) const;
+  double external_bytes(const compressed_payload& vector,
+                        int64_t target_numel) const;
+  /// @param pieces a safetensors file with a node's state
+  /// @param growths of some of its tensors, by name
+  double archive_bytes(const std::vector<tensor_payload>& pieces,
+                       const std::map<std::string, double>& growths,
+                       const sized_part& model) const;
+
+  std::vector<field_size> sizes_;
+  sized_part whole_;
+  std::map<node_id, sized_part> shards_;
+  element_type proxy_type_;
   int64_t element_bytes_;
-  std::map<std::string, int64_t> field_bytes_;
 };
 
 } // namespace caps

@@ -110,6 +110,10 @@ public:
   void send(node_id to, protocol_message content) {
     messaging_.send(to, std::move(content));
   }
+  std::optional<double> growth_of_average(const std::string& handler,
+                                          int64_t numel) {
+    return messaging_.growth_of_average(handler, numel);
+  }
   void set_timer(duration delay) { messaging_.set_timer(delay); }
   duration now() const { return messaging_.now(); }
   void count_missed(node_id from) { messaging_.count_missed(from); }

@@ -5,6 +5,8 @@
 #include <caf/fwd.hpp>
 
 #include <chrono>
+#include <optional>
+#include <string>
 
 namespace caps {
 
@@ -20,6 +22,13 @@ public:
   /// parameters of the current step.
   /// @throws error if it exceeds a limit in message_limits.hpp
   virtual void send(node_id to, protocol_message content) = 0;
+
+  /// See `message_projection::growth_of_average`. Unset without a target model.
+  /// Fails the run if the growth is unknown.
+  virtual std::optional<double>
+  growth_of_average(const std::string& /*handler*/, int64_t /*numel*/) {
+    return std::nullopt;
+  }
 
   /// Calls `protocol::process_timer` after `delay`.
   virtual void set_timer(duration delay) = 0;

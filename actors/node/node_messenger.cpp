@@ -81,6 +81,12 @@ void node_messenger::transmit(node_id to, Message content) {
   auto is_versioned = false;
   if constexpr (!is_transfer)
     is_versioned = content.has(protocol_message::versioned);
+  // A refusal must end the run, even if the sending handler would catch it.
+  payload_sizes payload;
+  if (environment_.projection)
+    status_.guarded([&] {
+      payload = environment_.projection->project(config_.id, to, content);
+    });
   auto stamp = std::exchange(content.stamp, {});
   if (auto digest = events_.begin_digest())
     digest->take(content);
@@ -96,13 +102,11 @@ void node_messenger::transmit(node_id to, Message content) {
   // Local messages are not serialized, but traffic statistics must not depend
   // on node placement.
   auto bytes = message_size(system(), content);
-  payload_sizes payload;
-  if (environment_.projection)
-    payload = environment_.projection->project(config_.id, to, content);
   bytes = bytes - payload.actual + payload.projected;
   auto message = caf::make_message(std::move(content));
   outbox_.count(*link, bytes);
-  auto repeated = payload.scaled(outbox_.repeated_bytes(to, message));
+  auto repeated
+    = std::min(bytes, outbox_.repeated_bytes(to, message, payload.factors));
   if (events_.pass(to, stamp, is_versioned, bytes, message))
     return;
   // The receiver needs to know the view in which the message was sent.
@@ -139,6 +143,17 @@ void node_messenger::send(node_id to, protocol_message content) {
   if (queue_.empty() || queue_.back().due < due)
     set_timer(delay);
   queue_.push_back({due, to, std::move(content)});
+}
+
+std::optional<double>
+node_messenger::growth_of_average(const std::string& handler, int64_t numel) {
+  if (!environment_.projection)
+    return std::nullopt;
+  auto result = no_growth;
+  status_.guarded([&] {
+    result = environment_.projection->growth_of_average(handler, numel);
+  });
+  return result;
 }
 
 bool node_messenger::send_due() {

@@ -81,6 +81,8 @@ public:
   // -- implementation of node_messaging ---------------------------------------
 
   void send(node_id to, protocol_message content) override;
+  std::optional<double> growth_of_average(const std::string& handler,
+                                          int64_t numel) override;
   void set_timer(duration delay) override;
   duration now() const override { return events_.time() - started_; }
   void count_missed(node_id from) override { outbox_.count_missed(from); }

@@ -58,10 +58,12 @@ outbox::link* outbox::find(node_id to) {
   return i != links_.end() ? &*i : nullptr;
 }
 
-size_t outbox::repeated_bytes(node_id to, const caf::message& content) {
+size_t outbox::repeated_bytes(
+  node_id to, const caf::message& content,
+  const std::map<const payload_storage*, double>& factors) {
   if (!network_.carries(to) || partitioned_.contains(to))
     return 0;
-  return network_.repeated_bytes(owner_.home_system(), to, content);
+  return network_.repeated_bytes(owner_.home_system(), to, content, factors);
 }
 
 void outbox::deliver(const link& target, caf::message&& content, size_t bytes,

@@ -81,7 +81,9 @@ public:
 
   /// See `network_port::repeated_bytes`; 0 if the network does not carry the
   /// message.
-  size_t repeated_bytes(node_id to, const caf::message& content);
+  size_t
+  repeated_bytes(node_id to, const caf::message& content,
+                 const std::map<const payload_storage*, double>& factors);
 
   /// Call after each event of the node.
   void end_event() noexcept { network_.end_event(); }

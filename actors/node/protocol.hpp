@@ -6,6 +6,7 @@
 #include "messages/base/registry.hpp"
 #include "models/compression/stream_compressor.hpp"
 #include "models/mixing/mixing.hpp"
+#include "models/tensor/field_size.hpp"
 
 #include <map>
 #include <memory>
@@ -123,6 +124,8 @@ struct node_setting {
   node_id nodes = 0;
   /// Steps per training node, or rounds of a federated run.
   int64_t steps = 0;
+  /// The parameters of the model, or of the target in an estimate for it.
+  const parameter_layout* layout = nullptr;
 };
 
 /// Communication cost of one node per round.
@@ -135,6 +138,8 @@ struct round_cost {
   double vectors = 0;
   /// The same for averaged buffers; unset if each message carries all of them.
   std::optional<double> buffers{};
+  /// Total bytes of the fields that are not proportional to the model.
+  double bytes = 0;
 };
 
 /// Memory use of one node, in multiples of the parameter vector's size. It
@@ -294,13 +299,10 @@ public:
   /// neighbor.
   virtual memory_cost memory(const node_setting& node) const;
 
-  /// Returns, by name, the bytes of the message fields whose size is not
-  /// proportional to the number of parameters, for a model with the given
-  /// tensors and bytes per parameter. See `message_projection`.
-  virtual std::map<std::string, int64_t>
-  field_bytes(const parameter_layout&, int64_t /*element_bytes*/) const {
-    return {};
-  }
+  /// Declares how the tensors in messages grow with the model; the first match
+  /// applies. A run with [target] fails at an undeclared tensor, unless it is
+  /// evidently the model or a part of it. See scenarios/cost_rules.md.
+  virtual std::vector<field_size> field_sizes() const { return {}; }
 
   /// @throws input_error if the protocol does not support the node's topology
   ///   or settings

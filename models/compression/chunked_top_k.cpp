@@ -210,13 +210,11 @@ packed_chunks chunked_top_k::pack(const at::Tensor& vector) const {
   return message;
 }
 
-std::map<std::string, int64_t>
-chunked_top_k::packed_bytes(int64_t element_bytes) const {
+std::map<std::string, int64_t> chunked_top_k::packed_numels() const {
   auto bits = options_.bits;
-  return {
-    {"indices", bytes_for(index_bits_)},
-    {"values", bits > 0 ? bytes_for(kept_ * bits) : kept_ * element_bytes},
-    {"levels", bits > 0 ? (std::ssize(grids_) << bits) * element_bytes : 0}};
+  return {{"indices", bytes_for(index_bits_)},
+          {"values", bits > 0 ? bytes_for(kept_ * bits) : kept_},
+          {"levels", bits > 0 ? std::ssize(grids_) << bits : 0}};
 }
 
 void chunked_top_k::quantize(packed_chunks& message) const {

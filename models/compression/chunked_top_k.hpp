@@ -66,9 +66,8 @@ public:
   /// Compresses a vector of shape [P]. Packing and quantization run on the CPU.
   packed_chunks pack(const at::Tensor& vector) const;
 
-  /// Returns the bytes of each member of `packed_chunks` by name, with
-  /// `element_bytes` per value or level.
-  std::map<std::string, int64_t> packed_bytes(int64_t element_bytes) const;
+  /// Returns the length of each member of `packed_chunks`, by name.
+  std::map<std::string, int64_t> packed_numels() const;
 
   /// Validates and decodes a message, which may be on any device.
   /// @throws error if a dtype or length is wrong, or an index is out of range

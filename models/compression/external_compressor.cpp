@@ -16,7 +16,7 @@ struct external_tables {
   std::set<std::string> origins;
   registry<compressor_factory> stateless = built_in_compressors();
   registry<stream_compressor_factory> streams = built_in_stream_compressors();
-  std::map<uint64_t, external_decoder> decoders;
+  std::map<uint64_t, external_format> formats;
 };
 
 external_tables& externals() {
@@ -24,16 +24,16 @@ external_tables& externals() {
   return tables;
 }
 
-external_decoder decoder_of(uint64_t format) {
+} // namespace
+
+external_format external_format_of(uint64_t seed) {
   std::lock_guard lock{externals().mutex};
-  auto found = externals().decoders.find(format);
-  if (found == externals().decoders.end())
+  auto found = externals().formats.find(seed);
+  if (found == externals().formats.end())
     throw error("a vector was compressed with other code or options than "
                 "those of this node's protocol.compressor");
   return found->second;
 }
-
-} // namespace
 
 void add_external_compressors(const std::string& origin,
                               const external_compressors& added) {
@@ -64,13 +64,13 @@ registry<stream_compressor_factory> all_stream_compressors() {
   return externals().streams;
 }
 
-void set_external_decoder(uint64_t format, external_decoder decoder) {
+void set_external_format(uint64_t seed, external_format format) {
   std::lock_guard lock{externals().mutex};
-  externals().decoders[format] = std::move(decoder);
+  externals().formats[seed] = std::move(format);
 }
 
 at::Tensor decode_external(const compressed_vector& x, at::ScalarType type) {
-  return decoder_of(x.seed)(x.values, x.numel, type);
+  return external_format_of(x.seed).decode(x.values, x.numel, type);
 }
 
 } // namespace caps

@@ -2,8 +2,10 @@
 
 #include "models/compression/compressor.hpp"
 #include "models/compression/stream_compressor.hpp"
+#include "models/tensor/field_size.hpp"
 
 #include <functional>
+#include <vector>
 
 // Compressors whose code a scenario names, in plugins or Python. A vector is
 // decoded wherever it arrives, so the tables below belong to the process. All
@@ -31,9 +33,21 @@ registry<stream_compressor_factory> all_stream_compressors();
 using external_decoder = std::function<at::Tensor(
   const at::Tensor& bytes, int64_t numel, at::ScalarType type)>;
 
-/// Sets the decoder of the vectors of kind `external` whose seed is `format`.
+struct external_format {
+  external_decoder decode;
+  /// How the parts of the bytes grow with the length of the vector.
+  std::vector<field_size> field_sizes{};
+  /// Whether the bytes list named parts, as those of a Python compressor do.
+  /// Otherwise they are one part, "values".
+  bool lists_parts = false;
+};
+
+/// Sets the format of the vectors of kind `external` that have this seed.
 /// A message can thus select only code that this process has already loaded.
-void set_external_decoder(uint64_t format, external_decoder decoder);
+void set_external_format(uint64_t seed, external_format format);
+
+/// @throws error if no format has this seed
+external_format external_format_of(uint64_t seed);
 
 /// Decodes a vector of kind `external` into host memory.
 /// @throws error if its format is unknown or its decoder fails

@@ -68,6 +68,14 @@ state_field parse_state_field(const nlohmann::json& x) {
           .type = parse_dtype(x.at("dtype"))};
 }
 
+nlohmann::json parameter_shapes(const parameter_layout* layout) {
+  auto result = nlohmann::json::array();
+  if (layout != nullptr)
+    for (const auto& parameter : layout->entries())
+      result.push_back(parameter.shape);
+  return result;
+}
+
 /// Draws nothing from the node's stream, because the runtime may repeat a call
 /// of `message`, for example after it has restored a snapshot.
 uint64_t seed_of_call(const method_call& call, const node_context& node,
@@ -161,6 +169,39 @@ std::vector<communication_mode> protocol_class::modes() const {
   return result;
 }
 
+std::vector<field_size> protocol_class::field_sizes() const {
+  std::shared_ptr<const protocol_class> code = clone();
+  std::vector<field_size> result;
+  for (const auto& declared : trait("field_sizes")) {
+    auto field = declared.at("name").get<std::string>();
+    if (declared.at("size") == "fixed")
+      result.push_back(field_size::fixed(field));
+    else if (declared.at("size") == "proportional")
+      result.push_back(field_size::proportional(field));
+    else
+      result.push_back(
+        {field, std::bind_front(&protocol_class::count_elements, code, field)});
+  }
+  return result;
+}
+
+int64_t protocol_class::count_elements(const std::string& field,
+                                       const parameter_layout& layout) const {
+  worker_message request, reply;
+  request.fields["options"] = configuration_;
+  request.fields["field"] = field;
+  request.fields["shapes"] = parameter_shapes(&layout);
+  try {
+    use_worker([&](worker_channel& channel, shared_arena&) {
+      reply = channel.call("count_elements", request, source_.timeout);
+    });
+  } catch (const error& e) {
+    throw input_error(fmt::format("target: {}.field_sizes[\"{}\"]: {}", name_,
+                                  field, e.what()));
+  }
+  return reply.fields.at("elements");
+}
+
 bool protocol_class::overrides(std::string_view method) const {
   return std::ranges::any_of(worker_->description().at("attributes"),
                              [&](const nlohmann::json& x) {
@@ -228,6 +269,7 @@ named_values protocol_class::inspect(const std::string& method,
                      {"out_neighbors", node.out_neighbors},
                      {"directed", node.directed},
                      {"shared_init", node.shared_init},
+                     {"shapes", parameter_shapes(node.layout)},
                      {"learning_rate", node.learning_rate}});
   try {
     return attributed(name_, method, [&] { return invoke(call, 0, returns); });

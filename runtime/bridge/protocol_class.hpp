@@ -56,6 +56,9 @@ public:
   /// The attribute "modes".
   std::vector<communication_mode> modes() const;
 
+  /// The declared sizes. Their functions may outlive this object.
+  std::vector<field_size> field_sizes() const;
+
   /// Whether the class overrides a method of its base class.
   bool overrides(std::string_view method) const;
 
@@ -92,6 +95,9 @@ private:
   };
 
   void configure();
+  /// Calls the function that `field_sizes` has for `field`.
+  int64_t count_elements(const std::string& field,
+                         const parameter_layout& layout) const;
   void use_worker(
     const std::function<void(worker_channel&, shared_arena&)>& job) const;
 

@@ -33,6 +33,10 @@ public:
     return declared("needs_gradients", Factory::needs_gradients());
   }
 
+  std::vector<field_size> field_sizes() const final {
+    return class_.field_sizes();
+  }
+
 private:
   bool declared(const std::string& name, bool otherwise) const {
     const auto& value = class_.trait(name);

@@ -79,11 +79,14 @@ public:
                    "compressor_digest");
     code_->describe_options(visitor);
     configured_ = code_->clone();
-    set_external_decoder(
-      format_of(*configured_),
-      [code = configured_](const auto& bytes, int64_t numel, auto type) {
-        return call_codec(*code, "decompress", bytes, numel, type, 0);
-      });
+    auto decode
+      = [code = configured_](const auto& bytes, int64_t numel, auto type) {
+          return call_codec(*code, "decompress", bytes, numel, type, 0);
+        };
+    set_external_format(format_of(*configured_),
+                        {.decode = decode,
+                         .field_sizes = configured_->field_sizes(),
+                         .lists_parts = true});
   }
 
   std::unique_ptr<compressor> make() const override {

@@ -87,7 +87,10 @@ round_cost role_class::cost(const node_setting& node, round_cost usual) const {
   if (!code_->overrides("cost"))
     return usual;
   auto values = code_->inspect("cost", node);
-  return {usual.steps, values.scalar("messages"), values.scalar("vectors")};
+  return {.steps = usual.steps,
+          .messages = values.scalar("messages"),
+          .vectors = values.scalar("vectors"),
+          .bytes = values.contains("bytes") ? values.scalar("bytes") : 0};
 }
 
 void role_class::check(const node_setting& node) const {

@@ -4,6 +4,7 @@
 #include "models/data/private_data.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/tensor/memory.hpp"
+#include "models/tensor/target_model.hpp"
 #include "models/tensor/threads.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
@@ -561,16 +562,22 @@ double steps_of_all(const run_plan& plan) {
   return static_cast<double>(steps_per_node(plan) * plan.scenario.nodes);
 }
 
-traffic traffic_of(const run_plan& plan) {
+traffic traffic_of(const run_plan& plan, const target_model* target) {
+  auto model_bytes
+    = target != nullptr
+        ? static_cast<double>(target->layout.numel() * target->element_bytes)
+        : vector_bytes(plan);
   auto added = plan.training.averages_buffers
                  ? bytes_of(plan, plan.model->layout().averaged_numel())
                  : 0;
   traffic result;
   for (const auto& node : plan.nodes) {
-    auto cost
-      = plan.scenario.protocol.factory()->cost(setting_of(plan, node, 0));
+    auto setting = setting_of(plan, node, 0);
+    if (target != nullptr)
+      setting.layout = &target->layout;
+    auto cost = plan.scenario.protocol.factory()->cost(setting);
     result.messages_per_round += cost.messages;
-    result.bytes_per_round += cost.vectors * vector_bytes(plan)
+    result.bytes_per_round += cost.vectors * model_bytes + cost.bytes
                               + cost.buffers.value_or(cost.messages) * added;
     result.steps_per_round = cost.steps;
   }

@@ -23,7 +23,8 @@ struct traffic {
   double bytes = 0;
 };
 
-traffic traffic_of(const run_plan& plan);
+/// @param target replaces the model, unless it is null
+traffic traffic_of(const run_plan& plan, const target_model* target = nullptr);
 
 /// Size of one parameter vector in bytes.
 double vector_bytes(const run_plan& plan);

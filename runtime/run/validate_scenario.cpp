@@ -124,25 +124,29 @@ std::string batch_text(const scenario& x) {
 
 /// Returns the estimated traffic, at the size of the target if there is one.
 traffic charged_traffic(const run_plan& plan) {
-  auto result = traffic_of(plan);
-  if (const auto& target = plan.training.target) {
-    auto scale
-      = static_cast<double>(target->layout.numel() * target->element_bytes)
-        / vector_bytes(plan);
-    result.bytes *= scale;
-    result.bytes_per_round *= scale;
-  }
-  return result;
+  return traffic_of(plan, plan.training.target.get());
 }
 
-/// Qualifies `charged_traffic` if the protocol sends less.
-std::string_view compression_note(const run_plan& plan) {
+/// Qualifies `charged_traffic` if the protocol may send another amount.
+std::string_view traffic_note(const run_plan& plan) {
   auto first = setting_of(plan, plan.nodes.front(), 0);
   auto compresses = plan.training.protocol->compression_traits()
                       .value_or(no_compression)
                       .compresses
                     || plan.training.protocol->memory(first).compression < 1;
-  return compresses ? ", before compression" : "";
+  if (compresses)
+    return ", before compression";
+  if (plan.training.target == nullptr
+      || plan.training.protocol->cost(first).bytes > 0)
+    return "";
+  auto is_other_field = [](const field_size& size) {
+    return !size.name.starts_with("state/")
+           && (!size.elements || size.needs_shapes);
+  };
+  return std::ranges::any_of(plan.training.protocol->field_sizes(),
+                             is_other_field)
+           ? ", assuming that all fields are proportional to the model"
+           : "";
 }
 
 void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
@@ -157,7 +161,7 @@ void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
   auto sent = charged_traffic(plan);
   print("# traffic: {:.0f} messages and {} per round, {} in total{}\n",
         sent.messages_per_round, human_bytes(sent.bytes_per_round),
-        human_bytes(sent.bytes), compression_note(plan));
+        human_bytes(sent.bytes), traffic_note(plan));
 }
 
 void print_steps(const run_plan& plan) {
@@ -179,7 +183,7 @@ void print_steps(const run_plan& plan) {
   print("# traffic: {} messages and {} per round of {} step{}, {} in total{}\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
         sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
-        human_bytes(sent.bytes), compression_note(plan));
+        human_bytes(sent.bytes), traffic_note(plan));
 }
 
 void print_cost(const run_plan& plan) {

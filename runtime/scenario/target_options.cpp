@@ -27,7 +27,7 @@ void target_options::describe(option_visitor& visitor) {
   visitor.text("name", name,
                "name of the target in outputs; defaults to that of its "
                "class");
-  visitor.choice("dtype", dtype, {"float32", "bfloat16", "float16"},
+  visitor.choice("dtype", dtype, {"float32", "bfloat16", "float16", "float64"},
                  "data type of parameters and gradients in messages");
   visitor.integer("tokens_per_step", tokens_per_step,
                   {.min = 0, .max = 1'000'000'000'000},

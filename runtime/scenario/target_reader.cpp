@@ -143,7 +143,9 @@ target_model make_target(const target_options& options) {
   target_model result{
     .layout = layout_of_count(static_cast<int64_t>(options.parameters)),
     .has_shapes = !options.shapes.empty(),
-    .element_bytes = options.dtype == "float32" ? 4 : 2,
+    .element_bytes = options.dtype == "float64"   ? 8
+                     : options.dtype == "float32" ? 4
+                                                  : 2,
     .tokens_per_step = options.tokens_per_step};
   for (const auto& shape : options.shapes)
     if (!shape.starts_with(frozen_prefix))

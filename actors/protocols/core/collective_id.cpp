@@ -24,9 +24,8 @@ std::string describe_collective(const role& owner, const collective_id& id) {
     return "starts an exchange";
   std::string text
     = id.use == type::average ? "starts an average" : "starts an all_gather";
-  for (const auto& name : owner.handler_names())
-    if (collective_id::hash(name) == id.handler)
-      text += fmt::format(" for '{}'", name);
+  if (auto name = id.handler_in(owner); !name.empty())
+    text += fmt::format(" for '{}'", name);
   return id.step ? fmt::format("{} in step {}", text, *id.step) : text;
 }
 
@@ -43,6 +42,13 @@ collective_id collective_id::from_tag(int64_t tag) {
   if (auto next_step = tag >> tag_step_shift; next_step > 0)
     id.step = next_step - 1;
   return id;
+}
+
+std::string collective_id::handler_in(const role& owner) const {
+  for (const auto& name : owner.handler_names())
+    if (hash(name) == handler)
+      return name;
+  return {};
 }
 
 int64_t collective_id::tag() const {

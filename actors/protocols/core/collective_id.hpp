@@ -29,6 +29,9 @@ struct collective_id {
 
   static collective_id from_tag(int64_t tag);
 
+  /// The inverse of `hash`; empty if `owner` has no such handler.
+  std::string handler_in(const role& owner) const;
+
   /// Returns 0 for the default value.
   int64_t tag() const;
 

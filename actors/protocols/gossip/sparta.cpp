@@ -99,6 +99,10 @@ public:
     return exchange_cost(node, ratio_);
   }
 
+  std::vector<field_size> field_sizes() const override {
+    return {field_size::proportional("weights")};
+  }
+
   void check(const node_setting& node) const override {
     check_aggregation(aggregation_, node);
   }

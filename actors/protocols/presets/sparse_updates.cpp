@@ -99,11 +99,19 @@ memory_cost sparse_ring_factory::memory(const node_setting&) const {
   return {3, 3, ratio};
 }
 
-std::map<std::string, int64_t>
-sparse_ring_factory::field_bytes(const parameter_layout& layout,
-                                 int64_t element_bytes) const {
-  return chunked_top_k{layout, updates_.compression, at::kFloat}.packed_bytes(
-    element_bytes);
+std::vector<field_size> sparse_ring_factory::field_sizes() const {
+  std::vector<field_size> result;
+  for (auto name : {"indices", "values", "levels"}) {
+    auto elements
+      = [name, options = updates_.compression](const parameter_layout& layout) {
+          return chunked_top_k{layout, options, at::kFloat}.packed_numels().at(
+            name);
+        };
+    // Large matrices have full chunks, whatever their shapes.
+    result.push_back(
+      {.name = name, .elements = elements, .needs_shapes = false});
+  }
+  return result;
 }
 
 void sparse_ring_factory::check(const node_setting& node) const {

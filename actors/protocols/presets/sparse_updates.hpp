@@ -53,8 +53,7 @@ public:
   used_settings uses(const exchange_plan&) const final;
   round_cost cost(const node_setting& node) const final;
   memory_cost memory(const node_setting& node) const override;
-  std::map<std::string, int64_t> field_bytes(const parameter_layout& layout,
-                                             int64_t element_bytes) const final;
+  std::vector<field_size> field_sizes() const final;
   void check(const node_setting& node) const final;
 
 protected:

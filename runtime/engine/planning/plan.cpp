@@ -665,6 +665,8 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   result.nodes = plan.training.nodes;
   result.steps = plan.training.steps_total();
   result.learning_rate = learning_rate;
+  if (plan.model != nullptr)
+    result.layout = &plan.model->layout();
   return result;
 }
 

@@ -236,6 +236,7 @@ change_schedule::change_schedule(const std::string& scenario_text,
     changes_[change.after] = {plan.training.optimizer,
                               plan.training.rates,
                               std::move(protocol),
+                              plan.training.projection,
                               changed_nodes(plan),
                               rules,
                               network,
@@ -280,8 +281,10 @@ void change_schedule::after(int64_t sequence,
     return;
   environment.optimizer = i->second.optimizer;
   environment.rates = i->second.rates;
-  if (i->second.protocol)
+  if (i->second.protocol) {
     environment.protocol = i->second.protocol;
+    environment.projection = i->second.projection;
+  }
   environment.updated_config = i->second.nodes;
   // A message that was lost before the change may still be awaited.
   environment.communication.loses_messages |= i->second.loses_messages;

@@ -68,6 +68,7 @@ private:
     std::optional<schedule> rates;
     /// Null if the protocol is unchanged.
     std::shared_ptr<const protocol_factory> protocol;
+    std::shared_ptr<const message_projection> projection;
     std::shared_ptr<const std::vector<node_config>> nodes;
     /// Null if no change so far has replaced the faults of an elastic run.
     std::shared_ptr<const membership_rules> rules;

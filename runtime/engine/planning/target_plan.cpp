@@ -1,6 +1,8 @@
 #include "runtime/engine/planning/target_plan.hpp"
 
 #include "actors/node/message_projection.hpp"
+#include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
 #include "models/compression/selection.hpp"
 #include "models/training/timing_task.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -90,11 +92,13 @@ void warn_of_other_tensors(run_plan& plan) {
       "only the shared tensors in [target], and set compute.flops");
   auto share = static_cast<double>(layout.averaged_numel())
                / static_cast<double>(layout.numel());
-  if (plan.training.protocol->forms_ring() && share > buffer_share_max)
+  if (share > buffer_share_max
+      && protocol_key<std::string>(plan.scenario, "allreduce_dtype", "full")
+           != "full")
     plan.warn_of_scenario(fmt::format(
-      "target: an all-reduce scales the proxy's buffers with its parameters, "
-      "which adds {:.0f} % to the projected traffic; use a proxy with fewer "
-      "buffers",
+      "target: the proxy's buffers make the chunks of a rounded all-reduce "
+      "uneven, which adds up to {:.0f} % to its projected time; use a proxy "
+      "with fewer buffers",
       100 * share));
 }
 
@@ -152,9 +156,13 @@ void plan_target(run_plan& plan, bool whole_tensors,
         "target: the message size of protocol.compressor depends on the matrix "
         "shapes; "
         "set target.config, python or shapes instead of parameters");
+    auto sizes = group_field_sizes();
+    for (auto& size : plan.training.protocol->field_sizes())
+      sizes.push_back(std::move(size));
     plan.training.projection = std::make_shared<message_projection>(
-      plan.model->layout(), *target, pair_shards(plan, *target, whole_tensors),
-      *plan.training.protocol);
+      plan.model->layout(),
+      to_element_type(plan.training.options.dtype().toScalarType()), *target,
+      pair_shards(plan, *target, whole_tensors), std::move(sizes));
     plan.training.target = std::move(target);
   });
   plan.training.is_timing_only = x.target.timing_only;

@@ -394,11 +394,13 @@ private:
       return;
     auto plan = make_plan(scenario_with(settings));
     auto steps = plan.training.steps_total(); // or federated rounds
+    constexpr double vector_bytes = 512 * sizeof(double);
     double messages = 0, vectors = 0, round_messages = 0, round_vectors = 0;
     for (const auto& node : plan.nodes) {
       auto cost
         = plan.scenario.protocol.factory()->cost(setting_of(plan, node, 0));
       auto count = static_cast<double>(steps / cost.steps);
+      cost.vectors += cost.bytes / vector_bytes;
       messages += cost.messages * count;
       vectors += cost.vectors * count;
       round_messages += cost.messages;
@@ -406,7 +408,6 @@ private:
     }
     auto sent = x.number("messages_sent");
     auto bytes = x.number("bytes_sent");
-    constexpr double vector_bytes = 512 * sizeof(double);
     auto promised = vectors * vector_bytes;
     auto finding = fmt::format(
       "{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}", sent,

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from types import MappingProxyType
 from typing import TYPE_CHECKING, ClassVar
 
 from .nodes import Value
-from .protocol import _Protocol
+from .protocol import FieldSize, _Protocol
 
 if TYPE_CHECKING:
     import torch
@@ -27,6 +28,8 @@ class Compressor:
             It determines the default ``protocol.consensus_step_size`` of compressed gossip.
         fixed_size: Whether the shapes of the parts are independent of the values, as
             ``target.timing_only`` requires.
+        field_sizes: For ``[target]``: how the tensors of `compress` grow, unless they have as many
+            elements as its input; see `Protocol`. A function gets ``[(len(value),)]``.
     """
 
     _kind = "compressor"
@@ -35,6 +38,7 @@ class Compressor:
     unbiased: bool = False
     retained_fraction: float = 1.0
     fixed_size: bool = False
+    field_sizes: Mapping[str, FieldSize] = MappingProxyType({})
 
     def compress(self, value: torch.Tensor) -> Mapping[str, Value]:
         """Return the tensors and numbers to send for a flat vector, without modifying it.

@@ -28,6 +28,7 @@ class Field:
 
     Attributes:
         shape: ``()`` for a number. "P" stands for the length of the receiver's parameters.
+            Without it, the size is fixed under ``[target]``, unless ``field_sizes`` lists it.
         dtype: By default, any.
         bounded: Whether each extent may be anything up to that in `shape`.
         optional: Whether the field may be absent.

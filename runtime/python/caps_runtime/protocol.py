@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, TypeVar, Union
 
 from .nodes import FederatedClient, FederatedServer, Message, Neighbor, PeerNode, Value
 
@@ -16,6 +16,8 @@ if TYPE_CHECKING:
     from .role_node import RoleNode
 
 _T = TypeVar("_T", bool, int, float, str)
+#: How a tensor grows with the model; see `Protocol.field_sizes`.
+FieldSize = Union[Literal["fixed", "proportional"], Callable[[list[tuple[int, ...]]], int]]
 
 
 @dataclass(frozen=True)
@@ -109,6 +111,7 @@ class NodeSetting:
         directed: Whether the graph has one-way edges.
         shared_init: Whether all nodes start from the same parameters.
         learning_rate: The rate of the scenario's optimizer.
+        shapes: The shapes of the model's parameters, or of the target's in an estimate for it.
     """
 
     id: int
@@ -119,6 +122,7 @@ class NodeSetting:
     directed: bool
     shared_init: bool
     learning_rate: float
+    shapes: Sequence[Sequence[int]]
 
 
 class _Protocol:
@@ -132,6 +136,7 @@ class _Protocol:
     client_privacy: bool | None = None
     data_independent: bool | None = None
     needs_gradients: bool | None = None
+    field_sizes: Mapping[str, FieldSize] = MappingProxyType({})
 
     def validate(self, setting: NodeSetting) -> None:
         """Check a node's setting before the run; raise `ValueError` to refuse it."""
@@ -185,6 +190,10 @@ class Protocol(_Protocol):
             the parameters.
         messages: The fields by kind of message, or None for any fields. A kind is the name of an
             `on_message` handler, or the argument ``kind`` of ``reply``, ``post`` and ``exchange``.
+        field_sizes: For ``[target]``: how the tensors in messages grow with the model, by name or
+            glob pattern. Each is "fixed", "proportional", or a function from the parameters' shapes
+            to a number of elements. A run fails at an undeclared tensor that is not evidently the
+            model or a part of it, and names the entry to add.
         compressible: Offers ``protocol.compressor`` for the operations of the group.
         compressed_messages: Also applies it to these kinds of messages: to their fields of shape
             [P], as to gradients.
@@ -278,6 +287,7 @@ class Protocol(_Protocol):
     def cost(self, setting: NodeSetting) -> Mapping[str, float]:
         """Return the "messages" that a node sends per round, and their total size in "vectors".
 
+        Add "bytes" for the fields that are not proportional to the model.
         Define it unless a round is one operation of the group. ``test-protocol`` checks it.
         """
         raise NotImplementedError
@@ -302,6 +312,7 @@ class PeerProtocol(_Protocol):
             later, which overlaps communication with the next gradient.
         modes: The communication modes in which the algorithm is correct, its default first.
         message_vectors: The size of a message in multiples of the parameters, for cost estimates.
+        field_sizes: See `Protocol`.
         same_message_to_all: Whether all neighbors get the same message, so that it is compressed
             once.
         compressible: Whether ``protocol.compressor`` may compress the fields of shape [P].
@@ -387,6 +398,7 @@ class FederatedProtocol(_Protocol):
         broadcast_vectors: The size of a broadcast in multiples of the parameters, for cost
             estimates.
         upload_vectors: The same for an upload.
+        field_sizes: See `Protocol`.
         compressible: Whether ``protocol.compressor`` may compress an upload's fields of shape [P].
         uses_server_optimizer: Whether the server optimizer, ``protocol.outer``, has an effect.
     """

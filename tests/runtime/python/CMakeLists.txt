@@ -46,7 +46,7 @@ endfunction()
 caps_pytest_folder(commands
   bootstrap client download install new_protocol python_commands)
 caps_pytest_folder(costs
-  calibrate compute_time memory target target_scale time_breakdown)
+  calibrate compute_time field_sizes memory target target_scale time_breakdown)
 caps_pytest_folder(extensions
   capabilities compressors edge_compression example_protocols launch peer_algorithm
   protocol_model protocols)

@@ -2,6 +2,7 @@
 
 #include "actors/protocols/core/attributed.hpp"
 #include "actors/protocols/core/buffer_fields.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "models/rules/averaging.hpp"
@@ -48,8 +49,10 @@ neighbor_group::neighbor_group(role& owner, neighbor_options options)
 // -- operations ---------------------------------------------------------------
 
 void neighbor_group::average(at::Tensor own, continuation then) {
-  begin_collective(operation::average, {{"weights", own.contiguous()}},
-                   std::move(then));
+  named_values values{{"weights", own.contiguous()}};
+  set_growth(values, "weights",
+             node_.growth_of_average(then.handler, own.numel()));
+  begin_collective(operation::average, std::move(values), std::move(then));
 }
 
 void neighbor_group::all_gather(named_values own, continuation then) {

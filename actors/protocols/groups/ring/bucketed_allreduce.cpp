@@ -13,7 +13,8 @@ bucketed_allreduce::bucketed_allreduce(role& owner, ring_links& links,
   : owner_(owner), options_(options), on_mean_(std::move(listener.on_mean)),
     reducer_(owner, links, roster, options,
              {std::move(listener.on_sum),
-              std::bind_front(&bucketed_allreduce::finish_bucket, this)}) {
+              std::bind_front(&bucketed_allreduce::finish_bucket, this),
+              std::move(listener.term_growth)}) {
   if (options.allreduce.buckets == 1)
     return; // it starts at once, so nothing is kept between events
   owner.on("ring.bucket", [this] { start_next_bucket(); });

@@ -33,9 +33,10 @@ public:
 
   int64_t bytes_saved() const noexcept { return reducer_.bytes_saved(); }
 
-private:
   /// Returns the number of elements that follow the term proper.
   int64_t appended_numel() const;
+
+private:
   /// Returns the next bucket of a vector of shape [P].
   at::Tensor next_bucket_of(const at::Tensor& whole) const;
   void start_next_bucket();

@@ -3,6 +3,7 @@
 #include "actors/protocols/core/buffer_fields.hpp"
 #include "actors/protocols/core/compressed_payload.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"
 #include "models/training/accumulation.hpp"
 
@@ -23,7 +24,8 @@ ring_group::ring_group(role& owner, ring_options options)
              {std::bind_front(&ring_group::apply, this), [this] { launch(); }}),
     allreduce_(owner, links_, replica_.roster(), options_,
                {[this] { replica_.release_result(); },
-                std::bind_front(&ring_group::finish_allreduce, this)}) {
+                std::bind_front(&ring_group::finish_allreduce, this),
+                [this] { return term_growth(); }}) {
   owner.attach(*this);
   owner.declare_message("ring_values");
   owner.on("ring.values", std::bind_front(&ring_group::receive_values, this));
@@ -181,6 +183,17 @@ void ring_group::apply(ring_result result) {
   owner_.resume(std::move(then), std::move(argument));
 }
 
+std::optional<double> ring_group::term_growth() const {
+  auto numel = owner_.weights().numel();
+  if (!operation_)
+    return owner_.node().growth_of_average({}, numel);
+  if (!codec_)
+    numel = operation_->numel
+            - (options_.sends_sums() ? allreduce_.appended_numel() : 0);
+  return owner_.node().growth_of_average(operation_->id.handler_in(owner_),
+                                         numel);
+}
+
 // -- all-reduce ---------------------------------------------------------------
 
 void ring_group::finish_allreduce(at::Tensor mean, tensor_mask missing) {
@@ -206,7 +219,10 @@ void ring_group::pass_on(named_values values) {
     if (name == ring_term_field && replica_.roster().size() > 1)
       bytes_saved_ += static_cast<int64_t>(owner_.weights().nbytes())
                       - static_cast<int64_t>(size_bytes(to_unchecked(payload)));
-  links_.send("ring_values", gathered_.emplace_back(std::move(values)));
+  gathered_.push_back(values);
+  if (values.contains(ring_term_field))
+    set_growth(values, ring_term_field, term_growth());
+  links_.send("ring_values", std::move(values));
   links_.receive("ring_values", "ring.values");
 }
 

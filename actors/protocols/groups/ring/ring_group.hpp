@@ -85,6 +85,9 @@ private:
   /// Ends the pending operation and runs its continuation.
   void apply(ring_result result);
   void finish_allreduce(at::Tensor mean, tensor_mask missing);
+  /// `node_context::growth_of_average` for the pending average, or else for the
+  /// gradient whose buckets have started.
+  std::optional<double> term_growth() const;
   void pass_on(named_values values);
   void receive_values(const event& result);
   void finish_gathering();

@@ -1,6 +1,7 @@
 #include "actors/protocols/groups/ring/ring_reducer.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
 #include "actors/protocols/groups/ring/ring_operation.hpp"
 #include "models/compression/parts.hpp"
@@ -45,6 +46,11 @@ void ring_reducer::start(at::Tensor term, int64_t roundable,
   position_across_sites_ = route.across_sites;
   like_ = term.new_empty({0});
   roundable_ = options_.allreduce.rounds() ? roundable : 0;
+  mean_growth_ = growth_ = listener_.term_growth();
+  if (growth_ && *growth_ != no_growth && roundable < term.numel())
+    mean_growth_ = 1
+                   + (*growth_ - 1) * static_cast<double>(roundable)
+                       / static_cast<double>(term.numel());
   missing_ = std::move(missing);
   own_abstentions_ = abstentions_ = abstains ? 1 : 0;
   continue_in_site(
@@ -123,6 +129,11 @@ void ring_reducer::exchange(const ring_position& position,
   set_missing(values, missing_);
   if (abstentions_ > 0)
     values.set({abstentions_field, static_cast<double>(abstentions_)});
+  if (growth_) {
+    auto is_rounded = stage_ == stage::across_sites && roundable_ > 0;
+    set_growth(values, "rounded", growth_);
+    set_growth(values, "sum", is_rounded ? no_growth : mean_growth_.value());
+  }
   // Collecting a round discards the earlier ones of its kind from all senders.
   auto kind = stage_ == stage::in_site ? "ring_site_chunk" : "ring_chunk";
   links_.send(position.successor, kind, std::move(values));
@@ -165,6 +176,8 @@ void ring_reducer::visit_state(state_visitor& visitor) {
   visit_value(visitor, "position_across_sites", position_across_sites_);
   visit_value(visitor, "like", like_);
   visit_value(visitor, "roundable", roundable_);
+  visit_value(visitor, "growth", growth_);
+  visit_value(visitor, "mean_growth", mean_growth_);
   visit_value(visitor, "missing", missing_);
   visit_value(visitor, "own_abstentions", own_abstentions_);
   visit_value(visitor, "abstentions", abstentions_);

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 namespace caps {
 
@@ -21,6 +22,8 @@ public:
     std::function<void()> on_sum;
     /// Gets the mean, and the tensors that are missing on all nodes.
     std::function<void(at::Tensor, tensor_mask)> on_mean;
+    /// Returns `node_context::growth_of_average` for the term.
+    std::function<std::optional<double>()> term_growth;
   };
 
   /// @param owner, links, roster, options must outlive this object
@@ -28,7 +31,8 @@ public:
                const ring_options& options, callbacks listener);
 
   /// @param term shape [N], the same on all nodes
-  /// @param roundable the elements after that many are always sent exactly
+  /// @param roundable the elements after that many are always sent exactly, and
+  ///   do not grow with the model
   /// @param abstains whether `term` is zero and does not count for the mean
   /// @pre the roster is complete
   void start(at::Tensor term, int64_t roundable, tensor_mask missing,
@@ -68,6 +72,10 @@ private:
   /// Shape [0], with the dtype and device of the term.
   at::Tensor like_;
   int64_t roundable_ = 0;
+  /// With a target model: the growth of the rounded elements, and the mean
+  /// growth of all.
+  std::optional<double> growth_;
+  std::optional<double> mean_growth_;
   /// On all nodes heard from.
   tensor_mask missing_;
   /// Abstaining nodes in this stage's term, and in the latest partial sum.

@@ -2,6 +2,7 @@
 
 #include "actors/node/message_projection.hpp"
 #include "actors/node/payload_tensor.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
 #include "messages/payload_chunks.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/optim/outer_optimizer.hpp"
@@ -175,6 +176,10 @@ void ring_replica::update_successor() {
   named_values pieces;
   for (const auto& piece : to_payload_chunks(to_safetensors(writer.contents())))
     pieces.set({std::to_string(pieces.fields().size()), to_tensor(piece)});
+  if (lacking && lacking->mean.defined())
+    set_growth(pieces, "ring_result.value.mean",
+               owner_.node().growth_of_average(lacking->id.handler_in(owner_),
+                                               lacking->mean.numel()));
   links_.send(replica_message_kind, std::move(pieces));
 }
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 import difflib
+import glob
 import inspect
 import math
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .. import compressor, protocol
@@ -118,10 +119,13 @@ def describe_instance(instance: Any) -> dict[str, Any]:
     """Returns the traits and the state, which may depend on the options."""
     base = _BASES[instance._kind]
     values = {name: getattr(instance, name) for name in _traits_of(base)}
+    sizes = _field_sizes(values.pop("field_sizes"))
     result = _describe_protocol(type(instance), values) if base is protocol.Protocol else {}
     for name, value in values.items():
         is_state = name.endswith("state")
         result[name] = _state(name, value) if is_state else _trait(name, value, getattr(base, name))
+    sizes += _implied_sizes(instance)
+    result["field_sizes"] = [{"name": name, "size": size} for name, size in sizes]
     if not 0 < (fraction := result.get("retained_fraction", 1)) <= 1:
         raise TaskError(f"'retained_fraction' must be above 0 and at most 1, not {fraction}")
     return result
@@ -129,6 +133,33 @@ def describe_instance(instance: Any) -> dict[str, Any]:
 
 def _traits_of(base: type) -> list[str]:
     return [name for x in reversed(base.__mro__[:-1]) for name in x.__annotations__]
+
+
+def _field_sizes(sizes: Any) -> list[tuple[str, str]]:
+    if not isinstance(sizes, Mapping) or not all(
+        isinstance(name, str) and (callable(size) or size in ("fixed", "proportional"))
+        for name, size in sizes.items()
+    ):
+        raise TaskError(
+            '\'field_sizes\' must map names to "fixed", "proportional" or a function of the '
+            f"shapes, but is {sizes!r}"
+        )
+    return [(name, "function" if callable(size) else size) for name, size in sizes.items()]
+
+
+def _implied_sizes(instance: Any) -> Iterator[tuple[str, str]]:
+    """Yields the sizes that follow from the declarations of messages and state, once checked."""
+    known = _traits_of(_BASES[instance._kind])
+    for kind, fields in instance.messages.items() if "messages" in known else ():
+        for name, field in (fields or {}).items():
+            if "P" not in field.shape:
+                yield glob.escape(f"{kind}/{name}"), "fixed"
+    for name, state in instance.state.items() if "state" in known else ():
+        path = glob.escape(f"state/{name}")
+        if type(state).__name__ == "Optimizer":
+            yield f"{path}.*", "proportional"
+        elif state.initial != "empty":
+            yield path, "proportional" if state.initial in ("zeros", "weights") else "fixed"
 
 
 def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import numbers
 from typing import Any
 
 import torch
@@ -56,6 +57,13 @@ class ProtocolWorker(RequestHandler):
     def configure(self, _: Tensors, options: str) -> Reply:
         """Returns the traits and the declared state."""
         return self._instance(options).traits, {}
+
+    def count_elements(self, _: Tensors, options: str, field: str, shapes: list) -> Reply:
+        """Calls a function of ``field_sizes``."""
+        count = self._instance(options).protocol.field_sizes[field](list(map(tuple, shapes)))
+        if not isinstance(count, numbers.Real) or not 0 <= count < 2**62:
+            raise TaskError(f"it must return a number of elements, not {count!r}")
+        return {"elements": int(count)}, {}
 
     def call(
         self,

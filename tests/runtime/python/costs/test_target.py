@@ -87,6 +87,7 @@ def all_pairs():
             yield from ((protocol, x) for x in COMPRESSORS if x in compressor["type"])
 
 
+PAIRS = list(all_pairs())
 QUICK_PAIRS = {
     ("allreduce_sgd, int8", "none"),
     ("dsgd", "top_k"),
@@ -97,7 +98,7 @@ QUICK_PAIRS = {
 
 @pytest.mark.parametrize(
     "protocol, compressor",
-    [pytest.param(*x, marks=() if x in QUICK_PAIRS else pytest.mark.long) for x in all_pairs()],
+    [pytest.param(*x, marks=() if x in QUICK_PAIRS else pytest.mark.long) for x in PAIRS],
 )
 def test_prediction(box, protocol, compressor):
     settings = settings_of(protocol)
@@ -107,6 +108,20 @@ def test_prediction(box, protocol, compressor):
         settings += ["protocol.round_factor=-1", "protocol.unchange_rate=100"]
         settings += ["protocol.adjust_rate=0", "protocol.max_bound=100"]
     assert_predicts(box, *settings)
+
+
+@pytest.mark.matrix(30)
+@pytest.mark.parametrize(
+    "protocol, compressor",
+    [x for x in PAIRS if x[1] == "none" or x[0] in ("dsgd", "allreduce_sgd", "sync_sgd, sharded")],
+)
+def test_own_shapes_change_nothing(box, protocol, compressor):
+    settings = [*settings_of(protocol), "host=[{nodes=[0, 1]}]", "training.accumulation_steps=3"]
+    if compressor != "none":
+        settings.append(f"protocol.compressor='{compressor}'")
+    run(box, *settings, out="plain")
+    run(box, *settings, TARGET.replace("960", "64"))
+    assert events(box, "out") == events(box, "plain")
 
 
 @pytest.mark.matrix(3)
@@ -125,6 +140,19 @@ def test_ring_replica(box):
     run(box, *settings, TARGET)
     trained, predicted = (dict(events(box, out, "kind, bytes")) for out in ("trained", "out"))
     assert predicted["ring_replica"] == approx(trained["ring_replica"], rel=1e-3)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("protocol", ["demo", "sparseloco", "allreduce_sgd, int8", "diloco"])
+def test_own_shapes_change_no_copied_state(box, protocol):
+    faults = (
+        "fault=[{node=2, kind='join', at='20ms'},"
+        " {node=3, kind='partition', at='60ms', duration='3s'}]"
+    )
+    settings = *settings_of(protocol), "training.steps=60", faults
+    run(box, *settings, out="plain")
+    run(box, *settings, TARGET.replace("960", "64"))
+    assert events(box, "out") == events(box, "plain")
 
 
 def test_uneven_shards(box):

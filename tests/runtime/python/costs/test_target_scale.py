@@ -134,8 +134,9 @@ def test_warnings_about_other_tensors(box):
         "    return caps_runtime.Task(torch.nn.BatchNorm1d(2), data)\n"
     )
     (box.path / "t.toml").write_text("task.python = 't.py:make'\ntarget.parameters = 1e9")
-    output = box.command("check", "t.toml", "--trust", "--set=protocol.name=allreduce_sgd")
-    assert "adds 100 % to the projected traffic" in output
+    rounded = "--set=protocol={name='allreduce_sgd', allreduce_dtype='bfloat16'}"
+    output = box.command("check", "t.toml", "--trust", rounded)
+    assert "adds up to 100 % to its projected time" in output
 
 
 def test_check_says_that_it_ignores_compression(box):

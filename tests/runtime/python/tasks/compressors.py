@@ -19,6 +19,7 @@ class TopK(caps.Compressor):
     """The built-in top_k."""
 
     ratio = caps.option(0.25, "fraction of the elements to send", min=0.01, max=1)
+    field_sizes = {"index": "proportional", "values": "proportional"}
 
     @property
     def retained_fraction(self):
