@@ -62,8 +62,16 @@ int64_t last_before_stop(recording_file& file) {
   query stop{file, "SELECT min(sequence) FROM event WHERE kind = 'stop' AND "
                    "sequence <= ?"};
   stop.bind(file.last());
-  auto first = stop.next() ? stop.integer(0) : std::nullopt;
-  return first ? *first - 1 : file.last();
+  stop.next();
+  auto first = stop.integer(0).value_or(file.last() + 1);
+  // The request crashes the nodes that are offline, and may reach them first.
+  query crash{
+    file,
+    "SELECT min(sequence) FROM event WHERE kind = 'crash' AND "
+    "sequence <= ?1 AND time = (SELECT time FROM event WHERE sequence = ?1)"};
+  crash.bind(std::min(first, file.last()));
+  crash.next();
+  return crash.integer(0).value_or(first) - 1;
 }
 
 int64_t last_before_failure(recording_file& file,
