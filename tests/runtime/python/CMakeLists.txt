@@ -35,6 +35,13 @@ caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cac
 caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
+# Preloaded into the program and its Python workers, so it has no sanitizer.
+add_library(forking_main MODULE generated/forking_main.cpp)
+target_compile_features(forking_main PRIVATE cxx_std_20)
+target_link_libraries(forking_main PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(forking_main PROPERTIES
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+
 # caps_pytest_folder(folder names...): python.<name> runs <folder>/test_<name>.py.
 function(caps_pytest_folder folder)
   foreach(name IN LISTS ARGN)
@@ -52,6 +59,8 @@ caps_pytest_folder(extensions
   protocol_model protocols)
 caps_pytest_folder(faults
   availability late_start losses recovery rejoin resume_locks server_faults)
+caps_pytest_folder(generated
+  generated)
 caps_pytest_folder(methods
   allreduce allreduce_variants dsgd feature_table federated low_communication
   per_tensor primal_dual ringmaster robust)

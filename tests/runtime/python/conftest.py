@@ -102,14 +102,19 @@ class Sandbox:
                 text=True,
             )
 
-    def command(self, *arguments, code=0):
-        """Checks the exit code and returns the output."""
+    def execute(self, *arguments):
+        """Returns the exit code and the output."""
         with self.start(*arguments) as process:
             try:
                 output = process.communicate(timeout=300)[0]
             finally:
                 process.kill()
-        assert process.returncode == code, output
+        return process.returncode, output
+
+    def command(self, *arguments, code=0):
+        """Checks the exit code and returns the output."""
+        found, output = self.execute(*arguments)
+        assert found == code, output
         return output
 
     def train(self, scenario, *settings, out="out", threads=1, flags=(), code=0):

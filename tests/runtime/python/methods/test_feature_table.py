@@ -1,7 +1,7 @@
 """Runs every built-in protocol with every cross-cutting feature.
 
 A pair works, or is refused for a reason given in `REFUSALS`. To regenerate the published table,
-run this file as a script with CAPS_RUNTIME set.
+run `python -m methods.test_feature_table` in the parent directory, with CAPS_RUNTIME set.
 """
 
 import json
@@ -9,17 +9,19 @@ import os
 import subprocess
 from pathlib import Path
 
+import numpy as np
 import pytest
-import torch
-from safetensors.torch import load_file
+from safetensors.numpy import load_file
+
+from generated.forking_sandbox import ForkingSandbox
 
 TABLE = Path(__file__).parents[4] / "actors/protocols/features.md"
 
 #: Settings that a protocol needs on six nodes, and variants that use another group.
 SETTINGS = {
     "d_squared": ["topology.lazy=true"],
-    "admm_isvr": ["communication={kind='round', steps=4}"],
-    "pdmm_isvr": ["communication={kind='round', steps=4}"],
+    "admm_isvr": ["communication.kind='round'", "communication.steps=4"],
+    "pdmm_isvr": ["communication.kind='round'", "communication.steps=4"],
     "dsgd": ["protocol.mix='fresh'"],
     "fedbuff": ["protocol.buffer_size=3"],
     "streaming_diloco": ["protocol.servers=2"],
@@ -76,7 +78,7 @@ class Trial:
     def weights(self, out):
         files = sorted((self.sandbox.path / out).glob("*.safetensors"))
         result = {(file.name, k): v for file in files for k, v in load_file(file).items()}
-        assert all(tensor.isfinite().all() for tensor in result.values())
+        assert all(np.isfinite(tensor).all() for tensor in result.values())
         return result
 
     def bytes_sent(self, out):
@@ -85,7 +87,7 @@ class Trial:
 
 
 def are_equal(a, b):
-    return bool(a) and a.keys() == b.keys() and all(torch.equal(a[key], b[key]) for key in a)
+    return bool(a) and a.keys() == b.keys() and all(np.array_equal(a[key], b[key]) for key in a)
 
 
 def compression(trial, **options):
@@ -106,16 +108,15 @@ def buffers(trial):
     weights = trial.train("model.batch_norm=true")
     means = [tensor for (_, key), tensor in weights.items() if "running_mean" in key]
     assert means
-    assert all(mean.abs().sum() > 0 for mean in means)
+    assert all(abs(mean).sum() > 0 for mean in means)
 
 
 def personal_layers(trial):
     """Each node trains and saves a head of its own, and sends less."""
     model = "model={name='mlp', hidden=[6], batch_norm=true}"
-    trial.train(model, "model.tensors={'fc2.*'='personal', 'role:norm*'='personal'}")
-    models = [trial.sandbox.weights(node=node) for node in range(6)]
+    weights = trial.train(model, "model.tensors={'fc2.*'='personal', 'role:norm*'='personal'}")
     for name in "fc2.weight", "bn1.weight", "bn1.running_mean":
-        assert len({tuple(x[name].flatten().tolist()) for x in models}) == 6
+        assert len({weights[f"{node}.safetensors", name].tobytes() for node in range(6)}) == 6
     trial.train(model, out="plain")
     assert trial.bytes_sent("out") < trial.bytes_sent("plain")
 
@@ -223,11 +224,12 @@ def test_the_published_table_is_current():
 @pytest.mark.matrix(11)
 @pytest.mark.parametrize("feature", FEATURES)
 @pytest.mark.parametrize("protocol", protocols())
-def test_pair(sandbox, protocol, feature):
-    if footnote(protocol, feature):
-        feature(Trial(sandbox, protocol), code=2)
-    else:
-        feature(Trial(sandbox, protocol))
+def test_pair(tmp_path, protocol, feature):
+    with ForkingSandbox(tmp_path) as sandbox:
+        if footnote(protocol, feature):
+            feature(Trial(sandbox, protocol), code=2)
+        else:
+            feature(Trial(sandbox, protocol))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,96 @@
+"""A few seeds of the campaign, and the scenarios of faults that it has found."""
+
+import json
+
+import pytest
+
+from conftest import LONG_TESTS
+from generated import campaign
+from generated.declarations import SELECTORS
+from generated.forking_sandbox import ForkingSandbox
+from generated.properties import FILE, Case
+from generated.strategies import from_toml, to_toml
+from methods.test_feature_table import PROGRAMS
+
+
+@pytest.fixture(scope="module")
+def generator(tmp_path_factory):
+    with ForkingSandbox(tmp_path_factory.mktemp("generated")) as sandbox:
+        yield campaign.Generator(sandbox)
+
+
+def test_fixed_seeds(generator, tmp_path):
+    results = []
+    for seed in range(100, 200 if LONG_TESTS else 106):
+        results.append(generator.check_seed(seed, tmp_path, shrink=False))
+        assert "failed" not in results[-1], f"seed {seed}:\n{(tmp_path / FILE).read_text()}"
+    print(campaign.report(results))
+    assert len(campaign.streak(results)) >= 0.8 * len(results)
+
+
+def test_every_key_has_values_or_a_reason(generator):
+    """Otherwise `values` raises an error that names the key."""
+    declarations = generator.declarations
+    for table in declarations.tables:
+        declarations.values(table, {})
+    for key in SELECTORS.keys() - {"data.name"}:
+        for name in set(declarations.choices(key)) - PROGRAMS:
+            declarations.values(key.partition(".")[0], {key: name})
+
+
+SMALL = {
+    "seed": 283,
+    "nodes.count": 3,
+    "data": {"name": "synthetic", "train": 96, "test": 12, "height": 4, "width": 4},
+    "model.name": "logistic",
+    "training": {"batch_size": 8, "epochs": 6},
+}
+
+
+@pytest.mark.parametrize(
+    ("protocol", "fault", "expected"),
+    [
+        ("allreduce_sgd", None, "threads fork resume replay processes network target scores"),
+        # The interruption reaches an offline node first.
+        ("dsgd", {"kind": "join", "at": "220ms", "node": 0}, "resume chaos"),
+        # A view makes it send float64 sums.
+        ("push_sum", {"kind": "leave", "at": "89ms", "node": 2}, "target"),
+    ],
+)
+def test_properties_apply_and_hold(generator, protocol, fault, expected):
+    scenario = SMALL | {"protocol.name": protocol} | ({"fault": [fault]} if fault else {})
+    result = generator.check(scenario, {}, None)
+    assert result.get("error") is None
+    assert set(expected.split()) <= set(result["applied"])
+
+
+@pytest.mark.long
+def test_a_failure_shrinks_to_a_small_runnable_file(generator, tmp_path, monkeypatch):
+    def has_two_nodes(case):
+        assert case.scenario["nodes.count"] == 2
+
+    monkeypatch.setattr(campaign, "PROPERTIES", [has_two_nodes])
+    assert any("failed" in generator.check_seed(seed, tmp_path) for seed in range(128, 138))
+    case = Case(generator.sandbox, from_toml((tmp_path / FILE).read_text().splitlines()))
+    assert case.scenario["nodes.count"] == 3
+    assert not case.has("fault link.* task.* topology.*")
+    case.start()
+    assert case.code == 0
+
+
+@pytest.mark.long
+def test_a_composed_protocol_conforms_on_its_own_task(sandbox):
+    scenario = {
+        "task.python": "composed.py:task",
+        "training.steps": 12,
+        "protocol.operations": "train average average/3",
+        "protocol.complete": False,
+    }
+    (sandbox.path / FILE).write_text(to_toml(scenario))
+    flags = f"--scenario={FILE}", "--timeout=200", "--out=out", "--json"
+    checks = json.loads(sandbox.command("test-protocol", "composed.py:Ring", *flags))["checks"]
+    assert [x["name"] for x in checks if x["result"] != "passed"] == [
+        "convergence",
+        "message sizes",
+    ]
+    assert "composed.py:task" in (sandbox.path / "out/parent.toml").read_text()
