@@ -191,7 +191,11 @@ def has_same_weights(case, out, *flags):
     if case.is_refused(code, out):
         return False
     case.expect(code)
-    case.expect_same(case.weights, out)
+    # Buffers are merged when a collective ends, which may be in any step that it overlaps.
+    timed = "*.running_*" if "overlap" in case.scenario.get("protocol.operations", "") else ""
+    case.expect_same(
+        lambda x: {k: v for k, v in case.weights(x).items() if not matches(k, timed)}, out
+    )
     return True
 
 
