@@ -147,7 +147,10 @@ edge_changes node_membership::install(const node_view& view) {
   entered_ = true;
   parts_.messenger.add_links(view.out);
   parts_.messenger.add_links(view.receivers);
-  parts_.messenger.enter_view(view.number);
+  // A finished protocol takes no part in the view. The stamp of its last report
+  // tells the membership service so.
+  if (parts_.status.is_offline() || !parts_.protocol->is_finished())
+    parts_.messenger.enter_view(view.number);
   stepper_.inherit_samples(view);
   return parts_.views.enter(view, parts_.config);
 }

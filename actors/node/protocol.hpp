@@ -78,6 +78,10 @@ public:
 
   // -- reports ----------------------------------------------------------------
 
+  /// Whether training has ended. On lossy links, the node finishes only once
+  /// its last messages are acknowledged.
+  virtual bool is_finished() const noexcept = 0;
+
   /// Returns the pending waits, for deadlock diagnostics.
   virtual std::vector<waiting> waits() const = 0;
 

@@ -196,7 +196,7 @@ public:
   /// Ends training at this node early.
   void finish();
 
-  bool is_finished() const noexcept { return ending_ != ending::none; }
+  bool is_finished() const noexcept final { return ending_ != ending::none; }
 
   /// Ends the run with an error. `text` is one line.
   void fail(error_code code, const std::string& text);
