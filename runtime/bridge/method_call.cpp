@@ -22,6 +22,15 @@ std::string field_label(std::string_view table, std::string_view name) {
   return fmt::format("{}['{}']", table, name);
 }
 
+at::Tensor available(at::Tensor value, const std::string& label) {
+  if (!value.defined())
+    throw error(
+      fmt::format("{} is not available: a pending computation overwrites it, "
+                  "or a view has removed it; use it earlier",
+                  label));
+  return value;
+}
+
 } // namespace
 
 std::optional<at::ScalarType> parse_dtype(const nlohmann::json& name) {
@@ -89,7 +98,7 @@ void method_call::log_call(nlohmann::json request,
   request["arguments"] = std::move(arguments_);
   auto& lent = request["lent"] = nlohmann::json::object();
   for (const auto& label : first_reads)
-    if (bindings_.contains(label))
+    if (bindings_.contains(label) && bindings_.at(label).get().defined())
       lent[label] = lend(label);
   request["free"] = free_;
   log_.back().content.fields = std::move(request);
@@ -183,7 +192,7 @@ void method_call::assign(const std::string& label, const at::Tensor& value) {
     refuse_change(label);
   const auto& target = bindings_.at(label);
   if (!target.takes_any_shape)
-    require_like(value, target.get(), label);
+    require_like(value, available(target.get(), label), label);
   target.set(value);
 }
 
@@ -193,7 +202,7 @@ nlohmann::json method_call::lend(const std::string& label) {
   for (const auto& x : loans_)
     if (x.label == label && is_current(x))
       return describe_copy(x.host, x.offset);
-  auto value = bindings_.at(label).get();
+  auto value = available(bindings_.at(label).get(), label);
   auto host = value.cpu().contiguous();
   loans_.push_back({label, value, host, attach(host)});
   return describe_copy(host, loans_.back().offset);

@@ -43,6 +43,7 @@ public:
     nlohmann::json value{};
   };
 
+  /// Returns an undefined tensor if the value is not available.
   using getter = std::function<at::Tensor()>;
   using setter = std::function<void(const at::Tensor&)>;
   /// Receives the request's JSON fields and its tensors.

@@ -49,7 +49,10 @@ void offer_queries(method_call& call, role& owner) {
   using request = const operation_request&;
   auto& node = owner.node();
   call.bind(
-    "node.last_gradient", [&] { return owner.last_gradient(); },
+    "node.last_gradient",
+    [&] {
+      return owner.has_last_gradient() ? owner.last_gradient() : at::Tensor{};
+    },
     [&](const at::Tensor& next) { node.parameters().gradient().adopt(next); });
   define_query(call, "progress", [&](request) { return progress_of(owner); });
   define_query(call, "in_neighbors", [&](request) {

@@ -237,6 +237,13 @@ void role::set_weights(const at::Tensor& value) {
   node_.parameters().weights().adopt(value.contiguous());
 }
 
+const at::Tensor& role::last_gradient() const {
+  if (!has_last_gradient())
+    throw error("last_gradient is not available while a computation is "
+                "pending; use it before the computation starts");
+  return node_.parameters().gradient().read();
+}
+
 void role::optimizer_step(const at::Tensor& direction) {
   require_like(direction, weights(), "the argument of optimizer_step");
   update(node_.optimizer(), node_.parameters().weights(),
@@ -363,6 +370,7 @@ void role::take_gradient(const gradient_ready& batch) {
   gradient_time_ = node_.now() - computing_since_;
   computation_->batches.add(batch);
   auto use = computation_->use;
+  is_applying_gradient_ = true;
   if (trains_on_gradient()) {
     has_uncounted_step_ = true;
     for (const auto& kind : handlers_.messages())
@@ -380,6 +388,7 @@ void role::take_gradient(const gradient_ready& batch) {
     argument.request = computation_->then.request;
     call(std::string{computation_->update}, argument);
   }
+  is_applying_gradient_ = false;
   auto is_training = use == purpose::training;
   if (--computation_->remaining > 0 && !(is_training && node_.is_last_step())) {
     if (!is_training || finish_step())

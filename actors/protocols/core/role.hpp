@@ -129,8 +129,12 @@ public:
   void set_weights(const at::Tensor& value);
 
   /// The latest mini-batch gradient, [P].
-  const at::Tensor& last_gradient() const {
-    return node_.parameters().gradient().read();
+  /// @throws error unless `has_last_gradient`
+  const at::Tensor& last_gradient() const;
+
+  /// False while a pending computation overwrites the gradient.
+  bool has_last_gradient() const noexcept {
+    return !computation_ || is_applying_gradient_;
   }
 
   /// Applies the scenario's optimizer to the parameters, with `direction`, [P],
@@ -409,6 +413,7 @@ private:
   bool is_in_event_ = false;
   request_id current_request_;
   bool is_counting_step_ = false;
+  bool is_applying_gradient_ = false;
 };
 
 /// The pending operations of a role. With the step and the declared state, they

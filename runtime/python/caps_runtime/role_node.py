@@ -106,7 +106,10 @@ class RoleNode(Node):
 
     @property
     def last_gradient(self) -> torch.Tensor:
-        """The latest mini-batch gradient, [P]. It can be changed like `weights`."""
+        """The latest mini-batch gradient, [P]. It can be changed like `weights`.
+
+        Using it while the next computation is pending is an error.
+        """
         return self._link.get("node.last_gradient")
 
     @last_gradient.setter

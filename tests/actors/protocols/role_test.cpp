@@ -324,6 +324,16 @@ TEST_CASE("train leaves its last step uncounted and stops with the run",
   CHECK(network[0].step() == 7);
 }
 
+TEST_CASE("a gradient cannot be read while it is computed", "[role]") {
+  fake_network network{1, scripted([](role& self) {
+                         self.on("begin", [&] {
+                           self.gradient("begin");
+                           self.last_gradient();
+                         });
+                       })};
+  CHECK_THROWS_WITH(network.run(), Contains("while a computation is pending"));
+}
+
 TEST_CASE("a mistake names the protocol, the handler and the field", "[role]") {
   auto run = [](std::function<void(role&)> begin) {
     fake_network network{
