@@ -43,7 +43,10 @@ bool keeps_edge(const node_context& node, const edge_changes& changes,
 // -- sending ------------------------------------------------------------------
 
 void channel::send(node_id to, protocol_message content) {
+  auto is_data = !content.is_control();
   node_.send(to, std::move(content));
+  if (is_data)
+    ++peers_[to].data_sent;
 }
 
 void channel::send_control(node_id to, message_purpose purpose, int64_t number,
@@ -436,8 +439,8 @@ void channel::receive(const protocol_message& content) {
     listener_.handle_return(from);
   }
   if (content.is_control())
-    receive_control(peer, content);
-  else if (content.purpose == message_purpose::request)
+    return receive_control(peer, content);
+  if (content.purpose == message_purpose::request)
     receive_request(peer, content);
   else if (content.purpose == message_purpose::reply)
     receive_reply(content);
@@ -445,6 +448,21 @@ void channel::receive(const protocol_message& content) {
     receive_post(peer, content);
   else
     deliver(content);
+  if (++peer.data_received == peer.closes_at)
+    receive_close(from, peer.closes_at);
+}
+
+void channel::receive_close(node_id from, int64_t data_sent) {
+  auto& peer = peers_[from];
+  // The data that it has overtaken arrives, unless a fault or view drops it.
+  if (peer.data_received < data_sent && !plan().loses_messages
+      && node_.view().value_or(0) == 0) {
+    peer.closes_at = data_sent;
+    return;
+  }
+  peer.is_closed = true;
+  drop_everywhere(from, "it has finished", false);
+  listener_.handle_close(from);
 }
 
 void channel::deliver(const protocol_message& content) {
@@ -535,7 +553,8 @@ void channel::close(const std::vector<node_id>& peers) {
         receivers.insert(id);
   for (auto id : receivers)
     if (auto peer = find(id); peer == nullptr || !peer->is_closed)
-      send_control(id, message_purpose::closed);
+      send_control(id, message_purpose::closed,
+                   peer != nullptr ? peer->data_sent : 0);
 }
 
 // -- snapshots ----------------------------------------------------------------

@@ -156,7 +156,7 @@ public:
   bool is_drained() const;
 
   /// Tells `peers`, and the senders of open requests, that the node has
-  /// finished.
+  /// finished. The message has the number of data messages before it.
   void close(const std::vector<node_id>& peers);
 
   void visit_state(state_visitor& visitor);
@@ -183,6 +183,7 @@ private:
   void receive_request(peer_record& peer, const protocol_message& content);
   void receive_reply(const protocol_message& content);
   void receive_post(peer_record& peer, const protocol_message& content);
+  void receive_close(node_id from, int64_t data_sent);
   void deliver(const protocol_message& content);
 
   // -- implemented in channel_timers.cpp --------------------------------------

@@ -241,9 +241,7 @@ void channel::receive_control(peer_record& peer,
         });
       break;
     case message_purpose::closed:
-      peer.is_closed = true;
-      drop_everywhere(from, "it has finished", false);
-      listener_.handle_close(from);
+      receive_close(from, content.number);
       break;
     default:
       throw error(fmt::format("malformed message from node {}: unknown purpose "

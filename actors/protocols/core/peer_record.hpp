@@ -76,6 +76,12 @@ struct peer_record {
 
   std::array<uint64_t, 16> recent_sequences{};
   uint64_t messages = 0;
+  /// Messages to and from the peer, without control messages.
+  int64_t data_sent = 0;
+  int64_t data_received = 0;
+  /// If the peer's `closed` has overtaken data: the `data_received` at which it
+  /// takes effect. Otherwise 0.
+  int64_t closes_at = 0;
   std::chrono::nanoseconds last_heard{0};
   latency_window latencies;
   /// Best-effort waits in a row that have timed out.
@@ -107,9 +113,10 @@ typename Inspector::result_type inspect(Inspector& f, served_request& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, peer_record& x) {
-  return f(x.recent_sequences, x.messages, x.last_heard, x.latencies, x.misses,
-           x.is_lost, x.is_closed, x.is_gone, x.posts, x.requests,
-           x.requests_floor, x.awaited);
+  return f(x.recent_sequences, x.messages, x.data_sent, x.data_received,
+           x.closes_at, x.last_heard, x.latencies, x.misses, x.is_lost,
+           x.is_closed, x.is_gone, x.posts, x.requests, x.requests_floor,
+           x.awaited);
 }
 
 } // namespace caps

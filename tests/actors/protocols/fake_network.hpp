@@ -255,6 +255,8 @@ public:
   exchange_plan plan{.schedule = nullptr, .timeout = std::chrono::seconds{1}};
   duration now{0};
   duration latency = std::chrono::milliseconds{1};
+  /// Added to the latency of all but control messages.
+  duration data_delay{0};
   /// How early the timers fire that are set at the start.
   duration first_timers_advance{0};
   /// Returns how many copies of a message arrive.
@@ -309,8 +311,9 @@ inline void fake_node::compute() {
 inline void fake_node::send(node_id to, protocol_message content) {
   content.stamp = {id_, step_, ++sequence_, static_cast<uint64_t>(step_)};
   ++network_.sent[std::string{content.label()}];
+  auto delay = content.is_control() ? duration{0} : network_.data_delay;
   for (auto left = network_.copies(content, to); left > 0; --left)
-    network_.deliver(to, network_.latency,
+    network_.deliver(to, network_.latency + delay,
                      [this, content, sent_in = view_number](caps::role& self) {
                        if (!network_.resets_edges
                            || self.node().view() == sent_in)

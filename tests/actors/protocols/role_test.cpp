@@ -117,6 +117,30 @@ TEST_CASE("posts are collected in order despite loss, also the last ones",
   }
 }
 
+TEST_CASE("the end of a node does not overtake its last post", "[role]") {
+  fake_network network{2, scripted([](role& self) {
+                         self.announce_end();
+                         self.declare_message("weights");
+                         self.on("begin", [&] {
+                           if (self.node().id() == 0) {
+                             self.collect({1}, "weights", 0, "take");
+                             return;
+                           }
+                           self.post({0}, "weights", 0,
+                                     {{"weights", self.weights() + 7}});
+                           self.finish();
+                         });
+                         self.on("take", [&](const event& round) {
+                           self.set_weights(round.received.at(0)["weights"]);
+                         });
+                       })};
+  network.data_delay = std::chrono::milliseconds{5};
+  network.restores_after_each_event = true;
+  network.run();
+  CHECK(first_weight(network[0]) == 7);
+  CHECK_FALSE(network[0].behavior->peers().is_available(1));
+}
+
 TEST_CASE("pending operations survive a snapshot after any event", "[role]") {
   auto declare = GENERATE(declare_rounds, declare_ring);
   auto run = [&](bool restores) {
