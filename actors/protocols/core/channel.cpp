@@ -290,6 +290,15 @@ void channel::cancel_all() {
   expected_.clear();
 }
 
+void channel::abandon(const request_id& request) {
+  for (auto i = waits_.begin(); i != waits_.end();) {
+    const auto& [id, wait] = *i++;
+    if (wait.then.request.from == request.from
+        && wait.then.request.number == request.number)
+      cancel(id);
+  }
+}
+
 std::vector<pending_wait> channel::copy_waits() const {
   std::vector<pending_wait> copies;
   for (const auto& [id, wait] : waits_) {

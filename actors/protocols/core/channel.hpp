@@ -97,6 +97,9 @@ public:
 
   void cancel_all();
 
+  /// Cancels the waits whose continuations answer `request`.
+  void abandon(const request_id& request);
+
   /// Returns the waits as another node can continue them: timers as they are,
   /// and waits for messages with all their members missing.
   std::vector<pending_wait> copy_waits() const;

@@ -265,6 +265,9 @@ public:
   /// @param what describes the awaited message, such as "a gradient"
   wait_id expect(node_id from, std::string what);
 
+  /// Cancels the timers and waits that were started to answer `request`.
+  void abandon(const request_id& request) { channel_.abandon(request); }
+
   /// Ends an operation without its continuation. Ignores one that has ended.
   void cancel(wait_id operation) { channel_.cancel(operation); }
 

@@ -31,6 +31,8 @@ client_model::client_model(role& owner, const federated_options& options)
 void client_model::begin_round(const event& request, continuation then) {
   if (!request.request || !request.values.contains("@accepted"))
     throw error("begin_round needs the event of a request from the server");
+  if (progress_.request != 0)
+    owner_.abandon({request.from, progress_.request});
   progress_.then = owner_.bind(std::move(then));
   auto round = static_cast<int64_t>(request.version);
   if (!owner_.is_computing()) {

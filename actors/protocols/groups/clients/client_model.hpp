@@ -27,8 +27,9 @@ public:
   client_model(role& owner, const federated_options& options);
 
   /// Takes the parameters, buffers and round of a request of
-  /// `client_group::gather`, and restarts the optimizer. A computation for an
-  /// earlier request is discarded. `then` gets the request's fields.
+  /// `client_group::gather`, and restarts the optimizer. The operations for an
+  /// earlier, unanswered request are discarded. `then` gets the request's
+  /// fields.
   /// @throws error if "weights" does not match the model
   void begin_round(const event& request, continuation then);
 
