@@ -7,6 +7,8 @@
 #include "runtime/bridge/python_role.hpp"
 #include "runtime/bridge/role_operations.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace caps {
@@ -51,6 +53,16 @@ protected:
   role_class code_;
 };
 
+/// A view may have reset the codec, so only a run without changes is judged.
+void warn_of_unused_codec(node_context& node, std::string_view operations) {
+  if (node.step() == node.steps_total() && node.id() == 0
+      && node.view().value_or(0) == 0)
+    node.degrade(fmt::format(
+      "'compressible' had no effect: it applies only to vectors of the model's "
+      "size in {}; list other messages in 'compressed_messages'",
+      operations));
+}
+
 // -- neighbors ----------------------------------------------------------------
 
 class python_neighbors_role final : public python_role {
@@ -63,11 +75,8 @@ public:
   }
 
   void add_metrics(std::vector<metric_value>&) override {
-    if (node().step() == node().steps_total() && node().id() == 0
-        && neighbors_.codec() != nullptr && !neighbors_.was_used())
-      node().degrade("'compressible' had no effect: it applies only to the "
-                     "operations of node.neighbors; list other messages in "
-                     "'compressed_messages'");
+    if (neighbors_.is_codec_unused())
+      warn_of_unused_codec(node(), "the operations of node.neighbors");
   }
 
 private:
@@ -173,6 +182,13 @@ private:
 
 // -- ring ---------------------------------------------------------------------
 
+/// The compressor may be meant only for `compressed_messages`.
+ring_options options_of_averages(const role_class& code, ring_options options) {
+  if (!code.code().trait("compressible").get<bool>())
+    options.compression = ring_options{}.compression;
+  return options;
+}
+
 class python_ring_role final : public python_role {
 public:
   python_ring_role(node_context& node, const role_class& code,
@@ -180,7 +196,12 @@ public:
     : python_role(node, code,
                   {.compression = &options.compression,
                    .aggregation = &options.aggregation}),
-      ring_(*this, options) {}
+      ring_(*this, options_of_averages(code, options)) {}
+
+  void add_metrics(std::vector<metric_value>&) override {
+    if (ring_.is_codec_unused())
+      warn_of_unused_codec(node(), "node.ring.average");
+  }
 
 private:
   void offer_group(method_call& call, const event&) override {
@@ -224,7 +245,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    auto usual = options_.cost(node, local_steps());
+    auto usual = options_of_averages(code_, options_).cost(node, local_steps());
     usual.vectors *= trait("message_vectors").get<double>();
     return code_.cost(node, usual);
   }

@@ -61,7 +61,7 @@ named_values update_codec::encode(node_id to, named_values values) {
     if (value.sizes() != weights.sizes() || value.dtype() != weights.dtype()
         || name.starts_with('@'))
       continue;
-    auto& compressor = compressor_of(to, name, node_.stream());
+    auto& compressor = compressor_of(to, name + quantity_, node_.stream());
     compressor.observe(batch.loss, accuracy(batch.correct, batch.samples));
     values.set_compressed(
       name, compressor.encode_gradient({value.contiguous(), weights,
@@ -87,12 +87,13 @@ void update_codec::decode(message& received) {
     count_passes(1, restored);
     if (factory_.sums_gradients()) {
       auto& sums = sums_[received.from];
-      if (auto sum = sums.find(name))
+      if (auto sum = sums.find(name + quantity_))
         restored.copy_(*sum);
       else
         restored.zero_();
       add_decompressed(content, 1, restored);
-      sums.set({name, missing.empty() ? restored : restored.clone()});
+      sums.set(
+        {name + quantity_, missing.empty() ? restored : restored.clone()});
     } else {
       decompress(content, restored);
     }

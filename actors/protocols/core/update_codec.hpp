@@ -33,6 +33,10 @@ public:
   /// Makes compressors that sample elements choose the same ones on all nodes.
   void share_samples() noexcept { shares_samples_ = true; }
 
+  /// Selects the quantity that the following messages carry. Each quantity has
+  /// its own errors and sums.
+  void select(std::string quantity) { quantity_ = std::move(quantity); }
+
   /// @throws error if there is no field to compress
   named_values encode(node_id to, named_values values) override;
 
@@ -44,6 +48,8 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) const override;
 
   void visit_state(state_visitor& visitor) override;
+
+  bool was_used() const noexcept { return !streams_.empty(); }
 
   /// Forgets the errors and sums of the messages to and from `peer`.
   void restart(node_id peer);
@@ -63,6 +69,7 @@ private:
   const stream_compressor_factory& factory_;
   std::function<double()> learning_rate_;
   bool shares_samples_ = false;
+  std::string quantity_;
   gradient_ready last_batch_;
   std::map<node_id, compressors> streams_;
   /// EF21 only, by sender.

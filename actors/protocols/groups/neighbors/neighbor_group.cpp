@@ -106,8 +106,13 @@ void neighbor_group::send(int64_t schedule_step,
 }
 
 named_values neighbor_group::encode(node_id to, named_values values) {
-  if (codec_)
+  if (codec_ && (tag_ == 0 || codec_->applies_to(values))) {
+    if (std::exchange(compressed_tag_, tag_).value_or(tag_) != tag_)
+      throw error("protocol.compressor sends the changes of one quantity, but "
+                  "two operations of the neighbors have vectors of the model's "
+                  "size; send them as fields of one operation");
     values = codec_->encode(to, std::move(values));
+  }
   if (node_.averages_buffers() && !values.empty()
       && !values.contains(buffers_field))
     values.set({buffers_field, node_.parameters().buffers().read()});
@@ -301,7 +306,7 @@ void neighbor_group::unpack(size_t index, message& received) {
     buffers_.fresh[index] = true;
     values.erase(buffers_field);
   }
-  if (codec_)
+  if (codec_ && (received.tag == 0 || replica_codec::is_encoded(values)))
     codec_->decode(received);
   if (options_.fields && !values.empty())
     check_fields(values, *options_.fields);
@@ -422,6 +427,7 @@ void neighbor_group::visit_state(state_visitor& visitor) {
   visit_value(visitor, "sent_step", sent_step_);
   visit_value(visitor, "operation", operation_);
   visit_value(visitor, "tag", tag_);
+  visit_value(visitor, "compressed_tag", compressed_tag_);
   visit_value(visitor, "schedule_step", schedule_step_);
   visit_nested(visitor, "own", own_);
   visit_nested(visitor, "then", then_);

@@ -125,8 +125,11 @@ public:
   /// `mix`. Does nothing unless buffers are averaged.
   void mix_buffers(const buffer_mixer& mix);
 
-  /// Whether an operation has started after a step.
-  bool was_used() const noexcept { return sent_step_ >= 0; }
+  /// Whether the node has a compressor and neighbors, but has compressed
+  /// nothing.
+  bool is_codec_unused() const noexcept {
+    return codec_ && !compressed_tag_ && !node_.out_neighbors().empty();
+  }
 
   /// Null without a compressor.
   replica_codec* codec() noexcept { return codec_ ? &*codec_ : nullptr; }
@@ -187,6 +190,8 @@ private:
   operation operation_ = operation::none;
   /// Of its `collective_id`; 0 for an exchange.
   int64_t tag_ = 0;
+  /// The tag of the operation whose values the codec tracks.
+  std::optional<int64_t> compressed_tag_;
   int64_t schedule_step_ = 0;
   named_values own_;
   continuation then_;

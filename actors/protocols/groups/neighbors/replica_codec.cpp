@@ -78,6 +78,16 @@ bool replica_codec::is_replicated(const std::string& name,
          && value.dtype() == weights.dtype();
 }
 
+bool replica_codec::applies_to(const named_values& values) const {
+  return std::ranges::any_of(values.fields(), [this](const auto& field) {
+    return is_replicated(field.name, field.value);
+  });
+}
+
+bool replica_codec::is_encoded(const named_values& values) {
+  return values.contains(sequence_field);
+}
+
 size_t replica_codec::target_of(node_id id) const {
   const auto& targets = node_.out_neighbors();
   return static_cast<size_t>(std::ranges::find(targets, id) - targets.begin());

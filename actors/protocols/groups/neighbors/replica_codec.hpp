@@ -77,6 +77,12 @@ public:
   /// neighbor.
   void decode(message& received) override;
 
+  /// Whether `encode` finds a field to compress.
+  bool applies_to(const named_values& values) const;
+
+  /// Whether `values` are a result of `encode`.
+  static bool is_encoded(const named_values& values);
+
   /// Whether the replicas of in-neighbor number `index` may be used.
   bool is_valid(size_t index) const { return sources_[index].is_valid; }
 

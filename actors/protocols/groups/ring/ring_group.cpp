@@ -70,10 +70,14 @@ void ring_group::average(at::Tensor own, continuation then) {
   set_missing(term.values, is_zeroed ? zeros_among(own_missing_, layout, own)
                                      : own_missing_);
   // With EF21, a message is valid only in one view; see `launch`.
-  if (codec_ && !options_.compression.factory().sums_gradients())
-    term.values = codec_->encode(no_node, std::move(term.values));
-  if (codec_ && options_.sends_sums())
-    codec_->decode(term);
+  if (compresses(own)) {
+    auto& compression
+      = codec_of({.handler = collective_id::hash(then.handler)});
+    if (!options_.compression.factory().sums_gradients())
+      term.values = compression.encode(no_node, std::move(term.values));
+    if (options_.sends_sums())
+      compression.decode(term);
+  }
   if (options_.weights_by_count && options_.sends_sums())
     term.values.set(
       {ring_term_field, at::cat({term[ring_term_field].mul(own_count_),
@@ -86,6 +90,16 @@ void ring_group::average(at::Tensor own, continuation then) {
 void ring_group::all_gather(named_values own, continuation then) {
   set_missing(own, own_missing_);
   begin(collective_id::type::all_gather, std::move(own), std::move(then));
+}
+
+bool ring_group::compresses(const at::Tensor& term) const {
+  return codec_ && term.numel() == owner_.weights().numel()
+         && term.dtype() == owner_.weights().dtype();
+}
+
+update_codec& ring_group::codec_of(const collective_id& operation) {
+  codec_->select(std::to_string(operation.handler));
+  return *codec_;
 }
 
 bool ring_group::is_all_reduce(collective_id::type use) const {
@@ -138,8 +152,8 @@ void ring_group::launch() {
                      missing_, abstains);
   else if (abstains)
     pass_on({{abstentions_field, 1.0}});
-  else if (codec_ && own.find(ring_term_field) != nullptr)
-    pass_on(codec_->encode(no_node, own));
+  else if (auto term = own.find(ring_term_field); term && compresses(*term))
+    pass_on(codec_of(operation_->id).encode(no_node, own));
   else
     pass_on(own);
 }
@@ -187,7 +201,7 @@ std::optional<double> ring_group::term_growth() const {
   auto numel = owner_.weights().numel();
   if (!operation_)
     return owner_.node().growth_of_average({}, numel);
-  if (!codec_)
+  if (operation_->own.find(ring_term_field) != nullptr) // not yet compressed
     numel = operation_->numel
             - (options_.sends_sums() ? allreduce_.appended_numel() : 0);
   return owner_.node().growth_of_average(operation_->id.handler_in(owner_),
@@ -277,16 +291,16 @@ at::Tensor ring_group::average_buffers(std::vector<message>& members) {
 
 at::Tensor ring_group::aggregate(std::vector<message> members) {
   const auto& rule = options_.aggregation;
-  auto result
-    = codec_ ? at::zeros_like(owner_.weights())
-             : operation_->own[ring_term_field].new_zeros({operation_->numel});
+  auto plain = operation_->own.find(ring_term_field);
+  auto result = plain != nullptr ? plain->new_zeros({operation_->numel})
+                                 : at::zeros_like(owner_.weights());
   std::vector<at::Tensor> terms;
   double total = 0;
   for (auto& member : members) {
     auto weight = options_.weights_by_count ? count_in(member.values) : 1;
     total += weight;
     if (codec_)
-      codec_->decode(member);
+      codec_of(operation_->id).decode(member);
     require_like(member[ring_term_field], result, "the term of another node");
     if (rule.is_mean()) // needs only one decoded term at a time
       result.add_(member[ring_term_field], weight);

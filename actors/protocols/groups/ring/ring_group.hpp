@@ -76,7 +76,14 @@ public:
   bool delays_last_step() override;
   void add_metrics(std::vector<metric_value>& metrics) override;
 
+  /// Whether the node has a compressor, but has compressed nothing.
+  bool is_codec_unused() const noexcept {
+    return codec_ && !codec_->was_used();
+  }
+
 private:
+  bool compresses(const at::Tensor& term) const;
+  update_codec& codec_of(const collective_id& operation);
   bool is_all_reduce(collective_id::type use) const;
   void begin(collective_id::type use, named_values own, continuation then);
   /// Sends the first message of the pending operation, if the ring is ready.

@@ -87,6 +87,15 @@ def test_neighbors_refuse_mismatched_operations(sandbox):
     assert "node 0 starts an average for 'odd' in step 0" in output
 
 
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize("ef21", ["false", "true"])
+def test_a_compressor_keeps_quantities_apart(sandbox, ef21):
+    compressor = "protocol.compressor=top_k"
+    sandbox.train("protocols", role("SeveralQuantities"), compressor, f"protocol.ef21={ef21}")
+    output = sandbox.train("protocols", role("SeveralGossiped"), compressor, out="no", code=1)
+    assert "send them as fields of one operation" in output
+
+
 def test_sites_that_relay_give_the_weights_of_fedavg(sandbox):
     sandbox.train("protocols", "protocol.name=fedavg", out="flat")
     sandbox.train("protocols", role("FedAvg"), "protocol.hierarchical=true", "protocol.sites=2")

@@ -64,6 +64,31 @@ def test_properties_apply_and_hold(generator, protocol, fault, expected):
     assert set(expected.split()) <= set(result["applied"])
 
 
+#: Scenarios that the campaign has found, by their fault.
+FOUND = {
+    "a timer outlives a site's round": {
+        "protocol.python": "composed.py:Sites",
+        "protocol.operations": "average sleep",
+        "protocol.sites": 2,
+        "protocol.deadline": "7ms",
+        "training": {"batch_size": 8, "rounds": 5},
+    },
+    "a compressor refuses small fields": {
+        "protocol.python": "composed.py:Neighbors",
+        "protocol.operations": "train alternate",
+        "protocol.compressor": "quantize8",
+    },
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", FOUND)
+def test_found_scenarios_pass(generator, fault):
+    result = generator.check(SMALL | FOUND[fault], {}, None)
+    assert result.get("error") is None
+    assert "ends" in result["applied"]
+
+
 @pytest.mark.long
 def test_a_failure_shrinks_to_a_small_runnable_file(generator, tmp_path, monkeypatch):
     def has_two_nodes(case):

@@ -287,6 +287,36 @@ class WrongReport(Gossip):
     reported_weights = "personal"
 
 
+class SeveralQuantities(caps.Protocol):
+    """Averages a gradient, zeros and a number in turns."""
+
+    group = "ring"
+    compressible = True
+
+    def start(self, node):
+        self.compute(node)
+
+    def compute(self, node):
+        node.gradient(then=self.share)
+
+    def share(self, node):
+        vectors = node.last_gradient, torch.zeros_like(node.weights), torch.tensor([0.1])
+        handlers = self.compute, self.zeros, self.number
+        getattr(node, self.group).average(vectors[node.step % 3], then=handlers[node.step % 3])
+
+    def zeros(self, node, event):
+        assert not event["mean"].any()
+        self.compute(node)
+
+    def number(self, node, event):
+        assert torch.allclose(event["mean"], torch.tensor([0.1]))
+        self.compute(node)
+
+
+class SeveralGossiped(SeveralQuantities):
+    group = "neighbors"
+
+
 class TwoAverages(caps.Protocol):
     """Averages ones in each round and hundreds in every third, also during the next steps."""
 
