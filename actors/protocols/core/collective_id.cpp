@@ -20,10 +20,9 @@ std::string describe_collective(const role& owner, const collective_id& id) {
   using type = collective_id::type;
   if (id.use == type::barrier)
     return "has finished training";
-  if (id.use == type::none)
-    return "starts an exchange";
-  std::string text
-    = id.use == type::average ? "starts an average" : "starts an all_gather";
+  std::string text = id.use == type::average      ? "starts an average"
+                     : id.use == type::all_gather ? "starts an all_gather"
+                                                  : "starts an exchange";
   if (auto name = id.handler_in(owner); !name.empty())
     text += fmt::format(" for '{}'", name);
   return id.step ? fmt::format("{} in step {}", text, *id.step) : text;
@@ -73,7 +72,8 @@ void require_same_collective(role& owner, const collective_id& own,
     error_code::fault,
     fmt::format("protocol '{}': mismatched collectives: node {} {}, but node "
                 "{} {}; all nodes must start the same operations, so choose "
-                "them only by the step or by state that is equal on all nodes",
+                "them only by the step or by state that is equal on all nodes, "
+                "and declare the steps of a whole round",
                 owner.protocol_name(), owner.node().id(),
                 describe_collective(owner, own), peer,
                 describe_collective(owner, theirs)));

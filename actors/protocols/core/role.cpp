@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 
 namespace caps {
 
@@ -66,6 +67,13 @@ void role::for_each_part(std::string_view callback, F f) {
 void role::process_start(duration elapsed) {
   is_late_joiner_ = elapsed.count() > 0 || node_.step() > 0;
   auto is_replaced = std::ranges::any_of(groups_, &role_part::replaces_start);
+  int64_t round = 1;
+  for (auto group : groups_)
+    round = std::lcm(round, group->steps_between_starts());
+  if (auto passed = step() % round; passed > 0 && !is_replaced) {
+    joined_step_ = step();
+    node_.repeat_from(step() - passed);
+  }
   handle_event([&] {
     for_each_part("start", [&](role_part& part) {
       if (&part != this || !is_replaced)
@@ -326,6 +334,9 @@ void role::begin_computation(computation work) {
                             computation_->then.handler));
   if (is_finished())
     return;
+  if (work.use == computation::purpose::training)
+    for (; work.remaining > 1 && is_catching_up(); --work.remaining)
+      finish_step();
   computation_ = std::move(work);
   compute();
 }
@@ -696,6 +707,7 @@ void role::visit_state(state_visitor& visitor) {
   node_.visit_serialized(visitor, "logged", logged_);
   visit_value(visitor, "ending", ending_);
   visit_value(visitor, "is_late_joiner", is_late_joiner_);
+  visit_value(visitor, "joined_step", joined_step_);
 }
 
 } // namespace caps

@@ -144,6 +144,10 @@ public:
   /// Whether the node has joined a run in progress.
   bool is_late_joiner() const noexcept { return is_late_joiner_; }
 
+  /// Whether a joining node is passing through the steps of its first round
+  /// that the others have completed. `train` skips those, except for its last.
+  bool is_catching_up() const noexcept { return step() < joined_step_; }
+
   /// Liveness of the other nodes.
   const channel& peers() const noexcept { return channel_; }
 
@@ -411,6 +415,8 @@ private:
   std::vector<metric_value> logged_;
   ending ending_ = ending::none;
   bool is_late_joiner_ = false;
+  /// Only of a node that has joined in the middle of a round.
+  int64_t joined_step_ = 0;
   bool announces_end_ = false;
   /// Set while an event is handled, and the request of the running handler.
   bool is_in_event_ = false;

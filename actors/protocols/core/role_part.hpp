@@ -23,6 +23,10 @@ public:
   /// either that or `role::enter_phase` itself.
   virtual bool replaces_start() const { return false; }
 
+  /// A group that returns n > 1 makes a joining role start at the last multiple
+  /// of n steps; see `role::is_catching_up`.
+  virtual int64_t steps_between_starts() const { return 1; }
+
   /// Visits what a joining node copies from a group besides declared state.
   virtual void share_phase(state_visitor&) {}
 

@@ -181,6 +181,7 @@ private:
 
   neighbor_options with_neighbors() const {
     neighbor_options result{.local_steps = local_steps(),
+                            .starts_in_any_step = true,
                             .aggregation = shared_.aggregation};
     if (gossips_compressed())
       result.compression = {.compressor = &shared_.compression.factory(),

@@ -247,7 +247,10 @@ class Protocol(_Protocol):
     needs_whole_tensors: bool = True
 
     def start(self, node: RoleNode) -> None:
-        """A peer, worker or client starts or joins the run. Required, except for clients."""
+        """A peer, worker or client starts or joins the run. Required, except for clients.
+
+        A node that joins a ring continues another node's round instead.
+        """
 
     def start_server(self, node: RoleNode) -> None:
         """A server starts. Required for "clients", whose server may idle only with `start_site`."""

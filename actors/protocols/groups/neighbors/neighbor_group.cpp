@@ -61,13 +61,10 @@ void neighbor_group::all_gather(named_values own, continuation then) {
 
 void neighbor_group::begin_collective(operation use, named_values own,
                                       continuation then) {
-  collective_id id{use == operation::average ? collective_id::type::average
-                                             : collective_id::type::all_gather,
-                   collective_id::hash(then.handler)};
-  // `neighbor_options::answer` is the same for all operations.
-  if (node_.communication().mode != communication_mode::async)
-    tag_ = id.tag();
-  exchange(own, std::move(then));
+  begin(
+    use == operation::average ? collective_id::type::average
+                              : collective_id::type::all_gather,
+    [&](node_id) { return own; }, std::move(then));
   operation_ = use;
   own_ = std::move(own);
 }
@@ -78,8 +75,26 @@ void neighbor_group::exchange(const named_values& own, continuation then) {
 
 void neighbor_group::exchange_each(const values_for_neighbor& own,
                                    continuation then) {
+  begin(collective_id::type::none, own, std::move(then));
+}
+
+void neighbor_group::begin(collective_id::type use,
+                           const values_for_neighbor& own, continuation then) {
+  auto tag = collective_id{use, collective_id::hash(then.handler)}.tag();
+  if (node_.communication().mode == communication_mode::async)
+    require_only_tag(tag, "async mode exchanges one quantity");
+  else
+    tag_ = tag;
   send(current_schedule_step(), own);
   collect(current_schedule_step(), std::move(then));
+}
+
+void neighbor_group::require_only_tag(int64_t tag, std::string_view reason) {
+  if (std::exchange(only_tag_, tag).value_or(tag) != tag)
+    throw error(
+      fmt::format("{}, but two operations of the neighbors have values for it; "
+                  "send them as fields of one operation",
+                  reason));
 }
 
 int64_t neighbor_group::current_schedule_step() const {
@@ -96,6 +111,8 @@ void neighbor_group::send(int64_t schedule_step,
     throw error(fmt::format("the neighbors have already exchanged '{}' in step "
                             "{}; a second exchange needs a second group",
                             options_.kind, sent_step_));
+  if (owner_.is_catching_up())
+    return;
   const auto& plan = node_.communication();
   if (plan.mode == communication_mode::async)
     return initiate(schedule_step, own);
@@ -106,13 +123,11 @@ void neighbor_group::send(int64_t schedule_step,
 }
 
 named_values neighbor_group::encode(node_id to, named_values values) {
-  if (codec_ && (tag_ == 0 || codec_->applies_to(values))) {
-    if (std::exchange(compressed_tag_, tag_).value_or(tag_) != tag_)
-      throw error("protocol.compressor sends the changes of one quantity, but "
-                  "two operations of the neighbors have vectors of the model's "
-                  "size; send them as fields of one operation");
+  auto is_compressed = codec_ && codec_->applies_to(values);
+  if (is_compressed)
+    require_only_tag(tag_, "protocol.compressor tracks one quantity");
+  if (is_compressed || (codec_ && (tag_ == 0 || values.empty())))
     values = codec_->encode(to, std::move(values));
-  }
   if (node_.averages_buffers() && !values.empty()
       && !values.contains(buffers_field))
     values.set({buffers_field, node_.parameters().buffers().read()});
@@ -164,7 +179,7 @@ void neighbor_group::collect(int64_t schedule_step, continuation then) {
   auto mode = node_.communication().mode;
   std::vector<node_id> awaited;
   awaited.reserve(edges_.size());
-  for (size_t i = 0; i < edges_.size(); ++i) {
+  for (size_t i = 0; i < edges_.size() && !owner_.is_catching_up(); ++i) {
     auto from = node_.in_neighbors()[i].id;
     if (mode == communication_mode::sync ? is_due(schedule_step, from)
                                          : edges_[i].owes_answer)
@@ -214,11 +229,16 @@ void neighbor_group::complete(const event& collected) {
   if (finished == operation::average)
     result.values.set({"mean", mean_of(std::exchange(own_, {})["weights"],
                                        std::exchange(received, {}))});
-  if (finished == operation::all_gather)
+  if (finished == operation::all_gather) {
+    // Keeps each neighbor's newest message.
+    auto older = std::ranges::unique(received.rbegin(), received.rend(), {},
+                                     &message::from);
+    received.erase(received.begin(), older.begin().base());
     received.insert(
       std::ranges::upper_bound(received, node_.id(), {}, &message::from),
       {node_.id(), node_.step(), static_cast<uint64_t>(node_.step()),
        node_.step(), std::exchange(own_, {})});
+  }
   owner_.resume(std::exchange(then_, {}), std::move(result));
 }
 
@@ -384,6 +404,10 @@ void neighbor_group::start() {
     buffers_.last.assign(edges_.size(), node_.parameters().buffers().read());
 }
 
+int64_t neighbor_group::steps_between_starts() const {
+  return options_.starts_in_any_step ? 1 : options_.local_steps;
+}
+
 void neighbor_group::enter_view(const edge_changes& changes) {
   edge_changes::remap_or(edges_, changes.in, edge{});
   if (node_.averages_buffers())
@@ -427,7 +451,7 @@ void neighbor_group::visit_state(state_visitor& visitor) {
   visit_value(visitor, "sent_step", sent_step_);
   visit_value(visitor, "operation", operation_);
   visit_value(visitor, "tag", tag_);
-  visit_value(visitor, "compressed_tag", compressed_tag_);
+  visit_value(visitor, "only_tag", only_tag_);
   visit_value(visitor, "schedule_step", schedule_step_);
   visit_nested(visitor, "own", own_);
   visit_nested(visitor, "then", then_);

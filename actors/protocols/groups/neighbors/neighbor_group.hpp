@@ -27,6 +27,10 @@ struct neighbor_options {
   /// follows the schedule of the round's last step, so an incomplete last round
   /// can end with an exchange too.
   int64_t local_steps = 1;
+  /// Whether the role's `start` finds its place in a round from the step.
+  /// Otherwise a joining role starts at the round's first step, and its
+  /// operations have no messages while it `is_catching_up`.
+  bool starts_in_any_step = false;
   /// Replaces the weighted mean in `average`, also for the model's buffers.
   aggregation_rule aggregation{};
   /// Compresses the fields of shape [P]; see `check_compression`.
@@ -53,10 +57,9 @@ struct neighbor_options {
 ///     overlap  not at all; an operation delivers what has arrived
 ///     async    for the answers to the exchanges that this node initiates
 ///
-/// Outside `async` mode, a message of `average` or `all_gather` is delivered
-/// only to an operation of the same type and continuation handler. If it is
-/// from another step, it waits for the next such operation; otherwise the run
-/// fails.
+/// A message is delivered only to an operation of the same type and
+/// continuation handler. If it is from another step, it waits for the next such
+/// operation; otherwise the run fails. `async` mode allows only one operation.
 ///
 /// An `async` node answers at once, even while it waits itself, so waits cannot
 /// form a cycle on any graph.
@@ -128,7 +131,7 @@ public:
   /// Whether the node has a compressor and neighbors, but has compressed
   /// nothing.
   bool is_codec_unused() const noexcept {
-    return codec_ && !compressed_tag_ && !node_.out_neighbors().empty();
+    return codec_ && !only_tag_ && !node_.out_neighbors().empty();
   }
 
   /// Null without a compressor.
@@ -137,6 +140,7 @@ public:
   // -- implementation of role_part --------------------------------------------
 
   void start() override;
+  int64_t steps_between_starts() const override;
   void enter_view(const edge_changes& changes) override;
   void observe(const gradient_ready& batch) override;
   void add_metrics(std::vector<metric_value>& metrics) override;
@@ -160,6 +164,9 @@ private:
   };
 
   void begin_collective(operation use, named_values own, continuation then);
+  void begin(collective_id::type use, const values_for_neighbor& own,
+             continuation then);
+  void require_only_tag(int64_t tag, std::string_view reason);
   int64_t current_schedule_step() const;
   bool is_due(int64_t schedule_step, node_id from) const;
   named_values encode(node_id to, named_values values);
@@ -188,10 +195,10 @@ private:
   int64_t sent_step_ = -1;
   /// The pending operation.
   operation operation_ = operation::none;
-  /// Of its `collective_id`; 0 for an exchange.
+  /// Of its `collective_id`; 0 in `async` mode, and for `send` and `collect`.
   int64_t tag_ = 0;
-  /// The tag of the operation whose values the codec tracks.
-  std::optional<int64_t> compressed_tag_;
+  /// The tag of the one operation that the codec or `async` mode serves.
+  std::optional<int64_t> only_tag_;
   int64_t schedule_step_ = 0;
   named_values own_;
   continuation then_;

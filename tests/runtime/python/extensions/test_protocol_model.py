@@ -87,6 +87,16 @@ def test_neighbors_refuse_mismatched_operations(sandbox):
     assert "node 0 starts an average for 'odd' in step 0" in output
 
 
+@pytest.mark.matrix(5)
+@pytest.mark.parametrize("duration", [55, 45, 35, 25, 15])
+def test_a_neighbor_rejoins_in_phase(sandbox, duration):
+    restart = f"fault=[{{kind='restart', node=1, at='22ms', duration='{duration}ms'}}]"
+    sandbox.train("protocols", role("TwoExchanges"), "training={batch_size=4, steps=20}", restart)
+    assert summary(sandbox)["protocol_metrics"]["1"]["received"] == 2
+    assert summary(sandbox)["virtual_seconds"] <= 0.215
+    sandbox.command("replay", "out", "--verify", "--trust")
+
+
 @pytest.mark.matrix(2)
 @pytest.mark.parametrize("ef21", ["false", "true"])
 def test_a_compressor_keeps_quantities_apart(sandbox, ef21):

@@ -52,8 +52,9 @@ class Case:
             or scenario.get("communication.mode", "sync") != "sync"
         )
         if self.has("protocol.operations"):
-            uses_late_messages = self.protocol.endswith("Neighbors") and not self.is_synchronous
-            self.scenario["protocol.exact"] = not (self.has(APPROXIMATE) or uses_late_messages)
+            if self.protocol.endswith("Neighbors"):
+                self.scenario["protocol.punctual"] = self.is_synchronous
+            self.scenario["protocol.exact"] = not self.has(APPROXIMATE)
             self.scenario["protocol.complete"] = not self.has(LOSSY + " membership.elastic")
         self.text = to_toml(self.scenario)
         self.commands = []

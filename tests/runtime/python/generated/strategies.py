@@ -63,9 +63,9 @@ def composed_protocols(draw, name):
         operations += some("average average/3 gather gather/2 perturb overlap sleep", 3)
         operations += [draw(one_of("average", "gather", "overlap"))]
     elif name == "Neighbors":
-        # Neighbors have one operation per round.
+        # Neighbors have one operation per step.
         operations += some("sleep ask/2 perturb", 2)
-        operations += [draw(one_of("average", "gather", "alternate"))]
+        operations += [draw(one_of("average", "gather", "alternate", "gather train average"))]
     elif name == "Servers":
         # A push belongs in the continuation of a computation.
         operations[:0] = some("sleep ask ask/2", 2)

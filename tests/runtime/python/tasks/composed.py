@@ -43,6 +43,7 @@ class Composed(caps.Protocol):
     fields = caps.option(1, "the tensors of a message", min=1, max=1000)
     exact = caps.option(True, "whether means are checked: no setting approximates them")
     complete = caps.option(True, "whether every member must contribute to every operation")
+    punctual = caps.option(True, "whether values must be from the same step")
     compressible = True
     field_sizes = {"piece*": "fixed"}
 
@@ -50,7 +51,7 @@ class Composed(caps.Protocol):
         for i, word in list(enumerate(self.operations.split()))[index:]:
             name, _, period = word.partition("/")
             if (round + 1) % int(period or 1) == 0:
-                tag = (1 + i + 8 * (node.step % 32)) / 256
+                tag = (1 + i + 8 * (node.step % 32) * self.punctual) / 256
                 return getattr(self, name)(node, {"index": i, "round": round, "tag": tag})
         self.end_round(node)
 

@@ -287,6 +287,31 @@ class WrongReport(Gossip):
     reported_weights = "personal"
 
 
+class TwoExchanges(caps.Protocol):
+    """Exchanges the step after three steps and after two more."""
+
+    steps_per_round = 5
+
+    def start(self, node):
+        node.train(3, then=self.send)
+
+    def send(self, node):
+        then = {2: self.first, 4: self.second}[node.step % 5]
+        node.neighbors.exchange({"step": node.step}, then=then)
+
+    def check(self, node, event):
+        assert all(x["step"] == node.step for x in event.received)
+        node.log_metric("received", len(event.received))
+
+    def first(self, node, event):
+        self.check(node, event)
+        node.train(2, then=self.send)
+
+    def second(self, node, event):
+        self.check(node, event)
+        self.start(node)
+
+
 class SeveralQuantities(caps.Protocol):
     """Averages a gradient, zeros and a number in turns."""
 
