@@ -41,7 +41,7 @@ ring_group::ring_group(role& owner, ring_options options)
   owner.declared_state().add_visited("ring_operation", visit_own, never_copied);
   owner.state("ring_own_missing", own_missing_);
   owner.state("ring_overlaps", overlaps_);
-  owner.state("ring_center", center_);
+  owner.state("ring_centers", centers_);
   owner.state("ring_has_passed_barrier", has_passed_barrier_, never_copied);
   if (options_.weights_by_count)
     owner.state("ring_count", own_count_);
@@ -100,6 +100,11 @@ bool ring_group::compresses(const at::Tensor& term) const {
 update_codec& ring_group::codec_of(const collective_id& operation) {
   codec_->select(std::to_string(operation.handler));
   return *codec_;
+}
+
+/// Also the name by which `field_sizes` declares the vector.
+std::string ring_group::center_name(const collective_id& operation) const {
+  return "average/" + operation.handler_in(owner_);
 }
 
 bool ring_group::is_all_reduce(collective_id::type use) const {
@@ -191,7 +196,7 @@ void ring_group::apply(ring_result result) {
   }
   if (result.mean.defined()) {
     if (options_.aggregation.needs_center())
-      center_ = result.mean.clone();
+      centers_.set({center_name(result.id), result.mean.clone()});
     argument.values.set({"mean", std::move(result.mean)});
   }
   owner_.resume(std::move(then), std::move(argument));
@@ -310,8 +315,10 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
   }
   if (rule.is_mean())
     return result.div_(total > 0 ? total : 1);
+  auto center = centers_.find(center_name(operation_->id));
   rule.aggregate(terms, std::vector(terms.size(), 1 / total),
-                 center_.defined() ? center_ : result, result);
+                 center && center->sizes() == result.sizes() ? *center : result,
+                 result);
   // Centered clipping leaves a part of the previous result in them.
   if (const auto& layout = owner_.node().parameters().layout();
       rule.needs_center() && result.numel() == layout.numel())

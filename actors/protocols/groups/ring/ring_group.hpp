@@ -84,6 +84,7 @@ public:
 private:
   bool compresses(const at::Tensor& term) const;
   update_codec& codec_of(const collective_id& operation);
+  std::string center_name(const collective_id& operation) const;
   bool is_all_reduce(collective_id::type use) const;
   void begin(collective_id::type use, named_values own, continuation then);
   /// Sends the first message of the pending operation, if the ring is ready.
@@ -120,8 +121,8 @@ private:
   bucketed_allreduce allreduce_;
   /// In the order of the roster.
   std::vector<named_values> gathered_;
-  /// The previous aggregate, if the rule needs it.
-  at::Tensor center_;
+  /// Each handler's previous aggregate, if the rule needs it.
+  named_values centers_;
   bool has_passed_barrier_ = false;
   /// By compression, in the terms that this node has sent or forwarded.
   int64_t bytes_saved_ = 0;

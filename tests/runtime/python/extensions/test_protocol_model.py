@@ -106,6 +106,10 @@ def test_a_compressor_keeps_quantities_apart(sandbox, ef21):
     assert "send them as fields of one operation" in output
 
 
+def test_each_average_has_its_own_clipping_center(sandbox):
+    sandbox.train("protocols", role("SeveralQuantities"), "protocol.aggregation=centered_clipping")
+
+
 def test_sites_that_relay_give_the_weights_of_fedavg(sandbox):
     sandbox.train("protocols", "protocol.name=fedavg", out="flat")
     sandbox.train("protocols", role("FedAvg"), "protocol.hierarchical=true", "protocol.sites=2")

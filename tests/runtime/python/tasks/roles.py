@@ -316,6 +316,7 @@ class SeveralQuantities(caps.Protocol):
     """Averages a gradient, zeros and a number in turns."""
 
     group = "ring"
+    aggregates = True
     compressible = True
 
     def start(self, node):
