@@ -273,9 +273,13 @@ message_projection::evident_growth(const std::string& name,
     if (std::ranges::count(shape, candidate->proxy.numel()) == 1)
       return candidate->scale();
   // The shape alone is no evidence: counts per class look like a bias.
-  for (const auto& parameter : model.proxy.entries())
-    if (parameter.name == name && std::ranges::equal(parameter.shape, shape))
-      return model.scale();
+  const auto& own = model.proxy.entries();
+  const auto& theirs = model.target.entries();
+  for (size_t i = 0; i < own.size(); ++i)
+    if (own[i].name == name && std::ranges::equal(own[i].shape, shape))
+      return own.size() == theirs.size() ? static_cast<double>(theirs[i].numel)
+                                             / static_cast<double>(own[i].numel)
+                                         : model.scale();
   return std::nullopt;
 }
 
@@ -283,8 +287,6 @@ std::map<std::string, double>
 message_projection::take_growths(protocol_message& message,
                                  const sized_part& model) const {
   auto result = take_given_growths(message.body);
-  std::vector<std::pair<std::string, std::span<const int64_t>>> unknown;
-  int64_t unknown_numel = 0;
   auto add = [&](const std::string& name, std::span<const int64_t> shape,
                  int64_t numel) {
     if (numel == 0 || result.contains(name))
@@ -292,24 +294,18 @@ message_projection::take_growths(protocol_message& message,
     auto growth = declared_growth(message.kind + '/' + name, name, model);
     if (!growth)
       growth = evident_growth(name, shape, model);
-    result[name] = growth.value_or(model.scale());
-    if (!growth) {
-      unknown.emplace_back(name, shape);
-      unknown_numel += numel;
-    }
+    if (!growth)
+      refuse_unknown_size(
+        fmt::format("the field '{}' of the protocol's message '{}'", name,
+                    message.kind),
+        shape, name);
+    result[name] = *growth;
   };
   for (const auto& [name, tensor] : message.body.tensors)
     add(name, tensor.shape(), static_cast<int64_t>(tensor.numel()));
   for (const auto& [name, vector] : message.body.compressed)
     add(name, {&vector.numel, 1}, vector.numel);
-  // The remaining fields may be the model in pieces.
-  if (unknown.empty() || unknown_numel == model.proxy.numel())
-    return result;
-  const auto& [name, shape] = unknown.front();
-  refuse_unknown_size(
-    fmt::format("the field '{}' of the protocol's message '{}'", name,
-                message.kind),
-    shape, name);
+  return result;
 }
 
 // -- bytes --------------------------------------------------------------------
@@ -408,9 +404,11 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
     // Counters, texts and random streams are archived as uint8 and int64.
     auto type = tensor.scalar_type();
     auto field = field_of_archived(name);
-    auto may_be_bookkeeping
-      = field.empty() && (type == at::kByte || type == at::kLong);
     auto path = path_of_archived(name);
+    auto is_model_state
+      = path.find('.') == path.npos && tensor.numel() == model.proxy.numel();
+    auto may_be_bookkeeping = field.empty() && !is_model_state
+                              && (type == at::kByte || type == at::kLong);
     if (tensor.dim() == 0 || tensor.numel() == 0
         || (may_be_bookkeeping
             && std::ranges::count(sizes_, path, &field_size::name) == 0))

@@ -65,8 +65,9 @@ TEST_CASE("the model and its parts need no declaration",
   CHECK(charged({{"x", at::ones({50})}, {"number", 1}}) == 10'000);
   CHECK(charged({{"x", at::ones({2, 50})}}) == 20'000);
   CHECK(charged({{"x", at::ones({50}, at::kDouble)}}) == 40'000);
-  CHECK(charged({{"a", at::ones({43})}, {"b", at::ones({7})}}) == 10'000);
-  CHECK(charged({{"bias", at::ones({10})}}) == 2000);
+  CHECK(charged({{"weight", at::ones({10, 4})}, {"bias", at::ones({10})}})
+        == 10'000);
+  CHECK(charged({{"bias", at::ones({10})}}) == 100);
   CHECK(charged({{"x", at::ones({40})}}, {}, server) == 9900);
   CHECK(charged({{"x", at::ones({50})}}, {}, server) == 10'000);
 }
@@ -77,6 +78,10 @@ TEST_CASE("a size is never guessed", "[message_projection]") {
   CHECK_THROWS_AS(charged(values, {field_size::fixed("other/counts")}),
                   input_error);
   CHECK_THROWS_AS(charged({{"@own", at::ones({10})}}), input_error);
+  // Means and counts per class have the shapes of a linear model.
+  CHECK_THROWS_AS(
+    charged({{"means", at::ones({10, 4})}, {"counts", at::ones({10})}}),
+    input_error);
   field_size none{"counts", [](const parameter_layout&) { return 0; }};
   CHECK_THROWS_AS(charged(values, {none}), input_error);
   CHECK_THROWS_AS(projection_with({field_size{"counts", count_rows}}, false),
@@ -100,6 +105,7 @@ TEST_CASE("copied state grows as declared", "[message_projection]") {
   state.tensors.push_back({"protocol.anchor", at::ones({50})});
   state.tensors.push_back({"protocol.counts", at::ones({10})});
   state.tensors.push_back({"protocol.then.kept.fields.rows", at::ones({10})});
+  state.tensors.push_back({"protocol.mask", at::ones({50}, at::kByte)});
   state_transfer transfer;
   transfer.weights = to_payload(at::ones({50}));
   transfer.rest = to_payload_chunks(to_safetensors(state));
@@ -107,7 +113,8 @@ TEST_CASE("copied state grows as declared", "[message_projection]") {
   auto sizes = projection_with({field_size::fixed("state/counts"),
                                 field_size{"rows", count_rows}})
                  .project(0, 1, transfer);
-  CHECK(sizes.projected - sizes.actual == 140 * (200 - 4) + 10 * (10 - 4));
+  CHECK(sizes.projected - sizes.actual
+        == 140 * (200 - 4) + 10 * (10 - 4) + 50 * 99);
 }
 
 } // namespace message_projection_test
