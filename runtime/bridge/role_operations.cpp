@@ -13,8 +13,7 @@ namespace {
 /// The duration of a round would reveal the secret sample of clients.
 bool withholds_time(node_context& node) {
   return node.privacy() != nullptr
-         && node.privacy()->config().mode == privacy_mode::server
-         && !node.has_data();
+         && node.privacy()->config().mode == privacy_mode::server;
 }
 
 using node_list = std::vector<node_id>;
