@@ -20,11 +20,16 @@ void availability::notify(const run_event& event) {
 void availability::add_row(const metrics_row& x) {
   if (x.node >= nodes_)
     return;
-  auto& last = last_[x.node];
-  if (x.step > last.step)
-    intervals_.push_back(
-      {last.time, x.time, static_cast<double>(x.step - last.step)});
-  last = {x.time, x.step};
+  last_[x.node] = {x.time, x.step};
+  auto& start = interval_starts_[x.node];
+  auto steps = x.step - start.step;
+  // A part of a round has too much or too little communication.
+  if (constexpr int64_t many_rounds = 10; steps > 0 && steps % local_steps_ != 0
+                                          && steps / local_steps_ < many_rounds)
+    return;
+  if (steps > 0)
+    intervals_.push_back({start.time, x.time, static_cast<double>(steps)});
+  start = last_[x.node];
 }
 
 void availability::add_metrics(const node_metrics& metrics) {

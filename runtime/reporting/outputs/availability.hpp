@@ -31,8 +31,11 @@ public:
   /// @param nodes number of training nodes, with ids starting at 0
   /// @param absent nodes that join later
   /// @param served whether the run uses parameter servers
-  availability(int64_t nodes, std::set<node_id> absent, bool served)
-    : nodes_(nodes), absent_(std::move(absent)), has_servers_(served) {}
+  /// @param local_steps of a round; the step rate is measured over whole rounds
+  availability(int64_t nodes, std::set<node_id> absent, bool served,
+               int64_t local_steps = 1)
+    : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
+      local_steps_(local_steps) {}
 
   void notify(const run_event& event) override;
 
@@ -61,7 +64,9 @@ private:
   int64_t nodes_;
   std::set<node_id> absent_;
   bool has_servers_;
+  int64_t local_steps_;
   std::map<node_id, line> last_;
+  std::map<node_id, line> interval_starts_;
   std::vector<row_span> intervals_;
   std::vector<view_row> views_;
   /// The server's `skipped_steps` metric, by worker.

@@ -63,6 +63,18 @@ TEST_CASE("a permanently lost node misses all remaining updates",
   CHECK(x.goodput.value() == Approx(3500. / 4000));
 }
 
+TEST_CASE("ordinary communication costs no goodput", "[availability]") {
+  availability all{1, {}, false, 4};
+  for (int64_t step = 1; step <= 12; ++step) {
+    metrics_row x;
+    x.node = 0;
+    x.step = step;
+    x.time = static_cast<double>(step + step / 4 * 10);
+    all.notify(x);
+  }
+  CHECK(all.conclude().goodput.value() == Approx(1));
+}
+
 TEST_CASE("a late joiner misses no updates", "[availability]") {
   availability all{4, {3}, false};
   all.notify(view(1, 5s, 500, {0, 1, 2, 3}));
