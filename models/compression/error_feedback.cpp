@@ -116,7 +116,8 @@ public:
     if (options_.ef21 && !options_.error_feedback)
       throw input_error("ef21 = true is a form of error feedback and requires "
                         "error_feedback = true");
-    if (options_.error_feedback && !inner_->make()->is_contraction())
+    auto inner = inner_->make(); // checks its options
+    if (options_.error_feedback && !inner->is_contraction())
       throw input_error("unbiased = true is incompatible with error feedback; "
                         "set error_feedback = false");
   }
