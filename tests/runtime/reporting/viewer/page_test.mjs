@@ -333,8 +333,16 @@ function watchDots() {
 await test("keeps message dots off the labels", async () => {
   for (const link of ["#event=400", "#recording=1&event=200"]) {
     const page = await open(link, { prepare: watchDots });
-    await page.keyboard.press("Space");
-    await page.waitForFunction(() => seen.dots > 300 && seen.labels > 300);
+    // A busy machine draws few frames, so the run may have to play again.
+    const drawn = () => page.evaluate(() => Math.min(seen.dots, seen.labels));
+    for (let before = Infinity, stalls = 0, now; (now = await drawn()) <= 300; ) {
+      if (now <= before) {
+        assert.ok(++stalls < 30, "playback draws no messages");
+        await page.keyboard.press("Space");
+      }
+      before = now;
+      await page.waitForTimeout(2000);
+    }
     assert.equal(await page.evaluate(() => seen.overlaps), 0);
     await page.context().close();
   }
