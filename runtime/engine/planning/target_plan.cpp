@@ -115,7 +115,9 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
         "false to train the proxy",
         locations.location("target.timing_only"), what));
   };
-  refuse_if(!compression_of(x).fixed_size,
+  auto compression = locations.locate("protocol.compressor",
+                                      [&] { return compression_of(x); });
+  refuse_if(!compression.fixed_size,
             "the sizes of the messages of protocol.compressor depend on their "
             "values (if not, declare `fixed_size = True` in its Python class, "
             "or `fixed_size` in C++)");
