@@ -153,7 +153,7 @@ class Victim(Sandbox):
         shutil.copytree(self.root / start, self.theirs)
         self.mine.mkdir()
 
-    def execute(self, command):
+    def run_line(self, command):
         """Returns the exit code and the output. A crash or hang is a failure."""
         with self.start(*(x.replace(",", " ") for x in command.split())) as process:
             try:
@@ -197,14 +197,14 @@ class Victim(Sandbox):
         for name in names:
             self.plant(name, kind)
         with self.unharmed((kind, names)):
-            return self.execute(case.command)
+            return self.run_line(case.command)
 
     def names_of(self, key):
         """Returns the files and directories that a case writes, and their temporary names."""
         case = CASES[key]
         self.reset(case.start)
         before = state_of(self.theirs)
-        code, output = self.execute(case.command)
+        code, output = self.run_line(case.command)
         assert code == case.code, output
         after = state_of(self.theirs)
         written = {x for x in {*before, *after} if before.get(x) != after.get(x)}
@@ -352,7 +352,7 @@ def test_a_rollback_journal_cannot_name_a_file_to_delete(victim):
     trailer = bytes(4) + name + struct.pack(">2I", len(name), sum(name)) + magic
     Path(f"{shard}-journal").write_bytes(header + trailer)
     with victim.unharmed():
-        assert victim.execute(CASES["merge"].command)[0] == 0
+        assert victim.run_line(CASES["merge"].command)[0] == 0
 
 
 @pytest.mark.parametrize("key", ["run", "resume"])
@@ -363,7 +363,7 @@ def test_a_manifest_cannot_name_other_directories(victim, key):
     with open(victim.theirs / "files.txt", "a") as manifest:
         manifest.write("\n".join(names))
     with victim.unharmed():
-        code, output = victim.execute(CASES[key].command)
+        code, output = victim.run_line(CASES[key].command)
     assert code == 0, output
 
 
