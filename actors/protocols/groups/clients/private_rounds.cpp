@@ -13,9 +13,9 @@ namespace caps {
 
 namespace {
 
-constexpr auto clip_norm_field = "privacy.clip_norm";
+constexpr auto clip_norm_field = "@clip_norm";
 /// 1/2 if the update needed no clipping and otherwise -1/2, plus noise.
-constexpr auto vote_field = "privacy.vote";
+constexpr auto vote_field = "@vote";
 
 /// Keep the noise from underflowing or overflowing.
 constexpr double clip_norm_min = 1e-30;
