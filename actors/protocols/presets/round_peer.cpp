@@ -60,6 +60,7 @@ void round_peer::end_round(const event& result) {
     auto& own = node().parameters();
     outer_->rule().learning_rate(outer_rate_ * gamma_);
     outer_->step(own.weights(), own.gradient(), 1 / gamma_);
+    outer_->rule().learning_rate(outer_rate_); // snapshots do not restore it
   }
   gradient("local_step");
 }
