@@ -461,7 +461,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     if (!plan.training.has_idle_nodes) // an idle client loses no goodput
       availability_stats = &all.add<availability>(
         x.nodes, plan.membership->absent, !plan.training.servers.empty(),
-        plan.facts.local_steps);
+        plan.facts.outline.local_steps);
   }
   add_protocol_csv(all, out / "protocol.csv", x.unit());
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)

@@ -395,8 +395,8 @@ double transport_memory(const run_plan& plan, size_t processes) {
     return 0;
   // A peer may be one exchange ahead of a neighbor that still holds the last.
   const auto& e = plan.training;
-  auto is_pipelined
-    = e.servers.empty() && plan.facts.local_steps == 1 && !plan.facts.is_ring;
+  auto is_pipelined = e.servers.empty() && plan.facts.outline.local_steps == 1
+                      && !plan.facts.is_ring;
   return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
          + reported_bytes(plan);
 }
@@ -410,7 +410,7 @@ double unawaited_message_memory(const run_plan& plan) {
   auto exchanges = std::min(to_seconds(x.link.latency)
                               / std::max(1e-3, to_seconds(step_time)),
                             static_cast<double>(steps_per_node(plan)))
-                   / static_cast<double>(plan.facts.local_steps);
+                   / static_cast<double>(plan.facts.outline.local_steps);
   return exchanges * distinct_bytes_sent(plan);
 }
 
@@ -582,7 +582,7 @@ traffic traffic_of(const run_plan& plan, const target_model* target) {
     result.steps_per_round = cost.steps;
   }
   // An incomplete last round of local steps sends as much as a complete one.
-  auto local = plan.facts.local_steps;
+  auto local = plan.facts.outline.local_steps;
   auto steps = (steps_per_node(plan) + local - 1) / local * local;
   auto rounds
     = static_cast<double>(steps) / static_cast<double>(result.steps_per_round);

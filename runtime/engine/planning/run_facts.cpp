@@ -30,7 +30,8 @@ run_facts derive_facts(const run_plan& plan) {
        .roles = {.training_role = role,
                  .training_nodes = scenario.nodes,
                  .servers = needs.servers,
-                 .sites = needs.rounds ? needs.rounds->sites : 0}};
+                 .sites = needs.rounds ? needs.rounds->sites : 0},
+       .local_steps = protocol.local_steps()};
   result.has_model = result.can_save_state = !runs_program;
   result.has_weights = !runs_program && !scenario.target.timing_only;
   result.measures_each_step = runs_program && scenario.compute.measure;
@@ -40,7 +41,6 @@ run_facts derive_facts(const run_plan& plan) {
     result.steps_total
       = (needs.rounds ? 1 : scenario.nodes) * training.steps_total();
   }
-  result.local_steps = protocol.local_steps();
   result.rounds = needs.rounds;
   result.shares_steps = needs.shared_steps;
   result.is_ring = protocol.forms_ring();

@@ -31,8 +31,6 @@ struct run_facts {
   std::optional<int64_t> length;
   /// Steps of all nodes, or the rounds of a federated run; unset like `length`.
   std::optional<int64_t> steps_total;
-  /// Local updates per round of communication.
-  int64_t local_steps = 1;
   /// Set in a federated run.
   std::optional<federated_rounds> rounds;
 

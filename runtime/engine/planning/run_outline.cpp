@@ -40,7 +40,8 @@ std::string run_outline::json() const {
                         {"training_role", roles.training_role},
                         {"training_nodes", roles.training_nodes},
                         {"servers", roles.servers},
-                        {"sites", roles.sites}};
+                        {"sites", roles.sites},
+                        {"local_steps", local_steps}};
   return fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -67,10 +68,14 @@ run_outline run_outline::parse(std::string_view text,
   auto role = name("training_role"); // it becomes part of directory names
   require(role == "node" || role == "worker" || role == "client",
           "training_role");
+  auto steps = fields["local_steps"];
+  require(steps.is_number_unsigned() && steps.get<int64_t>() > 0,
+          "local_steps");
   return {name("model"),
           name("dataset"),
           name("topology"),
-          {role, count("training_nodes"), count("servers"), count("sites")}};
+          {role, count("training_nodes"), count("servers"), count("sites")},
+          steps.get<int64_t>()};
 }
 
 } // namespace caps

@@ -30,7 +30,7 @@ struct node_roles {
   std::string name_of(int64_t node) const;
 };
 
-/// The names by which outputs describe a run. They are saved before training,
+/// The facts by which outputs describe a run. They are saved before training,
 /// because rebuilding the plan needs the run's code and data.
 struct run_outline {
   /// The model, task or launched program.
@@ -38,6 +38,8 @@ struct run_outline {
   std::string dataset;
   std::string topology;
   node_roles roles;
+  /// Local updates per round of communication.
+  int64_t local_steps = 1;
 
   /// Returns a text such as "8 nodes (ring)" or "6 clients, 2 sites, 1 server".
   std::string describe_nodes() const;

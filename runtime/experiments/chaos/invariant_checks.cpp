@@ -31,7 +31,7 @@ class invariant_checker final : public event_sink, public run_observer {
 public:
   invariant_checker(const run_plan& plan, const chaos_limits& limits)
     : plan_(plan), limits_(limits),
-      server_updates_(2 * plan.facts.local_steps - 1),
+      server_updates_(2 * plan.facts.outline.local_steps - 1),
       steps_(plan.nodes.size()) {}
 
   std::atomic<bool>& interrupted() noexcept { return interrupted_; }

@@ -126,7 +126,8 @@ private:
       return;
     auto factory = plan.scenario.protocol.factory();
     used_ = factory->uses(plan.training.communication);
-    steps_between_averages_ = plan.facts.local_steps * rounds_to_send_all(plan);
+    steps_between_averages_
+      = plan.facts.outline.local_steps * rounds_to_send_all(plan);
   }
 
   /// Selects the first exchange schedule or graph that the protocol accepts.

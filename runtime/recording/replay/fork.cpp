@@ -157,7 +157,8 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
   // A node may apply the last all-reduce long before it counts that step.
   auto last = e.steps_total() - 1;
   auto is_ending = step >= last;
-  auto boundary = is_ending ? last : step - step % plan.facts.local_steps;
+  auto boundary
+    = is_ending ? last : step - step % plan.facts.outline.local_steps;
   query reached{file, "SELECT min(first), max(first) FROM (SELECT "
                       "min(sequence) AS first FROM event WHERE node_step >= ? "
                       "GROUP BY destination)"};

@@ -33,7 +33,7 @@ public:
   /// @param served whether the run uses parameter servers
   /// @param local_steps of a round; the step rate is measured over whole rounds
   availability(int64_t nodes, std::set<node_id> absent, bool served,
-               int64_t local_steps = 1)
+               int64_t local_steps)
     : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
       local_steps_(local_steps) {}
 

@@ -155,7 +155,8 @@ json_object views_json(const finished_run& run) {
 std::string availability_text(const finished_run& run) {
   if (run.views.empty() || !run.joining)
     return "";
-  availability all{run.nodes, *run.joining, run.has_servers()};
+  availability all{run.nodes, *run.joining, run.has_servers(),
+                   run.outline.local_steps};
   for (const auto& x : run.views)
     all.notify(x);
   for (const auto& x : run.rows)

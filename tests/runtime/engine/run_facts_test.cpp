@@ -55,6 +55,7 @@ TEST_CASE("an invalid outline is refused", "[run_facts]") {
   refuses("training_role", "../node");
   refuses("model", 1);
   refuses("servers", -1);
+  refuses("local_steps", 0);
   refuses("sites", INT32_MAX - 2);
   CHECK_THROWS_AS(run_outline::parse("{", "file"), data_error);
 }

@@ -63,6 +63,13 @@ def test_live_nodes_match_the_instances(sandbox, protocol, servers):
     assert "all as recorded" in sandbox.command("replay", "out/run.caps", "--verify")
 
 
+def test_the_report_has_the_goodput_of_the_console_with_long_rounds(sandbox):
+    settings = "protocol={name='local_sgd', local_steps=8}", "evaluation.every_steps=3"
+    output = train(sandbox, IDS, *settings, "link.latency='20ms'", "report.html=true")
+    goodput = re.search(r"\d+ views.*goodput [\d.]+ %", output)[0]
+    assert goodput in (sandbox.path / "out/report.html").read_text()
+
+
 def test_node_ids_act_like_faults(sandbox):
     output = train(sandbox, IDS, "report.html=true")
     assert live(sandbox) == IDS_LIVE
