@@ -184,7 +184,8 @@ void ring_group::complete(ring_result result) {
 void ring_group::apply(ring_result result) {
   auto then = std::move(operation_->then);
   operation_.reset();
-  overlaps_ = overlaps_ || owner_.has_computation();
+  if (owner_.has_computation())
+    begin_overlap();
   auto& node = owner_.node();
   if (node.averages_buffers())
     node.parameters().buffers().writable().copy_(result.buffers);
@@ -200,6 +201,14 @@ void ring_group::apply(ring_result result) {
     argument.values.set({"mean", std::move(result.mean)});
   }
   owner_.resume(std::move(then), std::move(argument));
+}
+
+void ring_group::begin_overlap() {
+  auto& node = owner_.node();
+  if (!std::exchange(overlaps_, true) && node.averages_buffers())
+    node.note("the ring averages the model's buffers while training continues, "
+              "so their values depend on the network's timing; to avoid that, "
+              "make them local in [model.tensors]");
 }
 
 std::optional<double> ring_group::term_growth() const {
@@ -347,7 +356,8 @@ void ring_group::begin_gradient() {
 void ring_group::observe(const gradient_ready& batch) {
   own_missing_ = owner_.node().optimizer().missing_gradients();
   own_count_ = batch.count;
-  overlaps_ = overlaps_ || operation_.has_value();
+  if (operation_)
+    begin_overlap();
   if (codec_)
     codec_->observe(batch);
 }

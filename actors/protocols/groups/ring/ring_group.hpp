@@ -92,6 +92,8 @@ private:
   void complete(ring_result result);
   /// Ends the pending operation and runs its continuation.
   void apply(ring_result result);
+  /// Records that an operation overlaps a computation.
+  void begin_overlap();
   void finish_allreduce(at::Tensor mean, tensor_mask missing);
   /// `node_context::growth_of_average` for the pending average, or else for the
   /// gradient whose buckets have started.
