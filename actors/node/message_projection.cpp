@@ -5,7 +5,7 @@
 #include "messages/payload_chunks.hpp"
 #include "models/compression/external_compressor.hpp"
 #include "models/compression/powersgd.hpp"
-#include "models/io/safetensors.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -96,6 +96,16 @@ std::map<std::string, double> take_given_growths(message_body& body) {
     return true;
   });
   return result;
+}
+
+/// Whether there is a field with the name of each parameter.
+bool has_all_parameters(const message_body& body,
+                        const parameter_layout& layout) {
+  return std::ranges::all_of(layout.entries(), [&](const auto& entry) {
+    return std::ranges::any_of(body.tensors, [&](const auto& field) {
+      return field.name == entry.name;
+    });
+  });
 }
 
 /// Returns the name by which `field_size` knows a tensor in an archive of
@@ -265,21 +275,25 @@ message_projection::declared_growth(const std::string& path,
   return std::nullopt;
 }
 
-std::optional<double>
-message_projection::evident_growth(const std::string& name,
-                                   std::span<const int64_t> shape,
-                                   const part& model) const {
+std::optional<double> message_projection::evident_growth(
+  const std::string& name, std::span<const int64_t> shape, const part& model,
+  bool is_among_all_parameters) const {
   for (const auto* candidate : std::array<const part*, 2>{&model, &whole_})
     if (std::ranges::count(shape, candidate->proxy.numel()) == 1)
       return candidate->scale();
   // The shape alone is no evidence: counts per class look like a bias.
   const auto& own = model.proxy.entries();
   const auto& theirs = model.target.entries();
-  for (size_t i = 0; i < own.size(); ++i)
-    if (own[i].name == name && std::ranges::equal(own[i].shape, shape))
-      return own.size() == theirs.size() ? static_cast<double>(theirs[i].numel)
-                                             / static_cast<double>(own[i].numel)
-                                         : model.scale();
+  auto rank = [](const auto& entry) { return entry.shape.size(); };
+  for (size_t i = 0; i < own.size(); ++i) {
+    if (own[i].name != name || !std::ranges::equal(own[i].shape, shape))
+      continue;
+    if (std::ranges::equal(own, theirs, {}, rank, rank))
+      return static_cast<double>(theirs[i].numel)
+             / static_cast<double>(own[i].numel);
+    if (is_among_all_parameters)
+      return model.scale();
+  }
   return std::nullopt;
 }
 
@@ -287,13 +301,14 @@ std::map<std::string, double>
 message_projection::take_growths(protocol_message& message,
                                  const sized_part& model) const {
   auto result = take_given_growths(message.body);
+  auto is_whole = has_all_parameters(message.body, model.proxy);
   auto add = [&](const std::string& name, std::span<const int64_t> shape,
                  int64_t numel) {
     if (numel == 0 || result.contains(name))
       return;
     auto growth = declared_growth(message.kind + '/' + name, name, model);
     if (!growth)
-      growth = evident_growth(name, shape, model);
+      growth = evident_growth(name, shape, model, is_whole);
     if (!growth)
       refuse_unknown_size(
         fmt::format("the field '{}' of the protocol's message '{}'", name,
@@ -401,23 +416,22 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
   auto result = static_cast<double>(bytes_in_payloads(pieces));
   auto state = from_safetensors(bytes_in(pieces), "the state of a node");
   for (const auto& [name, tensor] : state.tensors) {
-    // Counters, texts and random streams are archived as uint8 and int64.
     auto type = tensor.scalar_type();
     auto field = field_of_archived(name);
     auto path = path_of_archived(name);
-    auto is_model_state
-      = path.find('.') == path.npos && tensor.numel() == model.proxy.numel();
-    auto may_be_bookkeeping = field.empty() && !is_model_state
-                              && (type == at::kByte || type == at::kLong);
+    // Counters, texts and random streams, and the structure of an optimizer.
+    auto is_nested = field.empty() && path.find('.') != path.npos;
+    auto is_bookkeeping = is_nested ? type == at::kByte || type == at::kLong
+                                    : is_list_or_bytes(state, name, tensor);
     if (tensor.dim() == 0 || tensor.numel() == 0
-        || (may_be_bookkeeping
+        || (is_bookkeeping
             && std::ranges::count(sizes_, path, &field_size::name) == 0))
       continue;
     auto shape = tensor.sizes().vec();
     auto growth = growths.contains(name) ? growths.at(name)
                                          : declared_growth(path, field, model);
     if (!growth)
-      growth = evident_growth(field, shape, model);
+      growth = evident_growth(field, shape, model, false);
     if (!growth)
       refuse_unknown_size("a value of the protocol that another node copies",
                           shape, field.empty() ? path : field);

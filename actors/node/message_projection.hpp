@@ -89,7 +89,8 @@ private:
                                         const sized_part& model) const;
   std::optional<double> evident_growth(const std::string& name,
                                        std::span<const int64_t> shape,
-                                       const part& model) const;
+                                       const part& model,
+                                       bool is_among_all_parameters) const;
   /// Returns the growth of each field that has elements, by name.
   std::map<std::string, double> take_growths(protocol_message& message,
                                              const sized_part& model) const;

@@ -23,6 +23,14 @@ namespace {
 /// Metadata key of the names of undefined tensors, one per line.
 constexpr const char* undefined_key = "caps.undefined";
 
+/// Followed by the name of a tensor that `looks_like_list`.
+constexpr const char* tensor_key_prefix = "caps.tensor.";
+
+bool looks_like_list(const at::Tensor& x) {
+  return x.dim() == 1
+         && (x.scalar_type() == at::kByte || x.scalar_type() == at::kLong);
+}
+
 template <class T>
 at::Tensor vector_tensor(const T* data, size_t size, at::ScalarType dtype) {
   auto result = at::empty({static_cast<int64_t>(size)}, dtype);
@@ -60,6 +68,8 @@ void state_writer::tensor(std::string_view name, at::Tensor& value) {
     file_.tensors.push_back({full(name), value});
   else
     undefined_.push_back(full(name));
+  if (value.defined() && looks_like_list(value))
+    file_.metadata[tensor_key_prefix + full(name)] = "";
 }
 
 void state_writer::integer(std::string_view name, int64_t& value) {
@@ -87,6 +97,12 @@ tensor_file state_writer::contents() const {
     result.metadata[undefined_key]
       = fmt::format("{}", fmt::join(undefined_, "\n"));
   return result;
+}
+
+bool is_list_or_bytes(const tensor_file& state, const std::string& name,
+                      const at::Tensor& value) {
+  return looks_like_list(value)
+         && !state.metadata.contains(tensor_key_prefix + name);
 }
 
 state_reader::state_reader(tensor_file contents, std::string origin,

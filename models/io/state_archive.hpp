@@ -50,6 +50,11 @@ private:
   std::vector<std::string> undefined_;
 };
 
+/// Whether an entry of `state_writer::contents` was visited as `integers` or
+/// `bytes`, and not as a tensor of the same dtype.
+bool is_list_or_bytes(const tensor_file& state, const std::string& name,
+                      const at::Tensor& value);
+
 /// Restores visited state bit for bit. Tensors are replaced instead of
 /// overwritten, so other references to them are unaffected.
 ///

@@ -5,7 +5,7 @@
 #include "actors/protocols/core/group_sizes.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/payload_chunks.hpp"
-#include "models/io/safetensors.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <ATen/ops/ones.h>
 
@@ -72,6 +72,20 @@ TEST_CASE("the model and its parts need no declaration",
   CHECK(charged({{"x", at::ones({50})}}, {}, server) == 10'000);
 }
 
+TEST_CASE("a lone parameter needs a counterpart in the target",
+          "[message_projection]") {
+  parameter_layout flat;
+  flat.add("all", {5000}, parameter_role::other);
+  message_projection projection{
+    linear_layer(10, 4), element_type::float32, {flat, false, 2}, {}, {}};
+  named_values values{{"bias", at::ones({10})}};
+  protocol_message lone{.body = to_body(values)};
+  CHECK_THROWS_AS(projection.project(0, 1, lone), input_error);
+  values.set({"weight", at::ones({10, 4})});
+  protocol_message all{.body = to_body(values)};
+  CHECK(projection.project(0, 1, all).projected == 10'000);
+}
+
 TEST_CASE("a size is never guessed", "[message_projection]") {
   named_values values{{"counts", at::ones({10})}};
   CHECK_THROWS_AS(charged(values), input_error);
@@ -100,16 +114,21 @@ TEST_CASE("a chunk grows like its averaged vector", "[message_projection]") {
 }
 
 TEST_CASE("copied state grows as declared", "[message_projection]") {
-  tensor_file state;
-  state.tensors.push_back({"optimizer.velocity", at::ones({40})});
-  state.tensors.push_back({"protocol.anchor", at::ones({50})});
-  state.tensors.push_back({"protocol.counts", at::ones({10})});
-  state.tensors.push_back({"protocol.then.kept.fields.rows", at::ones({10})});
-  state.tensors.push_back({"protocol.mask", at::ones({50}, at::kByte)});
+  state_writer state;
+  auto add = [&](const char* name, at::Tensor x) { state.tensor(name, x); };
+  add("optimizer.velocity", at::ones({40}));
+  add("protocol.anchor", at::ones({50}));
+  add("protocol.counts", at::ones({10}, at::kLong));
+  add("protocol.then.kept.fields.rows", at::ones({10}));
+  add("protocol.mask", at::ones({50}, at::kByte));
+  std::vector<int64_t> versions(50);
+  state.integers("protocol.versions", versions);
   state_transfer transfer;
   transfer.weights = to_payload(at::ones({50}));
-  transfer.rest = to_payload_chunks(to_safetensors(state));
-  CHECK_THROWS_AS(projection_with().project(0, 1, transfer), input_error);
+  transfer.rest = to_payload_chunks(to_safetensors(state.contents()));
+  CHECK_THROWS_AS(
+    projection_with({field_size{"rows", count_rows}}).project(0, 1, transfer),
+    input_error);
   auto sizes = projection_with({field_size::fixed("state/counts"),
                                 field_size{"rows", count_rows}})
                  .project(0, 1, transfer);
