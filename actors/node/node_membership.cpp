@@ -27,6 +27,27 @@ message_stamp membership_stamp(node_parts& parts) {
   return parts.disclosures.release(parts.messenger.next_stamp());
 }
 
+/// Keeps the node's neighbors, because a finished protocol no longer adapts its
+/// state to them. An edge that the view removes is reset instead.
+node_view with_same_neighbors(const node_view& view, const node_config& node) {
+  auto result = view;
+  result.in.clear();
+  result.out = node.out_neighbors;
+  result.self_weight = node.self_weight;
+  auto reset_if_removed = [&](node_id id) {
+    if (!std::ranges::binary_search(view.out, id)
+        && !std::ranges::binary_search(view.in, id, {}, &weighted_peer::id))
+      result.reset_peers.push_back(id);
+  };
+  for (const auto& peer : node.in_neighbors) {
+    result.in.push_back({peer.id, peer.weight});
+    reset_if_removed(peer.id);
+  }
+  std::ranges::for_each(node.out_neighbors, reset_if_removed);
+  std::ranges::sort(result.reset_peers);
+  return result;
+}
+
 } // namespace
 
 // -- messages -----------------------------------------------------------------
@@ -147,11 +168,13 @@ edge_changes node_membership::install(const node_view& view) {
   entered_ = true;
   parts_.messenger.add_links(view.out);
   parts_.messenger.add_links(view.receivers);
+  stepper_.inherit_samples(view);
   // A finished protocol takes no part in the view. The stamp of its last report
   // tells the membership service so.
-  if (parts_.status.is_offline() || !parts_.protocol->is_finished())
-    parts_.messenger.enter_view(view.number);
-  stepper_.inherit_samples(view);
+  if (!parts_.status.is_offline() && parts_.protocol->is_finished())
+    return parts_.views.enter(with_same_neighbors(view, parts_.config),
+                              parts_.config);
+  parts_.messenger.enter_view(view.number);
   return parts_.views.enter(view, parts_.config);
 }
 

@@ -78,6 +78,29 @@ FOUND = {
         "protocol.operations": "train alternate",
         "protocol.compressor": "quantize8",
     },
+    "a view changes the neighbors of a draining server": {
+        "seed": 329,
+        "nodes.count": 5,
+        "protocol.python": "composed.py:Servers",
+        "protocol.operations": "perturb",
+        "protocol.min_workers": 1,
+        "training": {"batch_size": 8, "steps": 6},
+        "recording.snapshot_every_steps": 5,
+        "link.jitter": "30ms",
+        "link.message_loss": 0.2,
+        "link.duplicate": 0.1,
+        "fault": [
+            {"kind": "leave", "at": "30ms", "node": 3},
+            {"kind": "pause", "at": "24ms", "node": 2, "duration": "20ms"},
+            {
+                "kind": "restart",
+                "at": "76ms",
+                "nodes": [4],
+                "duration": "20ms",
+                "rate": "1 per 200ms",
+            },
+        ],
+    },
 }
 
 
