@@ -154,16 +154,20 @@ std::string protocol_choice(const scenario& scenario, std::string_view key) {
     std::string{});
 }
 
-compressor_traits compression_of(const scenario& scenario) {
-  if (auto traits = scenario.protocol.factory()->compression_traits())
-    return *traits;
-  if (protocol_choice(scenario, "compressor").empty())
-    return no_compression;
-  throw input_error(fmt::format(
-    "protocol.compressor: {} does not declare its compressor; add "
-    "`std::optional<compressor_traits> compression_traits() const override {{ "
-    "return choice.traits(); }}` to its factory, with its compressor_choice",
-    scenario.protocol.name()));
+compressor_traits compression_of(const scenario& scenario,
+                                 const source_map& locations) {
+  return locations.locate("protocol.compressor", [&] {
+    if (auto traits = scenario.protocol.factory()->compression_traits())
+      return *traits;
+    if (protocol_choice(scenario, "compressor").empty())
+      return no_compression;
+    throw input_error(fmt::format(
+      "protocol.compressor: {} does not declare its compressor; add "
+      "`std::optional<compressor_traits> compression_traits() const override "
+      "{{ return choice.traits(); }}` to its factory, with its "
+      "compressor_choice",
+      scenario.protocol.name()));
+  });
 }
 
 std::string how_to_declare(const scenario& scenario,

@@ -35,7 +35,8 @@ std::string protocol_choice(const scenario& scenario, std::string_view key);
 /// Returns the traits of `protocol.compressor`; `no_compression` if the
 /// protocol has no such key.
 /// @throws input_error if it has the key, but does not declare the traits
-compressor_traits compression_of(const scenario& scenario);
+compressor_traits compression_of(const scenario& scenario,
+                                 const source_map& locations);
 
 /// Tells the protocol's author, in its language, which line declares a Boolean
 /// capability of `protocol_factory`.

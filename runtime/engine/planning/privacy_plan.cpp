@@ -229,7 +229,7 @@ void resolve_privacy(scenario& x, const source_map& locations) {
   refuse_if(x.departed_data != "keep", "membership.data",
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");
-  refuse_if(compression_of(x).needs_loss, "protocol.compressor",
+  refuse_if(compression_of(x, locations).needs_loss, "protocol.compressor",
             "adapts to the training loss, which [privacy] withholds; "
             "use another compressor");
   refuse_if(x.stopping.metric.starts_with("train_"), "stopping.metric",

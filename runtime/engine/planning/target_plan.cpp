@@ -115,8 +115,7 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
         "false to train the proxy",
         locations.location("target.timing_only"), what));
   };
-  auto compression = locations.locate("protocol.compressor",
-                                      [&] { return compression_of(x); });
+  auto compression = compression_of(x, locations);
   refuse_if(!compression.fixed_size,
             "the sizes of the messages of protocol.compressor depend on their "
             "values (if not, declare `fixed_size = True` in its Python class, "
@@ -146,6 +145,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
   const auto& x = plan.scenario;
   if (!x.target.is_set())
     return;
+  auto compression = compression_of(x, locations);
   locations.locate("target", [&] {
     if (x.clock != "virtual")
       throw input_error(
@@ -153,7 +153,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
         "would carry only the proxy; remove [target], or clock.kind = "
         "\"real\", --clock real, --processes and --hosts");
     auto target = std::make_shared<const target_model>(make_target(x.target));
-    if (compression_of(x).needs_shapes && !target->has_shapes)
+    if (compression.needs_shapes && !target->has_shapes)
       throw input_error(
         "target: the message size of protocol.compressor depends on the matrix "
         "shapes; "
@@ -171,7 +171,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
   warn_of_coarse_chunks(plan);
   warn_of_coarse_ratio(plan);
   warn_of_other_tensors(plan);
-  if (!compression_of(x).fixed_size)
+  if (!compression.fixed_size)
     plan.warn_of_scenario("target: the compressor is assumed to send the same "
                           "fraction of the target as of the proxy");
 }
