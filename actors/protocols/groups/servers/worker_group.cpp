@@ -36,6 +36,8 @@ worker_group::worker_group(role& owner, const parameter_server_options& options,
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
   owner.on("workers.recovered", [this](const event& e) { recover(e); });
   owner.on("workers.changed", [this] {
+    if (phase_ != phase::recovering)
+      serve_deferred();
     if (phase_ == phase::training)
       owner_.resume(on_change_);
     finish_if_done();
@@ -67,6 +69,7 @@ void worker_group::take_request(const event& request) {
     deferred_[member(request.from).id] = request;
     return;
   }
+  deferred_.erase(request.from);
   serve(request);
   finish_if_done();
 }
@@ -316,9 +319,15 @@ void worker_group::recover(const event& replies) {
   }
   node.note(fmt::format("server {} recovered version {} from its workers",
                         node.id(), node.step()));
-  for (auto& [id, request] : std::exchange(deferred_, {}))
-    serve(std::move(request));
+  serve_deferred();
   finish_if_done();
+}
+
+/// The request of a worker that a view has removed waits for its return.
+void worker_group::serve_deferred() {
+  for (const auto& each : workers_)
+    if (deferred_.contains(each.id) && owner_.peers().is_reachable(each.id))
+      serve(std::move(deferred_.extract(each.id).mapped()));
 }
 
 void worker_group::watch(const worker& awaited) {
@@ -335,7 +344,8 @@ void worker_group::enter_view(const edge_changes& changes) {
       each.was_away = true;
       exclude(each, "it is not a member or is unreachable");
     } else if (!changes.in[static_cast<size_t>(i - present.begin())]) {
-      if (each.is_lost && each.request) // it sends no new request
+      // A worker that awaits a reply sends no new request.
+      if (each.is_lost && (each.request || deferred_.contains(each.id)))
         regain(each.id);
       else
         watch(each);

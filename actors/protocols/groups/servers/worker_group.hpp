@@ -140,6 +140,7 @@ private:
   worker& member(node_id id);
   void take_request(const event& request);
   void serve(event request);
+  void serve_deferred();
   bool decode(worker& from, message& push);
   void take_gradient_fields(worker& from, named_values& fields);
   void average_by_count(std::span<const at::Tensor> vectors);

@@ -78,6 +78,20 @@ FOUND = {
         "protocol.operations": "train alternate",
         "protocol.compressor": "quantize8",
     },
+    "a recovering server serves a removed worker": {
+        "nodes.count": 4,
+        "protocol.python": "composed.py:Servers",
+        "protocol.operations": "ask/2 perturb",
+        "protocol.asynchronous": True,
+        "protocol.min_workers": 1,
+        "training": {"batch_size": 8, "steps": 13},
+        "link.latency": "5ms",
+        "network.max_window": 4104,
+        "fault": [
+            {"kind": "pause", "at": "78ms", "node": 0, "duration": "1500ms"},
+            {"kind": "restart", "at": "28ms", "node": 4, "duration": "50ms"},
+        ],
+    },
     "a view changes the neighbors of a draining server": {
         "seed": 329,
         "nodes.count": 5,
