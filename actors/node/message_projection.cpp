@@ -421,8 +421,10 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
     auto path = path_of_archived(name);
     // Counters, texts and random streams, and the structure of an optimizer.
     auto is_nested = field.empty() && path.find('.') != path.npos;
-    auto is_bookkeeping = is_nested ? type == at::kByte || type == at::kLong
-                                    : is_list_or_bytes(state, name, tensor);
+    auto is_bookkeeping = is_nested
+                            ? type == at::kByte || type == at::kLong
+                            : is_list_or_bytes(state, name, tensor)
+                                && tensor.numel() != model.proxy.numel();
     if (tensor.dim() == 0 || tensor.numel() == 0
         || (is_bookkeeping
             && std::ranges::count(sizes_, path, &field_size::name) == 0))

@@ -121,7 +121,8 @@ TEST_CASE("copied state grows as declared", "[message_projection]") {
   add("protocol.counts", at::ones({10}, at::kLong));
   add("protocol.then.kept.fields.rows", at::ones({10}));
   add("protocol.mask", at::ones({50}, at::kByte));
-  std::vector<int64_t> versions(50);
+  std::vector<int64_t> versions(3), ages(50);
+  state.integers("protocol.ages", ages);
   state.integers("protocol.versions", versions);
   state_transfer transfer;
   transfer.weights = to_payload(at::ones({50}));
@@ -133,7 +134,7 @@ TEST_CASE("copied state grows as declared", "[message_projection]") {
                                 field_size{"rows", count_rows}})
                  .project(0, 1, transfer);
   CHECK(sizes.projected - sizes.actual
-        == 140 * (200 - 4) + 10 * (10 - 4) + 50 * 99);
+        == 140 * (200 - 4) + 10 * (10 - 4) + 50 * 99 + 50 * 8 * 99);
 }
 
 } // namespace message_projection_test
