@@ -8,6 +8,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
+
 namespace caps {
 
 namespace {
@@ -29,6 +32,15 @@ at::Tensor decode_chunk_field(const named_values& values, std::string_view name,
   return dense->to(like.scalar_type());
 }
 
+/// Returns the power of two that moves the largest element to the top of
+/// float16's range, as loss scaling does, so that small ones do not vanish.
+double float16_scale(const at::Tensor& values) {
+  auto largest = values.abs().max().item<double>();
+  if (largest == 0 || !std::isfinite(largest))
+    return 1;
+  return std::ldexp(1.0, std::clamp(14 - std::ilogb(largest), -100, 100));
+}
+
 } // namespace
 
 named_values encode_chunk(const at::Tensor& chunk, std::string_view dtype,
@@ -45,7 +57,9 @@ named_values encode_chunk(const at::Tensor& chunk, std::string_view dtype,
     random_stream unused{0}; // it rounds to nearest
     result.set_compressed("rounded", quantizer->compress(head, unused));
   } else if (dtype == "float16") {
-    result.set({"rounded", to_half(host_vector(head))});
+    auto scale = float16_scale(head);
+    result.set({"rounded", to_half(host_vector(head.mul(scale)))});
+    result.set({"scale", scale});
   } else {
     result.set({"rounded", head.to(at::kBFloat16)});
   }
@@ -58,6 +72,8 @@ at::Tensor decode_chunk(const named_values& values, int64_t numel,
   if (rounded == 0)
     return exact;
   auto head = decode_chunk_field(values, "rounded", rounded, like);
+  if (values.contains("scale"))
+    head = head.div(values.scalar("scale"));
   count_passes(1, head);
   return at::cat({head.to(like.device()), exact});
 }

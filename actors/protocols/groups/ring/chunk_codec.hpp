@@ -10,7 +10,7 @@
 namespace caps {
 
 /// Returns the fields for a chunk of shape [N], which they may alias.
-/// @param dtype "bfloat16", "float16" (see `to_half`) or "int8" (see
+/// @param dtype "bfloat16", "float16" (with one scale) or "int8" (see
 ///   `quantize8`) for the first `rounded` elements; the others are sent exactly
 /// @throws diverged_error if "int8" meets NaN or infinity
 named_values encode_chunk(const at::Tensor& chunk, std::string_view dtype,
