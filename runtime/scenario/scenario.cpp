@@ -229,6 +229,9 @@ void scenario::visit(scenario_visitor& visitor) {
                    "parameter groups: each has `parameters`, a list of glob "
                    "patterns, and the options of the optimizer that differ for "
                    "them; a parameter belongs to the first group that matches");
+    v.real("lr_scale", lr_scale, non_negative(),
+           "multiplies all learning rates, also those of a task's own "
+           "optimizer and scheduler");
   });
   visitor.table("lr_schedule", "The learning rate schedule.",
                 [this](option_visitor& v) { lr_schedule.describe(v, "kind"); });

@@ -143,6 +143,7 @@ struct scenario {
   component<optimizer_factory> optimizer;
   /// As inline TOML tables. The reader makes them part of `optimizer`.
   std::string optimizer_groups = "[]";
+  double lr_scale = 1;
   component<schedule_factory> lr_schedule;
   component<protocol_factory> protocol;
 

@@ -113,6 +113,7 @@ void reset_unused_keys(scenario& scenario, const used_settings& used,
     refuse(scenario, "lr_schedule", locations);
     scenario.optimizer.reset();
     scenario.optimizer_groups = "[]";
+    scenario.lr_scale = 1;
     scenario.lr_schedule.reset();
   }
   if (!used.communication) {

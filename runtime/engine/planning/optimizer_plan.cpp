@@ -28,6 +28,8 @@ void replace_table(run_plan& plan, const std::string& table,
                    component<Factory>& choice, std::string_view field,
                    const source_map& locations) {
   for (const auto& key : locations.changed_in(table)) {
+    if (key == "optimizer.lr_scale")
+      continue;
     if (!locations.overrides_key("task.python", key))
       throw_task_conflict(locations, key, field);
     plan.warn_of_scenario(
@@ -122,6 +124,13 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
     adopt_inner(plan, *inner, locations);
   if (const auto& outer = plan.optimizers.outer)
     adopt_outer(plan, *outer, locations);
+  if (auto scale = plan.scenario.lr_scale; scale != 1) {
+    auto rates = plan.training.rates.value();
+    plan.training.rates.emplace(
+      rates.unit(), warm_up{},
+      [=](int64_t position) { return rates.rate(scale, position); },
+      rates.goals());
+  }
 }
 
 void check_clipping(const run_plan& plan, const source_map& locations) {
