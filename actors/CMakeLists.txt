@@ -140,6 +140,10 @@ caps_sources(actors GROUP node
   node/batch_metrics.cpp
   node/event_tracer.cpp
   node/gradient_runner.cpp
+  node/gradient_job.cpp
+  node/local_trainer.cpp
+  node/node_optimizers.cpp
+  node/step_sequence.cpp
   node/privacy_budget.cpp
   node/privacy_ledger.cpp
   node/private_gradient.cpp

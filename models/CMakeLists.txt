@@ -92,6 +92,7 @@ caps_sources(models GROUP nets
   training/landscape/plane_losses.cpp
   training/native_task.cpp
   training/policy_task.cpp
+  training/task.cpp
   training/task_evaluation.cpp
   training/timing_task.cpp)
 

@@ -9,4 +9,8 @@ const caf::message& computed_message() {
   return result;
 }
 
+compute_pool::ticket compute_service::submit(compute_work work, completion) {
+  return pool().submit(std::move(work));
+}
+
 } // namespace caps

@@ -8,6 +8,7 @@
 #include <caf/message.hpp>
 
 #include <chrono>
+#include <functional>
 
 namespace caps {
 
@@ -37,11 +38,18 @@ public:
 
   virtual ~compute_service() = default;
 
-  /// Runs `work` on a compute thread and sends `computed` to `self` when its
-  /// time has elapsed. Wait for the returned ticket before reading the results.
-  virtual compute_pool::ticket compute(caf::scheduled_actor* self,
-                                       compute_work work, const cost& step_cost)
+  /// Reports from any thread that a computation has ended, with the time that
+  /// it actually took. Empty on the virtual clock, which needs neither.
+  using completion = std::function<void(duration)>;
+
+  /// Starts the time of a computation that the caller runs in the pool. `self`
+  /// receives `computed` when that time has elapsed.
+  virtual completion begin(caf::scheduled_actor* self, const cost& step_cost)
     = 0;
+
+  /// Runs `work` on a compute thread, and then `done`. Wait for the returned
+  /// ticket before reading the results. The default is for an empty `done`.
+  virtual compute_pool::ticket submit(compute_work work, completion done);
 
   /// The pool, for work that takes no simulated time (evaluation).
   virtual compute_pool& pool() = 0;

@@ -6,6 +6,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -23,13 +24,12 @@ void event_tracer::end_traced(const event_origin& origin,
                               const caf::message& content, int64_t step,
                               const flat_buffer& weights, bool replaced) {
   auto& x = *event_;
-  std::optional<uint64_t> state;
-  if (replaced)
-    state = digest_.of_vector(weights.read());
+  if (replaced && !x.state)
+    x.state = digest_.of_vector(weights.read());
   if (x.snapshot)
     x.snapshot->weights = to_payload(weights.read());
   sink_->end({x.ticket, id_, origin, content, step, x.staleness, x.loss, x.norm,
-              x.digest, state, std::move(x.snapshot)});
+              x.digest, x.state, std::move(x.snapshot)});
   event_.reset();
   sent_.clear();
   seen_.clear();
@@ -52,6 +52,26 @@ void event_tracer::add_gradient(std::optional<double> loss,
   }
   seen_.push_back(values);
   event_->digest = digest_.of_vector(values);
+}
+
+void event_tracer::add_inner_step(int64_t step, std::optional<double> loss,
+                                  double norm) {
+  event_->loss = loss;
+  if (loss)
+    event_->norm = norm;
+  std::array numbers{static_cast<double>(step), loss.value_or(0),
+                     event_->norm.value_or(0)};
+  event_->state = event_->digest = checksum(std::as_bytes(std::span{numbers}));
+}
+
+void event_tracer::add_function(std::optional<double> loss, double norm,
+                                const std::vector<named_tensor>& values) {
+  event_->loss = loss;
+  event_->norm = norm;
+  std::vector<uint64_t> digests;
+  for (const auto& [name, value] : values)
+    digests.push_back(checksum_of(value));
+  event_->digest = checksum(std::as_bytes(std::span{digests}));
 }
 
 void event_tracer::attach_snapshot(model_snapshot x,

@@ -3,6 +3,7 @@
 #include "actors/node/message_digest.hpp"
 #include "actors/node/node_topology.hpp"
 #include "actors/observation/event_sink.hpp"
+#include "models/io/safetensors.hpp"
 #include "models/tensor/flat_buffer.hpp"
 
 #include <caf/fwd.hpp>
@@ -83,6 +84,15 @@ public:
   /// it records only the digest.
   void add_gradient(std::optional<double> loss, const at::Tensor& values);
 
+  /// Records a local step whose tensors may have stayed in a worker. A hash of
+  /// the arguments stands for the digests of both gradient and weights.
+  /// @param norm ignored without a loss
+  void add_inner_step(int64_t step, std::optional<double> loss, double norm);
+
+  /// Records the result of a protocol's function.
+  void add_function(std::optional<double> loss, double norm,
+                    const std::vector<named_tensor>& values);
+
   /// Records the loss of a received gradient.
   void add_loss(double loss) { event_->loss = loss; }
 
@@ -127,6 +137,7 @@ private:
     std::optional<double> loss;
     std::optional<double> norm;
     std::optional<uint64_t> digest;
+    std::optional<uint64_t> state;
     std::optional<model_snapshot> snapshot;
   };
 

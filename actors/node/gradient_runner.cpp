@@ -1,53 +1,21 @@
 #include "actors/node/gradient_runner.hpp"
 
-#include "actors/node/serialized_state.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "models/data/resharding.hpp"
-#include "models/io/state_archive.hpp"
 #include "models/kernels/device/thread_stream.hpp"
-#include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/tensor/target_model.hpp"
-#include "models/training/accumulation.hpp"
-
-#include <caf/scheduled_actor.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace caps {
 
 namespace {
-
-/// Returns `after - before`; undefined if they are the same tensor.
-at::Tensor forward_change(const node_environment& environment,
-                          const at::Tensor& before, const at::Tensor& after) {
-  if (after.is_same(before))
-    return {};
-  // These workers send only gradients, so the change would be lost.
-  if (!environment.servers.empty() && environment.protocol->local_steps() == 1
-      && !environment.has_idle_nodes)
-    throw input_error("the forward pass modified the parameters (as Embedding "
-                      "does with max_norm), but the servers would overwrite "
-                      "them; use a decentralized protocol or local steps");
-  return after.sub(before);
-}
-
-/// Moves the personal parameters' part of the job's gradient [P + Q] out of its
-/// tensors, which get the shared part in `gradient`, [P].
-void split_personal_gradient(gradient_job& job, at::Tensor gradient) {
-  auto& tensors = job.tensors;
-  job.personal_gradient = tensors.gradient.slice(0, gradient.numel()).clone();
-  gradient.copy_(tensors.gradient.slice(0, 0, gradient.numel()));
-  tensors.gradient = std::move(gradient);
-  auto& missing = tensors.missing;
-  auto shared = std::min(std::ssize(missing),
-                         std::ssize(job.environment->layout().entries()));
-  job.personal_missing.assign(missing.begin() + shared, missing.end());
-  missing.erase(missing.begin() + shared, missing.end());
-}
 
 /// The head cannot hash private data, so each node's state has the digest.
 /// @throws data_error if the restored digest is not that of the data
@@ -64,98 +32,6 @@ void visit_data_digest(state_visitor& visitor, const dataset& data,
 }
 
 } // namespace
-
-void gradient_job::run() {
-  // The step time covers the job, which may run within any node's event.
-  memory_traffic_scope uncounted{nullptr};
-  auto compute = [this](gradient_tensors& target, size_t index) {
-    const auto& next = batches[index];
-    return environment->model->gradient(
-      target, {*environment->train, next.samples, environment->augmentation,
-               next.augmentation_seed, next.dropout_seed, optimizer.get(),
-               next.node, next.upcoming});
-  };
-  auto weights = tensors.weights;
-  at::Tensor shared_gradient;
-  if (const auto& personal = environment->describe_model().personal)
-    shared_gradient
-      = std::exchange(tensors.gradient,
-                      weights.new_empty({weights.numel() + personal->numel()}));
-  summary
-    = private_batch
-        ? private_batch->compute(*environment, tensors)
-        : accumulate_gradient(tensors, batches.size(),
-                              environment->describe_model().sums_loss, compute);
-  auto batch_size
-    = private_batch ? summary.samples : std::ssize(batches.front().samples);
-  summary = environment->disclosures.release(std::move(summary), batch_size);
-  if (environment->max_grad_norm > 0)
-    clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
-  if (shared_gradient.defined())
-    split_personal_gradient(*this, std::move(shared_gradient));
-  if (attack)
-    corrupt_gradient(
-      tensors.gradient, *attack,
-      derive_seed(batches.front().dropout_seed, no_node, "attack"));
-  weights_change = forward_change(*environment, weights, tensors.weights);
-}
-
-double gradient_job::count() const {
-  return environment->describe_model().sums_loss ? 1 : summary.weight();
-}
-
-void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
-  auto held = std::exchange(tensors, {});
-  auto before = std::exchange(buffers_before, {});
-  target.gradient().commit(std::move(held.gradient));
-  if (weights_change.defined())
-    target.weights().writable().add_(std::exchange(weights_change, {}));
-  if (!before.defined() || !updates_buffers)
-    return;
-  if (auto averaged = before.numel(); averaged < held.buffers.numel()) {
-    target.local().commit(held.buffers.slice(0, averaged).clone());
-    held.buffers = held.buffers.slice(0, 0, averaged).clone();
-  }
-  auto& buffers = target.buffers();
-  if (buffers.version() == buffers_version) {
-    buffers.commit(std::move(held.buffers));
-    return;
-  }
-  // The buffers were averaged during the computation, so apply its change.
-  // There is no change from an infinity, such as an initial running minimum.
-  auto merged = held.buffers.sub(before).add_(buffers.read());
-  buffers.writable().copy_(merged.where(before.isfinite(), held.buffers));
-}
-
-void gradient_job::visit_state(state_visitor& visitor,
-                               caf::actor_system& system) {
-  visit_value(visitor, "gradient", tensors.gradient);
-  if (environment->describe_model().is_dynamic) {
-    visit_value(visitor, "weights_change", weights_change);
-    visit_value(visitor, "missing", tensors.missing);
-  }
-  if (environment->describe_model().personal) {
-    visit_value(visitor, "personal_gradient", personal_gradient);
-    visit_value(visitor, "personal_missing", personal_missing);
-  }
-  if (environment->describe_model().has_custom_step) {
-    if (!optimizer)
-      optimizer = environment->optimizer->make(
-        environment->describe_model().layout, environment->options);
-    visit_nested(visitor, "optimizer", *optimizer);
-  }
-  visit_value(visitor, "batch_count", batch_count);
-  if (environment->is_elastic)
-    visit_value(visitor, "modeled_time", modeled_time);
-  visit_value(visitor, "loss", summary.loss);
-  visit_value(visitor, "correct", summary.correct);
-  visit_value(visitor, "samples", summary.samples);
-  visit_value(visitor, "fractional_count", summary.fractional_count);
-  visit_named_values(visitor, "metrics", summary.metrics);
-  visit_serialized(system, visitor, "stamp", origin.stamp);
-  visit_value(visitor, "cause", origin.cause);
-  visit_value(visitor, "sent", origin.sent);
-}
 
 gradient_runner::gradient_runner(
   std::shared_ptr<const node_environment> environment, node_id id,
@@ -255,22 +131,27 @@ std::shared_ptr<gradient_job> gradient_runner::acquire_job() {
   }
   result->origin = {.kind = event_kind::gradient_ready};
   result->abandoned = false;
+  result->function.reset();
   return result;
 }
 
-void gradient_runner::draw_batches(std::vector<mini_batch>& batches) {
+int64_t gradient_runner::batches_per_step() const {
   // A step does not span two passes over the shard.
   auto left = sampler_->steps_per_epoch() - sampler_->step_in_epoch();
-  batches.resize(
-    static_cast<size_t>(std::min(environment_->accumulation_steps, left)));
+  return std::min(environment_->accumulation_steps, left);
+}
+
+void gradient_runner::draw_batches(std::vector<mini_batch>& batches,
+                                   int64_t count) {
+  batches.resize(static_cast<size_t>(count));
   for (auto& next : batches) {
     auto samples = sampler_->next();
     next.samples.assign(samples.begin(), samples.end());
     next.augmentation_seed = dropout_stream_.next();
     next.dropout_seed = dropout_stream_.next();
     next.node = id_;
-    if (auto count = environment_->train->loading().lookahead; count > 0)
-      next.upcoming = look_ahead(count);
+    if (auto ahead = environment_->train->loading().lookahead; ahead > 0)
+      next.upcoming = look_ahead(ahead);
   }
 }
 
@@ -298,61 +179,86 @@ void gradient_runner::skip_steps(int64_t steps) {
     sampler_->next();
 }
 
-gradient_job&
-gradient_runner::start(caf::scheduled_actor* self, parameter_vector& parameters,
-                       const compute_model& speed,
-                       compute_model::duration backlog,
-                       const std::optional<byzantine_attack>& attack,
-                       custom_step_optimizer* custom_step) {
+std::vector<std::vector<mini_batch>> gradient_runner::peek(int64_t steps) {
+  std::tuple saved{sampler_, dropout_stream_, lookahead_};
+  std::vector<std::vector<mini_batch>> result;
+  try {
+    while (std::ssize(result) < steps
+           && !(next_assignment_ && sampler_->at_epoch_start())) {
+      std::vector<mini_batch> batches;
+      draw_batches(batches, batches_per_step());
+      result.push_back(std::move(batches));
+    }
+  } catch (const input_error&) {
+    // The step that needs these batches reports it.
+  }
+  std::tie(sampler_, dropout_stream_, lookahead_) = std::move(saved);
+  return result;
+}
+
+gradient_job& gradient_runner::draw(const model_work& work,
+                                    training_state& training,
+                                    const compute_model& speed,
+                                    compute_model::duration backlog) {
   CAF_ASSERT(!pending_);
-  if (next_assignment_ && sampler_->at_epoch_start())
-    begin(*std::exchange(next_assignment_, std::nullopt));
   // Draw all random values here, in the node's own order, so that the result
   // does not depend on when or where the job runs.
   pending_ = acquire_job();
-  const auto& job = pending_;
-  draw_batches(job->batches); // under DP-SGD, only their number matters
+  auto& job = *pending_;
+  if (work.function && work.batches == 0) {
+    job.batches.clear();
+  } else if (work.same_batch && !last_batches_.empty()) {
+    job.batches = last_batches_;
+  } else {
+    if (next_assignment_ && sampler_->at_epoch_start())
+      begin(*std::exchange(next_assignment_, std::nullopt));
+    // Under DP-SGD, only their number matters.
+    draw_batches(job.batches,
+                 work.function ? work.batches : batches_per_step());
+    last_batches_ = job.batches;
+  }
   if (privacy_ != nullptr)
-    job->private_batch.emplace(*privacy_, sampler_->samples(), id_);
+    job.private_batch.emplace(*privacy_, sampler_->samples(), id_);
+  if (work.function)
+    job.function = std::make_unique<function_job>(function_job{
+      training.copy_optimizers(), *work.function, training.rate_after(0), id_,
+      derive_seed(environment_->seed, id_,
+                  fmt::format("function {}", begun_))});
+  draw_cost(work, speed, backlog);
+  return job;
+}
+
+void gradient_runner::draw_cost(const model_work& work,
+                                const compute_model& speed,
+                                compute_model::duration backlog) {
+  auto& job = *pending_;
   // A target's step is not shortened by the end of a pass over the proxy's
   // data, unless the target is just the proxy.
   const auto& target = environment_->target;
   auto has_own_steps
-    = target != nullptr
+    = target != nullptr && !work.function
       && (target->tokens_per_step > 0
-          || target->layout.numel() != parameters.layout().numel());
-  job->batch_count = has_own_steps ? environment_->accumulation_steps
-                                   : std::ssize(job->batches);
-  job->attack = attack;
-  if (custom_step != nullptr)
-    job->optimizer = custom_step->lend();
-  compute_service::cost step_cost;
-  step_cost.step_time
-    = backlog
-      + speed.draw_step_time(time_stream_, begun_++,
-                             static_cast<size_t>(job->batch_count));
-  step_cost.delay = speed.draw_delay(time_stream_);
-  step_cost.slowdown = speed.slowdown;
-  job->modeled_time = step_cost.step_time - backlog + step_cost.delay;
+          || target->layout.numel() != environment_->layout().numel());
+  job.batch_count = has_own_steps ? environment_->accumulation_steps
+                                  : std::ssize(job.batches);
+  auto batches = work.function ? 1 : job.batch_count;
+  auto time = speed.draw_step_time(time_stream_, begun_++,
+                                   static_cast<size_t>(batches));
+  if (work.function)
+    time = bounded_duration(time * work.cost);
+  job.cost = {backlog + time, speed.draw_delay(time_stream_), speed.slowdown};
+  job.modeled_time = time + job.cost.delay;
   // A backward pass has twice the FLOPs of a forward pass, and only that of the
   // last mini-batch completes the gradient.
-  job->backward = {step_cost.step_time + step_cost.delay,
-                   (step_cost.step_time - backlog) / job->batch_count * 2 / 3};
-  job->tensors.weights = parameters.weights().read();
-  job->tensors.gradient = parameters.gradient().target();
-  if (parameters.layout().buffer_numel() > 0) {
-    // Copy the buffers: they may be read or averaged during the computation.
-    auto& buffers = parameters.buffers();
-    job->buffers_before = buffers.read();
-    job->buffers_version = buffers.version();
-    job->tensors.buffers = parameters.all_buffers().clone();
-  }
-  auto device = job->tensors.weights.device();
-  auto work = compute_work::running(job);
+  job.backward = {backlog + job.modeled_time, time / batches * 2 / 3};
+}
+
+void gradient_runner::submit(compute_service::completion done) {
+  auto device = pending_->tensors.weights.device();
+  auto work = compute_work::running(pending_);
   if (!device.is_cpu())
     work = on_thread_stream(device, std::move(work));
-  ticket_ = environment_->compute->compute(self, std::move(work), step_cost);
-  return *job;
+  ticket_ = environment_->compute->submit(std::move(work), std::move(done));
 }
 
 gradient_job& gradient_runner::start(caf::scheduled_actor* self,
@@ -360,14 +266,15 @@ gradient_job& gradient_runner::start(caf::scheduled_actor* self,
   CAF_ASSERT(!pending_);
   pending_ = acquire_job();
   pending_->modeled_time = work.time;
-  ticket_ = environment_->compute->compute(self, work.job ? work.job : [] {},
-                                           {.step_time = work.time});
+  auto& service = *environment_->compute;
+  ticket_ = service.submit(
+    work.job ? work.job : [] {}, service.begin(self, {.step_time = work.time}));
   return *pending_;
 }
 
 void gradient_runner::visit_state(state_visitor& visitor,
                                   caf::actor_system& system,
-                                  const parameter_vector& parameters) {
+                                  training_state& training) {
   lookahead_.reset();
   visit_value(visitor, "gradients", begun_);
   visit_random(visitor, "compute stream", time_stream_);
@@ -381,7 +288,29 @@ void gradient_runner::visit_state(state_visitor& visitor,
     visit_assignment(visitor);
   if (sampler_)
     visit_nested(visitor, "sampler", *sampler_);
-  visit_pending(visitor, system, parameters);
+  if (sampler_ && begun_ > 0)
+    visit_last_batches(visitor);
+  visit_pending(visitor, system, training);
+}
+
+void gradient_runner::visit_last_batches(state_visitor& visitor) {
+  const auto& data = *environment_->train;
+  auto is_known = [&](int64_t sample) {
+    // A worker checks its own indices, which may be positions in a stream.
+    return environment_->describe_model().has_workers
+           || environment_->is_timing_only
+           || (sample >= 0 && sample < data.size());
+  };
+  visit_list(
+    visitor, "last_batches", last_batches_, {{}, 0, 0, id_},
+    [&](const std::string& index, mini_batch& batch) {
+      visitor.integers(index + ".samples", batch.samples);
+      visit_value(visitor, index + ".augmentation", batch.augmentation_seed);
+      visit_value(visitor, index + ".dropout", batch.dropout_seed);
+      if (batch.samples.empty()
+          || !std::ranges::all_of(batch.samples, is_known))
+        throw input_error("invalid snapshot: a batch has unknown samples");
+    });
 }
 
 void gradient_runner::visit_assignment(state_visitor& visitor) {
@@ -409,14 +338,15 @@ void gradient_runner::visit_assignment(state_visitor& visitor) {
 
 void gradient_runner::visit_pending(state_visitor& visitor,
                                     caf::actor_system& system,
-                                    const parameter_vector& parameters) {
+                                    training_state& training) {
   visitor.enter("pending");
   auto computing = pending_ != nullptr;
   visit_value(visitor, "computing", computing);
   if (computing) {
     if (!pending_)
       pending_ = acquire_job();
-    pending_->visit_state(visitor, system);
+    pending_->visit_state(visitor, system, training);
+    const auto& parameters = training.vectors();
     if (parameters.layout().buffer_numel() > 0) {
       visit_value(visitor, "buffers", pending_->tensors.buffers);
       visit_value(visitor, "buffers_before", pending_->buffers_before);

@@ -1,13 +1,8 @@
 #pragma once
 
-#include "actors/compute/compute_model.hpp"
-#include "actors/node/node_config.hpp"
-#include "actors/node/private_gradient.hpp"
+#include "actors/node/gradient_job.hpp"
 #include "messages/base/random_stream.hpp"
 #include "models/data/sampler.hpp"
-#include "models/optim/custom_step.hpp"
-#include "models/tensor/parameter_vector.hpp"
-#include "models/training/gradient.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -17,68 +12,6 @@
 #include <vector>
 
 namespace caps {
-
-class state_visitor;
-
-/// The samples and random seeds of one forward and backward pass.
-struct mini_batch {
-  std::vector<int64_t> samples;
-  uint64_t augmentation_seed = 0;
-  uint64_t dropout_seed = 0;
-  node_id node = no_node;
-  /// The batches after this one, if the dataset prefetches.
-  std::vector<upcoming_batch> upcoming{};
-};
-
-/// The inputs and results of one gradient computation. Shared by the node and
-/// the compute thread.
-struct gradient_job {
-  std::shared_ptr<const node_environment> environment;
-  /// Includes a private copy of the buffers.
-  gradient_tensors tensors;
-  /// The node's averaged buffers and their version when the job started;
-  /// undefined if the model has no buffers.
-  at::Tensor buffers_before;
-  uint64_t buffers_version = 0;
-  /// More than one with gradient accumulation.
-  std::vector<mini_batch> batches;
-  /// Replaces `batches` under DP-SGD.
-  std::optional<private_gradient> private_batch;
-  /// Their number, which a restored job also has.
-  int64_t batch_count = 0;
-  /// What a custom training step advances; see `custom_step_optimizer::lend`.
-  std::unique_ptr<caps::optimizer> optimizer;
-  /// Set at a Byzantine node.
-  std::optional<byzantine_attack> attack;
-  /// The parameter offset used in the forward pass; usually undefined.
-  at::Tensor weights_change;
-  /// The part of the results that belongs to the personal parameters, [Q].
-  at::Tensor personal_gradient;
-  tensor_mask personal_missing;
-  gradient_summary summary;
-  /// Not restored from snapshots.
-  backward_pass backward;
-  /// The computation's duration on the virtual clock, without the backlog.
-  compute_model::duration modeled_time{0};
-  /// Origin of the completion event. Only the node accesses this and
-  /// `abandoned`.
-  event_origin origin{.kind = event_kind::gradient_ready};
-  /// The job still runs to completion, but its result is discarded.
-  bool abandoned = false;
-
-  /// Computes, accumulates and clips the gradient, and applies `attack`.
-  void run();
-
-  /// Returns `gradient_ready::count`.
-  double count() const;
-
-  /// Commits the computed gradient to `target` and releases `tensors`.
-  /// @param updates_buffers whether to commit the changes of the buffers, too
-  void commit(parameter_vector& target, bool updates_buffers);
-
-  /// Saves or restores the job as completed.
-  void visit_state(state_visitor& visitor, caf::actor_system& system);
-};
 
 /// Runs a node's gradient computations. Owns the sampler, the random streams
 /// for augmentation, dropout and compute time, and the pending job.
@@ -109,18 +42,22 @@ public:
   /// process thus does not repeat the samples of its predecessor.
   void skip_steps(int64_t steps);
 
-  /// Starts computing the gradient of the next step at the current
-  /// parameters. `self` receives `computed` on completion.
+  /// Makes a job pending, with its batches and its cost. The caller binds and
+  /// submits it, unless a worker has already computed its step.
   /// @param backlog simulated time until the device is free
-  /// @param custom_step null unless the task has its own training step
   /// @pre no job is pending
-  gradient_job& start(caf::scheduled_actor* self, parameter_vector& parameters,
-                      const compute_model& speed,
-                      compute_model::duration backlog,
-                      const std::optional<byzantine_attack>& attack,
-                      custom_step_optimizer* custom_step);
+  gradient_job& draw(const model_work& work, training_state& training,
+                     const compute_model& speed,
+                     compute_model::duration backlog);
 
-  /// The same for a job without tensors, which runs a program's work.
+  /// Runs the pending job, and then `done`.
+  void submit(compute_service::completion done);
+
+  /// Returns the batches that the next `steps` steps will draw, unless the
+  /// membership changes. It stops before a step whose sampler throws.
+  std::vector<std::vector<mini_batch>> peek(int64_t steps);
+
+  /// Starts a job without tensors, which runs a program's work.
   gradient_job& start(caf::scheduled_actor* self, const program_work& work);
 
   /// Returns the pending job, or null.
@@ -153,9 +90,9 @@ public:
   }
 
   /// Saves or restores the state, treating a pending job as completed.
-  /// @param parameters the vector passed to `start`, already visited
+  /// @param training already visited
   void visit_state(state_visitor& visitor, caf::actor_system& system,
-                   const parameter_vector& parameters);
+                   training_state& training);
 
 private:
   /// Determines the samples that the node iterates over.
@@ -177,13 +114,18 @@ private:
   const std::vector<upcoming_batch>& look_ahead(int64_t count);
   /// Returns a recycled or new job.
   std::shared_ptr<gradient_job> acquire_job();
-  /// Draws the mini-batches of the next step, reusing the memory of `batches`.
-  void draw_batches(std::vector<mini_batch>& batches);
+  /// The number of mini-batches in the next step.
+  int64_t batches_per_step() const;
+  /// Draws `count` mini-batches, reusing the memory of `batches`.
+  void draw_batches(std::vector<mini_batch>& batches, int64_t count);
+  void draw_cost(const model_work& work, const compute_model& speed,
+                 compute_model::duration backlog);
+  void visit_last_batches(state_visitor& visitor);
   std::vector<int64_t> inherited(const walk& x) const;
   void begin(walk x);
   void visit_assignment(state_visitor& visitor);
   void visit_pending(state_visitor& visitor, caf::actor_system& system,
-                     const parameter_vector& parameters);
+                     training_state& training);
 
   std::shared_ptr<const node_environment> environment_;
   node_id id_;
@@ -191,6 +133,8 @@ private:
   privacy_budget* privacy_;
   /// Absent at a node without data.
   std::optional<sampler> sampler_;
+  /// For `model_work::same_batch`.
+  std::vector<mini_batch> last_batches_;
   /// Only a hint for prefetching, and therefore not part of the state.
   std::optional<lookahead> lookahead_;
   /// Members of the current view; empty unless samples are redistributed.

@@ -10,7 +10,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 #include <span>
 #include <vector>
@@ -35,26 +34,17 @@ uint64_t digest_of(const state_transfer& x) {
   return checksum(std::as_bytes(std::span{both}));
 }
 
-/// The optimizers of a custom step also hold state of the personal parameters,
-/// which must not reach another node.
-bool has_private_optimizer(training_state& training) {
-  return training.custom_step() != nullptr
-         && std::ranges::count(training.vectors().layout().buffers(),
-                               tensor_policy::personal, &buffer_entry::policy)
-              > 0;
-}
-
 /// Visits what a node's own checkpoint has in addition to a state transfer.
 void visit_private(state_visitor& visitor, training_state& training) {
   training.visit_local_state(visitor);
-  if (has_private_optimizer(training))
+  if (training.has_private_optimizer())
     visit_nested(visitor, "optimizer", training.optimizer());
 }
 
 } // namespace
 
 void join_state::visit_shared(state_visitor& visitor) {
-  if (!has_private_optimizer(training_))
+  if (!training_.has_private_optimizer())
     visit_nested(visitor, "optimizer", training_.optimizer());
   visitor.enter("protocol");
   protocol_->share_state(visitor);

@@ -153,14 +153,14 @@ void node::run_event(const event_origin& origin, const caf::message& content,
                parts_.step());
   if (auto number = events.pending_snapshot())
     snapshotter_.save_and_mark(number);
-  const auto& weights = parts_.training.vectors().weights();
-  auto version = weights.version();
+  auto version = parts_.training.weights_version();
   if (applied_config_ != parts_.environment->updated_config)
     apply_config_change();
   if (!parts_.status.is_finished()) {
     shared_payloads sent_once_per_host;
     auto memory_traffic = parts_.device.collect();
     f();
+    parts_.status.guarded([this] { stepper_.end_event(); });
     parts_.device.backlog(parts_.messenger.now());
     if (!parts_.status.is_training())
       parts_.messenger.send_queued();
@@ -168,8 +168,8 @@ void node::run_event(const event_origin& origin, const caf::message& content,
   if (parts_.status.take_end())
     report_end(node_reporter::trigger::end_of_training);
   parts_.messenger.links().end_event();
-  events.end(origin, content, parts_.step(), weights,
-             weights.version() != version);
+  events.end(origin, content, parts_.step(), parts_.training.stored_weights(),
+             parts_.training.weights_version() != version);
   for (const auto& message : membership_.take_deferred())
     receive_in_view(message);
 }

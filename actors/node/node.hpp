@@ -55,6 +55,11 @@ public:
   /// See `node_stepper::completed_job`.
   const gradient_job* completed_job() const { return stepper_.completed_job(); }
 
+  /// Waits for a pending computation, and returns whether it has thrown.
+  bool has_failed_computation() const {
+    return stepper_.is_computing() && completed_job() == nullptr;
+  }
+
   /// Returns the node's pending waits, for deadlock diagnostics.
   std::vector<waiting> waits() const;
 

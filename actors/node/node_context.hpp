@@ -62,6 +62,12 @@ public:
 
   parameter_vector& parameters() noexcept { return training_.parameters(); }
   caps::optimizer& optimizer() noexcept { return training_.optimizer(); }
+  const caps::optimizer& optimizer_settings() noexcept {
+    return training_.optimizer_settings();
+  }
+  bool has_private_optimizer() const noexcept {
+    return training_.has_private_optimizer();
+  }
   random_stream& stream() noexcept { return training_.stream(); }
   uint64_t shared_seed(std::string_view purpose) const {
     return training_.shared_seed(purpose);
@@ -87,7 +93,7 @@ public:
   int64_t steps_per_pass() const { return training_.steps_per_pass(); }
   void begin_round(int64_t round) { training_.begin_round(round); }
   void end_round() { training_.end_round(); }
-  void compute() { training_.compute(); }
+  void compute(model_work work) { training_.compute(std::move(work)); }
   std::optional<backward_pass> pending_backward_pass() const {
     return training_.pending_backward_pass();
   }

@@ -79,7 +79,7 @@ void node_reporter::add_model(trigger when, node_snapshot& snapshot) {
     return;
   }
   auto is_due = snapshot.final || config_.duties.reports_every_round
-                || training_.is_evaluation_due();
+                || training_.is_evaluation_due(training_.step());
   if (!reports_own_model() || !is_due)
     return;
   if (config_.duties.has_personal_model)
@@ -165,13 +165,14 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   caf::anon_send(evaluator_, disclosures_.release(std::move(snapshot)));
 }
 
+bool node_reporter::is_round_due(int64_t step) const {
+  auto every = environment_.report_every;
+  return every > 0 && config_.role == node_role::peer
+         && step % (every * environment_.communication.schedule->round()) == 0;
+}
+
 void node_reporter::send_round_if_due() {
-  if (environment_.report_every == 0 || config_.role != node_role::peer)
-    return;
-  if (training_.step()
-        % (environment_.report_every
-           * environment_.communication.schedule->round())
-      == 0)
+  if (is_round_due(training_.step()))
     caf::anon_send(
       evaluator_,
       node_report{next_stamp(), messenger_.now().count(),
@@ -243,16 +244,29 @@ void node_reporter::record_weights(snapshot_reason reason, int64_t round) {
                             flat_buffer{training_.vectors().all_buffers()});
 }
 
-void node_reporter::record_weights_if_due() {
+bool node_reporter::are_weights_due(int64_t step) const {
   auto frequency = events_.snapshots().value_or(snapshot_frequency{0, 0});
-  if (frequency.per_epoch > 0) {
-    if (training_.ends_epoch_fraction(frequency.per_epoch))
-      record_weights(snapshot_reason::epoch,
-                     training_.parts(frequency.per_epoch));
-  } else if (frequency.every > 0 && training_.ends_interval(frequency.every)) {
-    record_weights(snapshot_reason::epoch,
-                   training_.position() / frequency.every);
-  }
+  if (frequency.per_epoch > 0)
+    return training_.ends_epoch_fraction(step, frequency.per_epoch);
+  return frequency.every > 0 && training_.ends_interval(step, frequency.every);
+}
+
+void node_reporter::record_weights_if_due() {
+  if (!are_weights_due(training_.step()))
+    return;
+  auto frequency = *events_.snapshots();
+  record_weights(snapshot_reason::epoch,
+                 frequency.per_epoch > 0
+                   ? training_.parts(training_.step(), frequency.per_epoch)
+                   : training_.position() / frequency.every);
+}
+
+bool node_reporter::needs_model_after(int64_t step) const {
+  if (training_.idles())
+    return false;
+  return step >= training_.steps_total() || training_.is_evaluation_due(step)
+         || is_round_due(step) || (reports_model() && are_weights_due(step))
+         || (environment_.states && training_.ends_epoch(step));
 }
 
 } // namespace caps

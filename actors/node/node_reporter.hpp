@@ -104,7 +104,12 @@ public:
   /// Calls `record_weights` at the recording's snapshot frequency.
   void record_weights_if_due();
 
+  /// Whether the node will report or save its model when it counts `step`.
+  bool needs_model_after(int64_t step) const;
+
 private:
+  bool is_round_due(int64_t step) const;
+  bool are_weights_due(int64_t step) const;
   message_stamp next_stamp();
   bool reports_model() const;
   bool reports_own_model() const;

@@ -20,20 +20,21 @@ bool node_snapshotter::is_settled() const noexcept {
 }
 
 void node_snapshotter::visit_state(state_visitor& visitor) {
-  stepper_.wait();
-  if (parts_.environment->is_elastic)
-    visit_nested(visitor, "membership", membership_);
-  parts_.status.visit_state(visitor);
-  parts_.device.visit_state(visitor);
-  parts_.messenger.visit_state(visitor);
-  parts_.reporter.visit_state(visitor);
-  parts_.events.visit_state(visitor);
-  stepper_.visit_state(visitor);
-  if (parts_.protocol) {
-    visitor.enter("protocol");
-    parts_.protocol->visit_state(visitor);
-    visitor.leave();
-  }
+  stepper_.inspect([&] {
+    if (parts_.environment->is_elastic)
+      visit_nested(visitor, "membership", membership_);
+    parts_.status.visit_state(visitor);
+    parts_.device.visit_state(visitor);
+    parts_.messenger.visit_state(visitor);
+    parts_.reporter.visit_state(visitor);
+    parts_.events.visit_state(visitor);
+    stepper_.visit_state(visitor);
+    if (parts_.protocol) {
+      visitor.enter("protocol");
+      parts_.protocol->visit_state(visitor);
+      visitor.leave();
+    }
+  });
 }
 
 void node_snapshotter::save(int64_t number) {

@@ -3,6 +3,7 @@
 #include "actors/clock/virtual_scheduler.hpp"
 #include "messages/base/options.hpp"
 #include "models/kernels/norms.hpp"
+#include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/random_state.hpp"
 #include "models/training/finite.hpp"
 
@@ -32,6 +33,7 @@ node_stepper::node_stepper(caf::scheduled_actor& self, node_parts& parts,
     privacy_(budget_of(*parts.environment, parts.id())),
     gradients_(parts.environment, parts.id(), parts.config.duties.has_data,
                std::move(parts.config.shard), privacy()),
+    trainer_(parts, gradients_),
     stream_(parts.environment->seed, parts.id(), "protocol") {}
 
 std::unique_ptr<optimizer> node_stepper::make_task_outer_optimizer() {
@@ -59,7 +61,40 @@ int64_t node_stepper::steps_per_pass() const {
 
 // -- computations -------------------------------------------------------------
 
-void node_stepper::compute() {
+void node_stepper::check(const model_work& work) const {
+  const auto& model = parts_.environment->describe_model();
+  if (work.function && privacy_)
+    throw input_error(
+      "compute would give the protocol the training data without the noise of "
+      "[privacy]; use gradient and train, or remove [privacy]");
+  if (work.function && !model.has_workers)
+    throw input_error("compute needs a PyTorch module; set task.python, "
+                      "without target.timing_only");
+  if (work.function && !parts_.config.attacks.empty())
+    throw input_error(
+      "a Byzantine fault cannot corrupt the results of compute; remove it, and "
+      "let the function attack at this node");
+  if (work.function && !has_data()
+      && (model.personal || parts_.config.part.numel != model.layout->numel()))
+    throw input_error("a server can compute only if it has the whole model; "
+                      "use one server, and no personal parameters");
+  if (work.same_batch && privacy_
+      && privacy_->config().mode == privacy_mode::gradients)
+    throw input_error(
+      "a second gradient on the same batch would void the accounting of "
+      "DP-SGD; draw a new batch, or remove [privacy]");
+  if (work.same_batch && !work.function && model.has_custom_step)
+    throw input_error("Task.step takes a whole step, so it has no second "
+                      "gradient; use Task.loss");
+}
+
+void node_stepper::compute(model_work work) {
+  check(work);
+  model_work_ = std::move(work);
+  start_computation();
+}
+
+void node_stepper::start_computation() {
   // A job started before the node went offline may still be pending.
   compute_held_ = parts_.views.holds(step()) || is_computing();
   if (compute_held_)
@@ -67,16 +102,27 @@ void node_stepper::compute() {
   if (parts_.config.is_restarted)
     gradients_.skip_steps(step());
   auto backlog = parts_.device.begin_gradient(parts_.messenger.now());
-  auto& job = program_work_
-                ? gradients_.start(&self_, *program_work_)
-                : gradients_.start(&self_, parameters(), speed(), backlog,
-                                   attack(), parts_.training.custom_step());
-  parts_.events.begin_computation(step(), job.origin);
+  if (program_work_) {
+    gradients_.start(&self_, *program_work_);
+  } else {
+    auto work = std::exchange(model_work_, {});
+    auto& job = gradients_.draw(work, parts_.training, speed(), backlog);
+    job.step = step();
+    job.attack = attack();
+    // Noise and attacks are applied to each gradient, outside the worker.
+    auto is_local = work.local_steps > 0 && !job.private_batch
+                    && parts_.config.attacks.empty()
+                    && parts_.environment->describe_model().has_workers;
+    job.is_inner_step = is_local && work.local_steps > 1 && !is_last_step();
+    trainer_.start(is_local,
+                   parts_.environment->compute->begin(&self_, job.cost));
+  }
+  parts_.events.begin_computation(step(), gradients_.in_progress()->origin);
 }
 
 void node_stepper::compute(program_work work) {
   program_work_ = std::move(work);
-  compute();
+  start_computation();
 }
 
 std::optional<backward_pass> node_stepper::pending_backward_pass() const {
@@ -86,7 +132,8 @@ std::optional<backward_pass> node_stepper::pending_backward_pass() const {
 }
 
 std::optional<early_gradient> node_stepper::pending_gradient() const {
-  if (!is_computing() || !is_settled() || !gradients_.succeeds())
+  if (!is_settled() || completed_job() == nullptr
+      || gradients_.in_progress()->function)
     return std::nullopt;
   const auto& job = *gradients_.in_progress();
   return early_gradient{job.tensors.gradient, job.count()};
@@ -94,7 +141,7 @@ std::optional<early_gradient> node_stepper::pending_gradient() const {
 
 void node_stepper::compute_if_held() {
   if (compute_held_ && parts_.status.is_training())
-    compute();
+    start_computation();
 }
 
 event_origin node_stepper::take_origin() {
@@ -103,6 +150,7 @@ event_origin node_stepper::take_origin() {
 
 std::optional<std::string> node_stepper::complete_computation() {
   auto elapsed = parts_.device.end_gradient(parts_.messenger.now());
+  auto record = trainer_.take_record();
   if (gradients_.in_progress()->abandoned) {
     gradients_.drop();
     compute_if_held();
@@ -118,36 +166,80 @@ std::optional<std::string> node_stepper::complete_computation() {
     parts_.protocol->process_gradient({});
     return std::nullopt;
   }
+  if (record)
+    job->summary = record->summary;
   // The metrics of a Byzantine node must not count, and need not be finite.
   auto summary = attack() ? gradient_summary{} : job->summary;
   if (!std::isfinite(summary.loss))
     return fmt::format("training loss is {} at step {}", to_text(summary.loss),
                        step() + 1);
   if (const auto& values = job->tensors.gradient;
-      parts_.environment->is_elastic && has_batch_statistics()
+      values.defined() && parts_.environment->is_elastic
+      && has_batch_statistics()
       && !std::isfinite(caps::norm(values, {0, values.numel()})))
     return fmt::format("gradient is not finite at step {}", step() + 1);
-  auto count = job->count();
-  optimizer().missing_gradients(std::move(job->tensors.missing));
-  auto trains = parts_.protocol->trains_on_gradient();
+  auto trains
+    = parts_.protocol->trains_on_gradient()
+      && (!job->function || (job->function->result.has_stepped && has_data()));
   batch_metrics_.add_computation(elapsed, trains ? job->batch_count : 0);
-  job->commit(parameters(), trains);
-  if (auto personal = std::move(job->personal_gradient);
-      personal.defined() && trains)
-    parts_.training.step_personal(personal, std::move(job->personal_missing));
-  if (auto custom = parts_.training.custom_step(); custom && trains)
-    custom->take_back(std::move(job->optimizer),
-                      parameters().gradient().read());
-  gradients_.recycle(std::move(job));
-  if (parts_.events.is_traced())
-    parts_.events.add_gradient(
-      has_batch_statistics() ? std::optional{summary.loss} : std::nullopt,
-      parameters().gradient().read());
   if (trains)
     batch_metrics_.add(summary);
-  parts_.protocol->process_gradient(
-    {summary.loss, correct_predictions(summary), summary.samples, count});
+  if (job->function) {
+    complete_function(*job);
+    return std::nullopt;
+  }
+  auto norm = record ? record->norm : job->tensors.norm;
+  if (record)
+    count_memory_traffic(record->memory_traffic);
+  else
+    commit_gradient(*job);
+  if (parts_.events.is_traced())
+    trace_gradient(*job, summary.loss, norm);
+  auto count = job->count();
+  gradients_.recycle(std::move(job));
+  parts_.protocol->process_gradient({summary.loss, correct_predictions(summary),
+                                     summary.samples, count,
+                                     record.has_value()});
   return std::nullopt;
+}
+
+void node_stepper::commit_gradient(gradient_job& job) {
+  auto trains = parts_.protocol->trains_on_gradient();
+  optimizer().missing_gradients(std::move(job.tensors.missing));
+  job.commit(parameters(), trains);
+  if (auto personal = std::move(job.personal_gradient);
+      personal.defined() && trains)
+    parts_.training.step_personal(personal, std::move(job.personal_missing));
+  if (auto custom = parts_.training.custom_step(); custom && trains)
+    custom->take_back(std::move(job.optimizer), parameters().gradient().read());
+}
+
+void node_stepper::trace_gradient(const gradient_job& job, double loss,
+                                  double norm) {
+  auto released = has_batch_statistics() ? std::optional{loss} : std::nullopt;
+  if (job.is_inner_step && parts_.protocol->trains_on_gradient())
+    parts_.events.add_inner_step(step(), released, norm);
+  else
+    parts_.events.add_gradient(released, parameters().gradient().read());
+}
+
+void node_stepper::complete_function(gradient_job& job) {
+  auto& result = job.function->result;
+  const auto& summary = job.summary;
+  auto is_wanted = parts_.protocol->trains_on_gradient();
+  auto norm = job.tensors.norm;
+  job.commit(parameters(), is_wanted);
+  if (is_wanted && result.has_stepped) {
+    parts_.training.take_optimizers(job.function->optimizers);
+    optimizer().missing_gradients({}); // they were of an earlier step
+  }
+  if (parts_.events.is_traced())
+    parts_.events.add_function(summary.samples > 0 ? std::optional{summary.loss}
+                                                   : std::nullopt,
+                               norm, result.values);
+  parts_.protocol->process_function(
+    {summary.loss, correct_predictions(summary), summary.samples, job.count()},
+    std::move(result));
 }
 
 void node_stepper::abandon() noexcept {
@@ -194,14 +286,14 @@ bool node_stepper::finish_step() {
     finish();
     return false;
   }
-  auto measured = training.is_evaluation_due();
+  auto measured = training.is_evaluation_due(step());
   if (measured) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
     report_results(node_reporter::trigger::periodic);
   }
   reporter.record_weights_if_due();
-  if (environment.states && (measured || training.ends_epoch()))
+  if (environment.states && (measured || training.ends_epoch(step())))
     parts_.joining.save_checkpoint(*environment.states);
   // A worker restarts from its last reported step and must not report an epoch
   // twice.
@@ -271,7 +363,7 @@ bool node_stepper::is_settled() const noexcept {
 void node_stepper::visit_state(state_visitor& visitor) {
   parts_.training.visit_state(visitor);
   visit_random(visitor, "protocol stream", stream_);
-  gradients_.visit_state(visitor, parts_.messenger.system(), parameters());
+  gradients_.visit_state(visitor, parts_.messenger.system(), parts_.training);
   batch_metrics_.visit_state(visitor);
   if (privacy_)
     privacy_->visit_state(visitor);

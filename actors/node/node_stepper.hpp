@@ -2,6 +2,7 @@
 
 #include "actors/node/batch_metrics.hpp"
 #include "actors/node/gradient_runner.hpp"
+#include "actors/node/local_trainer.hpp"
 #include "actors/node/node_parts.hpp"
 #include "actors/node/node_training.hpp"
 
@@ -29,11 +30,21 @@ public:
   }
 
   /// Blocks until a pending computation has its result.
-  void wait() const { gradients_.wait(); }
+  void wait() const {
+    trainer_.settle();
+    gradients_.wait();
+  }
+
+  /// See `local_trainer::inspect`.
+  void inspect(const std::function<void()>& read) { trainer_.inspect(read); }
+
+  /// Call it when all handlers of an event have returned.
+  void end_event() { trainer_.end_event(); }
 
   /// Waits for the pending computation and returns it; null if there is none or
   /// it has thrown.
   const gradient_job* completed_job() const {
+    wait();
     return is_computing() && gradients_.succeeds() ? gradients_.in_progress()
                                                    : nullptr;
   }
@@ -76,6 +87,12 @@ public:
   caps::optimizer& optimizer() noexcept override {
     return parts_.training.optimizer();
   }
+  const caps::optimizer& optimizer_settings() noexcept override {
+    return parts_.training.optimizer_settings();
+  }
+  bool has_private_optimizer() const noexcept override {
+    return parts_.training.has_private_optimizer();
+  }
   std::unique_ptr<caps::optimizer> make_task_outer_optimizer() override;
   random_stream& stream() noexcept override { return stream_; }
   uint64_t shared_seed(std::string_view purpose) const override {
@@ -114,7 +131,7 @@ public:
     parts_.training.begin_round(round);
   }
   void end_round() override;
-  void compute() override;
+  void compute(model_work work) override;
   std::optional<backward_pass> pending_backward_pass() const override;
   std::optional<early_gradient> pending_gradient() const override;
   bool finish_step() override;
@@ -127,6 +144,15 @@ public:
   }
 
 private:
+  /// @throws input_error if the run does not support `work`
+  void check(const model_work& work) const;
+  /// Starts the requested computation, unless it must be deferred.
+  void start_computation();
+  /// The parts of `complete_computation`, after the result has been checked.
+  void complete_function(gradient_job& job);
+  void commit_gradient(gradient_job& job);
+  void trace_gradient(const gradient_job& job, double loss, double norm);
+
   /// Returns the Byzantine fault in effect, if any; call during an event.
   std::optional<byzantine_attack> attack() const {
     return parts_.config.attack_at(parts_.messenger.now());
@@ -141,11 +167,14 @@ private:
   std::function<void()> between_steps_;
   std::optional<privacy_budget> privacy_;
   gradient_runner gradients_;
+  /// Waiting for a result changes only where it is computed.
+  mutable local_trainer trainer_;
   batch_metrics batch_metrics_;
   /// For the protocol's own decisions.
   random_stream stream_;
   /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
+  model_work model_work_;
   /// What the deferred or pending computation does in place of a gradient.
   std::optional<program_work> program_work_;
 };

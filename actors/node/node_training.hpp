@@ -3,6 +3,7 @@
 #include "messages/base/random_stream.hpp"
 #include "models/optim/optimizer.hpp"
 #include "models/tensor/parameter_vector.hpp"
+#include "models/training/model_function.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -27,6 +28,20 @@ struct program_work {
   std::function<void()> job{};
 };
 
+/// A computation with the task's model; by default, the next step's gradient.
+struct model_work {
+  /// The plain local steps that the protocol takes from here on, including this
+  /// one; 0 if it uses the gradient itself.
+  int64_t local_steps = 0;
+  /// Repeats the samples and seeds that the node drew last, if there are any.
+  bool same_batch = false;
+  /// Runs in place of the gradient, on `batches` mini-batches. It takes the
+  /// simulated time of the gradients of `cost` mini-batches.
+  std::optional<model_function> function{};
+  int64_t batches = 0;
+  double cost = 0;
+};
+
 /// The simulated time of the backward pass that ends a computation.
 struct backward_pass {
   /// From the start of the computation.
@@ -49,9 +64,21 @@ public:
 
   // -- state ------------------------------------------------------------------
 
+  /// This and `optimizer` end a worker's local steps early; see
+  /// `local_trainer`.
   virtual parameter_vector& parameters() noexcept = 0;
 
   virtual caps::optimizer& optimizer() noexcept = 0;
+
+  /// Only for the learning rate and `missing_gradients`, which are current even
+  /// while a worker has the optimizer's state.
+  virtual const caps::optimizer& optimizer_settings() noexcept {
+    return optimizer();
+  }
+
+  /// Whether the optimizer has state of personal parameters, which must not
+  /// reach another node.
+  virtual bool has_private_optimizer() const noexcept { return false; }
 
   /// Creates the task's outer optimizer for this node's parameters; null if it
   /// has none. Its scheduler follows the node's steps.
@@ -135,7 +162,8 @@ public:
   /// The answer is a `gradient_ready` message. The parameters may be replaced
   /// meanwhile (the computation works on the version it started with), but
   /// only one computation runs at a time.
-  virtual void compute() = 0;
+  /// @throws input_error if the task or [privacy] rules out the `work`
+  virtual void compute(model_work work) = 0;
 
   /// Returns the backward pass of the computation that `compute` has just
   /// started; empty if it is deferred. Only for the virtual clock.

@@ -6,6 +6,7 @@
 #include "messages/base/registry.hpp"
 #include "models/compression/stream_compressor.hpp"
 #include "models/mixing/mixing.hpp"
+#include "models/optim/step_correction.hpp"
 #include "models/tensor/field_size.hpp"
 
 #include <map>
@@ -28,6 +29,8 @@ struct gradient_ready {
   /// The gradient's weight in a mean over several batches: the number of terms
   /// in its loss, such as samples or tokens, or 1 if the loss is their sum.
   double count = 0;
+  /// Whether a worker has also taken the local step.
+  bool is_applied = false;
 };
 
 /// A pending wait of a node, reported when a run deadlocks.
@@ -53,6 +56,10 @@ public:
 
   virtual void process_gradient(const gradient_ready& batch) = 0;
 
+  /// Completes a `model_work::function`.
+  virtual void process_function(const gradient_ready& batch,
+                                function_result result) = 0;
+
   virtual void process_message(const protocol_message& content) = 0;
 
   /// Called once for each `node_context::set_timer`.
@@ -75,6 +82,15 @@ public:
   /// Whether the gradient being computed is for training. Otherwise, the node
   /// leaves its buffers and personal parameters unchanged.
   virtual bool trains_on_gradient() const noexcept = 0;
+
+  // -- local steps ------------------------------------------------------------
+
+  /// The plain local steps, including the pending one, before a handler is
+  /// expected to run.
+  virtual int64_t undisturbed_steps() const = 0;
+
+  /// Applies to each plain local step. It may change only in a handler.
+  virtual step_correction correction() const { return {}; }
 
   // -- reports ----------------------------------------------------------------
 
@@ -338,6 +354,10 @@ public:
   virtual bool needs_gradients() const {
     return servers().servers > 0 && !servers().workers_update;
   }
+
+  /// Whether a scenario must leave at least one parameter shared. A protocol
+  /// that exchanges only predictions or activations needs none.
+  virtual bool needs_shared_parameters() const { return true; }
 
   /// Whether the protocol stays correct when nodes leave and join. Membership
   /// is then elastic by default in several processes.

@@ -3,7 +3,7 @@
 #include "actors/node/initial_weights.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/kernels/norms.hpp"
-#include "models/optim/per_tensor_optimizer.hpp"
+#include "models/optim/update.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -51,49 +51,6 @@ parameter_vector placeholders(const node_environment& environment,
           common.buffers.to(device)};
 }
 
-std::unique_ptr<optimizer>
-make_node_optimizer(const node_environment& environment,
-                    const std::shared_ptr<const parameter_layout>& tensors,
-                    const at::TensorOptions& like) {
-  const auto& rule = *environment.optimizer;
-  auto make = [&](auto layout) { return rule.make(std::move(layout), like); };
-  auto whole = make(tensors);
-  if (!environment.describe_model().is_dynamic || whole->skips_tensors())
-    return whole;
-  return std::make_unique<per_tensor_optimizer>(tensors, whole->learning_rate(),
-                                                make);
-}
-
-std::unique_ptr<optimizer>
-make_node_optimizer(const node_environment& environment,
-                    const parameter_vector& vectors) {
-  auto like = vectors.weights().read().options();
-  if (environment.describe_model().has_custom_step)
-    return std::make_unique<custom_step_optimizer>(
-      [factory = environment.optimizer, layout = vectors.layout_ptr(), like] {
-        return factory->make(layout, like);
-      });
-  return make_node_optimizer(environment, vectors.layout_ptr(), like);
-}
-
-/// Returns null if the model has no personal parameters.
-std::unique_ptr<optimizer>
-make_personal_optimizer(const node_environment& environment,
-                        const parameter_vector& vectors) {
-  const auto& personal = environment.describe_model().personal;
-  if (personal == nullptr)
-    return nullptr;
-  return make_node_optimizer(environment, personal,
-                             vectors.weights().read().options());
-}
-
-void copy_optimizer_state(optimizer& from, optimizer& to, c10::Device device) {
-  state_writer memory;
-  from.visit_state(memory);
-  state_reader reader{memory.contents(), "the optimizer", device};
-  to.visit_state(reader);
-}
-
 std::string saved_state_of(optimizer& rule) {
   state_writer writer;
   rule.visit_state(writer);
@@ -134,8 +91,49 @@ training_state::training_state(
   set_learning_rate();
 }
 
+step_rate training_state::rate_after(int64_t ahead) const {
+  if (ahead == 0 || !environment_->rates)
+    return {optimizer_->learning_rate(), optimizer_->schedule_position()};
+  auto position = position_after(schedule_step(ahead));
+  return {environment_->rates->rate(base_rate_, position), position};
+}
+
+optimizer_copies training_state::copy_optimizers() {
+  catch_up();
+  return {*environment_, vectors_, *optimizer_, personal_optimizer_.get()};
+}
+
+void training_state::note_remote_update(tensor_mask missing) {
+  ++version_offset_;
+  optimizer_->missing_gradients(std::move(missing));
+}
+
+void training_state::take_vectors(gradient_tensors trained) {
+  vectors_.weights().commit(std::move(trained.weights));
+  --version_offset_; // each update has been counted
+  vectors_.gradient().commit(std::move(trained.gradient));
+  const auto& layout = vectors_.layout();
+  auto averaged = layout.averaged_numel();
+  if (layout.buffer_numel() > 0)
+    vectors_.buffers().commit(trained.buffers.slice(0, 0, averaged).clone());
+  if (layout.buffer_numel() > averaged)
+    vectors_.local().commit(trained.buffers.slice(0, averaged).clone());
+}
+
+void training_state::take_optimizers(optimizer_copies& trained) {
+  auto device = vectors_.weights().read().device();
+  auto rate = optimizer_->learning_rate();
+  move_optimizer_state(trained.shared(), *optimizer_, device);
+  optimizer_->learning_rate(rate);
+  if (trained.personal() == nullptr || custom_step() != nullptr)
+    return;
+  personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
+  move_optimizer_state(*trained.personal(), *personal_optimizer_, device);
+}
+
 void training_state::step_personal(const at::Tensor& gradient,
                                    tensor_mask missing) {
+  catch_up();
   auto weights = vectors_.local().writable().slice(0, -gradient.numel());
   if (custom_step() != nullptr) { // it has applied its own optimizers
     weights.sub_(gradient);
@@ -146,22 +144,23 @@ void training_state::step_personal(const at::Tensor& gradient,
   personal_optimizer_->schedule_position(optimizer_->schedule_position());
   personal_optimizer_->learning_rate(optimizer_->learning_rate());
   personal_optimizer_->missing_gradients(std::move(missing));
-  personal_optimizer_->step(weights, gradient, weights);
+  counted_step(*personal_optimizer_, weights, gradient, weights);
 }
 
 bool training_state::are_finite() const {
+  catch_up();
   const auto& weights = vectors_.weights().read();
   return std::isfinite(caps::norm(weights, {0, weights.numel()}));
 }
 
-bool training_state::is_evaluation_due() const noexcept {
+bool training_state::is_evaluation_due(int64_t step) const noexcept {
   return std::ranges::any_of(
     environment_->evaluation_intervals,
-    [this](int64_t units) { return ends_interval(units); });
+    [&](int64_t units) { return ends_interval(step, units); });
 }
 
 void training_state::count_step() {
-  if (auto custom = custom_step())
+  if (auto custom = update_ ? nullptr : custom_step())
     custom->require_applied();
   if (steps_to_repeat_ > 0)
     --steps_to_repeat_;
@@ -173,12 +172,14 @@ void training_state::count_step() {
 }
 
 void training_state::begin_round(int64_t round) {
+  catch_up();
   rounds_begun_ = round + 1;
   restart_optimizer();
   personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
 }
 
 void training_state::release_model() {
+  catch_up();
   auto buffers = vectors_.buffers().read();
   auto local = vectors_.local();
   vectors_ = placeholders(*environment_, vectors_.weights().read().device());
@@ -206,6 +207,7 @@ void training_state::repeat_from(int64_t step) {
 
 void training_state::resume_from(int64_t step, const at::Tensor& weights,
                                  const at::Tensor& buffers) {
+  catch_up();
   step_ = step;
   steps_to_repeat_ = 0;
   vectors_.weights().writable().copy_(weights);
@@ -215,12 +217,14 @@ void training_state::resume_from(int64_t step, const at::Tensor& weights,
 }
 
 void training_state::initialize_counters(const at::Tensor& values) {
+  catch_up();
   if (values.numel() == 0)
     return;
   auto initial
     = environment_->first->of(*environment_, no_node)
         .buffers.narrow(0, vectors_.layout().averaged_numel(), values.numel());
-  if (vectors_.counters().cpu().equal(initial.cpu()))
+  if (custom_step() != nullptr
+      || vectors_.counters().cpu().equal(initial.cpu()))
     vectors_.set_counters(values);
 }
 
@@ -255,6 +259,9 @@ int64_t training_state::position_after(int64_t step) const {
 }
 
 double training_state::last_rate() const {
+  catch_up();
+  if (auto own = optimizer_->applied_rate())
+    return *own;
   if (!environment_->rates || idles_)
     return optimizer_->learning_rate();
   return environment_->rates->rate(
@@ -262,14 +269,15 @@ double training_state::last_rate() const {
 }
 
 void training_state::change_optimizer() {
+  catch_up();
   auto device = vectors_.weights().read().device();
   if (auto old = std::move(personal_optimizer_)) {
     personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
-    copy_optimizer_state(*old, *personal_optimizer_, device);
+    move_optimizer_state(*old, *personal_optimizer_, device);
   }
   auto rule = make_node_optimizer(*environment_, vectors_);
   base_rate_ = rule->learning_rate();
-  copy_optimizer_state(*optimizer_, *rule, device);
+  move_optimizer_state(*optimizer_, *rule, device);
   rule->learning_rate(base_rate_);
   rule->missing_gradients(optimizer_->missing_gradients());
   optimizer_ = std::move(rule);
@@ -277,6 +285,7 @@ void training_state::change_optimizer() {
 }
 
 void training_state::visit_local_state(state_visitor& visitor) {
+  catch_up();
   if (vectors_.local().read().numel() > 0)
     visit_value(visitor, "local", vectors_.local());
   if (personal_optimizer_ && !idles_) // a client's ends with its round
@@ -284,6 +293,7 @@ void training_state::visit_local_state(state_visitor& visitor) {
 }
 
 void training_state::visit_state(state_visitor& visitor) {
+  catch_up();
   visit_value(visitor, "step", step_);
   if (environment_->is_elastic) {
     visit_value(visitor, "is_reset", is_reset_);

@@ -1,12 +1,15 @@
 #pragma once
 
 #include "actors/node/node_config.hpp"
+#include "actors/node/node_optimizers.hpp"
 #include "models/optim/custom_step.hpp"
 #include "models/tensor/parameter_vector.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <utility>
 
 namespace caps {
 
@@ -27,9 +30,61 @@ public:
   training_state(std::shared_ptr<const node_environment> environment,
                  const node_config& config);
 
-  parameter_vector& vectors() noexcept { return vectors_; }
-  const parameter_vector& vectors() const noexcept { return vectors_; }
-  caps::optimizer& optimizer() noexcept { return *optimizer_; }
+  parameter_vector& vectors() noexcept {
+    catch_up();
+    return vectors_;
+  }
+  const parameter_vector& vectors() const noexcept {
+    catch_up();
+    return vectors_;
+  }
+  caps::optimizer& optimizer() noexcept {
+    catch_up();
+    return *optimizer_;
+  }
+
+  // -- while a worker trains the model ----------------------------------------
+
+  /// Sets a function that brings vectors and optimizers up to date. The next
+  /// access to either calls it, once. It must not throw.
+  void before_access(std::function<void()> update) {
+    update_ = std::move(update);
+  }
+
+  /// Calls that function, if there is one.
+  void catch_up() const noexcept {
+    if (update_)
+      std::exchange(update_, {})();
+  }
+
+  /// These two do not catch up.
+  const flat_buffer& stored_weights() const noexcept {
+    return vectors_.weights();
+  }
+  const caps::optimizer& optimizer_settings() const noexcept {
+    return *optimizer_;
+  }
+
+  /// Changes with the weights, wherever they are.
+  uint64_t weights_version() const noexcept {
+    return vectors_.weights().version() + version_offset_;
+  }
+
+  /// Returns the rate of the step that follows `ahead` further ones.
+  step_rate rate_after(int64_t ahead) const;
+
+  optimizer_copies copy_optimizers();
+
+  /// Notes that the worker has updated the weights.
+  void note_remote_update(tensor_mask missing);
+
+  /// Takes the vectors that result from those updates.
+  void take_vectors(gradient_tensors trained);
+
+  /// Takes the state of the copies, but not their learning rate.
+  void take_optimizers(optimizer_copies& trained);
+
+  // -- steps ------------------------------------------------------------------
 
   /// Updates the personal parameters with a second instance of the optimizer,
   /// at the learning rate of the first.
@@ -38,7 +93,13 @@ public:
 
   /// The optimizer if the task has its own training step; otherwise null.
   custom_step_optimizer* custom_step() noexcept {
-    return dynamic_cast<custom_step_optimizer*>(optimizer_.get());
+    return dynamic_cast<custom_step_optimizer*>(&optimizer());
+  }
+
+  /// See `node_training::has_private_optimizer`.
+  bool has_private_optimizer() const noexcept {
+    const auto& model = environment_->describe_model();
+    return model.has_custom_step && model.personal != nullptr;
   }
 
   /// Whether all parameters are finite.
@@ -85,25 +146,30 @@ public:
   /// See `node_context::set_global_step`.
   void set_global_step(int64_t step);
 
-  /// Whether the last update completed an epoch.
-  bool ends_epoch() const noexcept { return step_ % steps_per_epoch_ == 0; }
+  // The next five are about the update that completes `step` steps.
 
-  /// Whether the last update completed a multiple of `units` progress units.
-  bool ends_interval(int64_t units) const noexcept {
-    return step_ % steps_per_unit_ == 0 && position() % units == 0;
+  /// Whether it completes an epoch.
+  bool ends_epoch(int64_t step) const noexcept {
+    return step % steps_per_epoch_ == 0;
   }
 
-  /// Whether the last update is followed by a periodic evaluation.
-  bool is_evaluation_due() const noexcept;
+  /// Whether it completes a multiple of `units` progress units.
+  bool ends_interval(int64_t step, int64_t units) const noexcept {
+    return step % steps_per_unit_ == 0
+           && (idles_ ? rounds_begun_ : step / steps_per_unit_) % units == 0;
+  }
+
+  /// Whether it is followed by a periodic evaluation.
+  bool is_evaluation_due(int64_t step) const noexcept;
 
   /// Number of completed intervals, with `per_epoch` intervals per epoch.
-  int64_t parts(int64_t per_epoch) const noexcept {
-    return step_ * per_epoch / steps_per_epoch_;
+  int64_t parts(int64_t step, int64_t per_epoch) const noexcept {
+    return step * per_epoch / steps_per_epoch_;
   }
 
-  /// Whether the last update completed at least one such interval.
-  bool ends_epoch_fraction(int64_t per_epoch) const noexcept {
-    return parts(per_epoch) > (step_ - 1) * per_epoch / steps_per_epoch_;
+  /// Whether it completes at least one such interval.
+  bool ends_epoch_fraction(int64_t step, int64_t per_epoch) const noexcept {
+    return parts(step, per_epoch) > parts(step - 1, per_epoch);
   }
 
   /// Counts an update and advances the learning rate schedule.
@@ -115,7 +181,7 @@ public:
                    const at::Tensor& buffers);
 
   /// Copies another node's `parameter_vector::counters`, unless this node has
-  /// changed its own.
+  /// changed its own. Those of a custom step always follow its optimizer.
   void initialize_counters(const at::Tensor& values);
 
   /// Sets the step counter and learning rate, leaving the parameters unchanged.
@@ -148,11 +214,12 @@ private:
   /// @pre the environment has a schedule
   int64_t position_after(int64_t step) const;
 
-  /// The step that drives the learning rate schedule.
-  int64_t schedule_step() const noexcept {
+  /// The step that drives the learning rate schedule, `ahead` steps from now.
+  int64_t schedule_step(int64_t ahead = 0) const noexcept {
     if (idles_)
       return round();
-    return budget_workers_ > 1 ? global_step_ : step_ - steps_to_repeat_;
+    return ahead
+           + (budget_workers_ > 1 ? global_step_ : step_ - steps_to_repeat_);
   }
 
   std::shared_ptr<const node_environment> environment_;
@@ -177,6 +244,8 @@ private:
   /// A client's last round, counted from 1.
   int64_t rounds_begun_ = 0;
   bool is_reset_ = false;
+  mutable std::function<void()> update_;
+  uint64_t version_offset_ = 0;
 };
 
 } // namespace caps

@@ -14,12 +14,10 @@ adam::adam(const adam_options& options, const parameter_layout& layout)
 void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
   count_passes(options_.amsgrad ? 9 : 7, weights);
-  if (!mean_.defined()) {
-    mean_ = at::zeros_like(weights);
-    square_ = at::zeros_like(weights);
-    if (options_.amsgrad)
-      largest_square_ = at::zeros_like(weights);
-  }
+  if (steps_ == 0)
+    for (const auto& [name, vector] : state_vectors())
+      if (!vector->defined())
+        *vector = at::zeros_like(weights);
   ++steps_;
   auto bias = [this](double beta) {
     return options_.bias_correction
@@ -64,6 +62,14 @@ void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
                    return std::make_tuple(moved(w, u, v), u, v);
                  });
   }
+}
+
+std::map<std::string, at::Tensor*> adam::state_vectors() {
+  std::map<std::string, at::Tensor*> result{{"exp_avg", &mean_},
+                                            {"exp_avg_sq", &square_}};
+  if (options_.amsgrad)
+    result["max_exp_avg_sq"] = &largest_square_;
+  return result;
 }
 
 void adam::visit_state(state_visitor& visitor) {

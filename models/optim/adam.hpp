@@ -49,6 +49,8 @@ public:
   void visit_state(state_visitor& visitor) override;
 
 private:
+  std::map<std::string, at::Tensor*> state_vectors() override;
+
   adam_options options_;
   std::vector<decay_range> ranges_;
   int64_t steps_ = 0;

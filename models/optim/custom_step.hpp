@@ -20,6 +20,9 @@ public:
   explicit custom_step_optimizer(
     std::function<std::unique_ptr<optimizer>()> make);
 
+  /// The task's optimizer.
+  optimizer& rule() noexcept { return *rule_; }
+
   /// Returns a copy of the task's optimizer at the current learning rate.
   std::unique_ptr<optimizer> lend();
 
@@ -38,6 +41,20 @@ public:
   bool skips_tensors() const noexcept override { return true; }
 
   void visit_state(state_visitor& visitor) override;
+
+  std::set<std::string> state_names() override { return rule_->state_names(); }
+
+  void read_state(const std::string& name, const at::Tensor& result) override {
+    rule_->read_state(name, result);
+  }
+
+  void write_state(const std::string& name, const at::Tensor& value) override {
+    rule_->write_state(name, value);
+  }
+
+  std::optional<double> applied_rate() const override {
+    return rule_->applied_rate();
+  }
 
 private:
   std::function<std::unique_ptr<optimizer>()> make_;

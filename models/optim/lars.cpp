@@ -100,6 +100,12 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   }
 }
 
+std::map<std::string, at::Tensor*> lars::state_vectors() {
+  if (options_.momentum == 0)
+    return {};
+  return {{"momentum_buffer", &velocity_}};
+}
+
 void lars::visit_state(state_visitor& visitor) {
   optimizer::visit_state(visitor);
   visitor.tensor("velocity", velocity_);

@@ -46,6 +46,8 @@ public:
   void visit_state(state_visitor& visitor) override;
 
 private:
+  std::map<std::string, at::Tensor*> state_vectors() override;
+
   using weak_tensor
     = c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl>;
 

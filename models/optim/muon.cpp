@@ -89,6 +89,10 @@ void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
              [=](auto w, auto d) { return shrink * w - rate * d; });
 }
 
+std::map<std::string, at::Tensor*> muon::state_vectors() {
+  return {{"momentum_buffer", &velocity_}};
+}
+
 void muon::visit_state(state_visitor& visitor) {
   optimizer::visit_state(visitor);
   visitor.tensor("velocity", velocity_);

@@ -40,6 +40,8 @@ public:
   void visit_state(state_visitor& visitor) override;
 
 private:
+  std::map<std::string, at::Tensor*> state_vectors() override;
+
   muon_options options_;
   matrix_shape shape_;
   double scale_;

@@ -6,6 +6,23 @@ void optimizer::visit_state(state_visitor& visitor) {
   visitor.real("learning_rate", learning_rate_);
 }
 
+std::set<std::string> optimizer::state_names() {
+  std::set<std::string> result;
+  for (const auto& [name, vector] : state_vectors())
+    result.insert(name);
+  return result;
+}
+
+void optimizer::read_state(const std::string& name, const at::Tensor& result) {
+  if (auto* vector = state_vectors()[name]; vector && vector->defined())
+    result.copy_(*vector);
+}
+
+void optimizer::write_state(const std::string& name, const at::Tensor& value) {
+  if (auto* vector = state_vectors()[name])
+    *vector = value.clone(at::MemoryFormat::Contiguous);
+}
+
 tensor_mask optimizer::skipped_tensors(const parameter_layout& layout,
                                        const at::Tensor& gradient) const {
   return zeros_among(missing_, layout, gradient);

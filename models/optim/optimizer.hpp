@@ -8,7 +8,11 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
 namespace caps {
@@ -36,8 +40,24 @@ public:
   /// dynamic wraps the optimizer in a `per_tensor_optimizer`.
   virtual bool skips_tensors() const noexcept { return false; }
 
+  /// Whether `step` writes to tensors of its state that others may share.
+  virtual bool updates_state_in_place() const noexcept { return true; }
+
   /// Saves or restores the optimizer state, including the learning rate.
   virtual void visit_state(state_visitor& visitor);
+
+  /// The names that torch.optim gives to the state with one value per
+  /// parameter, such as "exp_avg" or "momentum_buffer".
+  virtual std::set<std::string> state_names();
+
+  /// Copies one of these to `result`, [P], except where it does not exist yet.
+  virtual void read_state(const std::string& name, const at::Tensor& result);
+
+  /// Replaces it with a copy of `value`, [P], also before the first step.
+  virtual void write_state(const std::string& name, const at::Tensor& value);
+
+  /// The learning rate of the last step, if the task's own code may set it.
+  virtual std::optional<double> applied_rate() const { return {}; }
 
   /// The learning rate of the next step.
   double learning_rate() const noexcept { return learning_rate_; }
@@ -56,6 +76,9 @@ public:
 
 protected:
   explicit optimizer(double learning_rate) : learning_rate_(learning_rate) {}
+
+  /// Implements the access by name. A vector is undefined until it is needed.
+  virtual std::map<std::string, at::Tensor*> state_vectors() { return {}; }
 
   /// Returns a flag for each tensor of `layout`: whether a step along
   /// `gradient` must leave it and its state unchanged, as torch.optim does if

@@ -55,4 +55,25 @@ void per_tensor_optimizer::visit_state(state_visitor& visitor) {
     visit_nested(visitor, layout_->entries()[i].name, *members_[i].rule);
 }
 
+std::set<std::string> per_tensor_optimizer::state_names() {
+  std::set<std::string> result;
+  for (const auto& each : members_)
+    result.merge(each.rule->state_names());
+  return result;
+}
+
+void per_tensor_optimizer::read_state(const std::string& name,
+                                      const at::Tensor& result) {
+  for (size_t i = 0; const auto& entry : layout_->entries())
+    members_[i++].rule->read_state(name,
+                                   result.narrow(0, entry.offset, entry.numel));
+}
+
+void per_tensor_optimizer::write_state(const std::string& name,
+                                       const at::Tensor& value) {
+  for (size_t i = 0; const auto& entry : layout_->entries())
+    members_[i++].rule->write_state(name,
+                                    value.narrow(0, entry.offset, entry.numel));
+}
+
 } // namespace caps

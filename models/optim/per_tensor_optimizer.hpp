@@ -36,6 +36,10 @@ public:
 
   void visit_state(state_visitor& visitor) override;
 
+  std::set<std::string> state_names() override;
+  void read_state(const std::string& name, const at::Tensor& result) override;
+  void write_state(const std::string& name, const at::Tensor& value) override;
+
 private:
   struct member {
     double rate_factor;

@@ -66,6 +66,12 @@ void sgd::step_along(element_range range, const at::Tensor& weights,
                });
 }
 
+std::map<std::string, at::Tensor*> sgd::state_vectors() {
+  if (options_.momentum == 0)
+    return {};
+  return {{"momentum_buffer", &velocity_}};
+}
+
 void sgd::visit_state(state_visitor& visitor) {
   optimizer::visit_state(visitor);
   visitor.tensor("velocity", velocity_);

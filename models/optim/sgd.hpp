@@ -49,6 +49,8 @@ public:
   void visit_state(state_visitor& visitor) override;
 
 private:
+  std::map<std::string, at::Tensor*> state_vectors() override;
+
   /// Steps over `range` along `direction(d, v)`, with `pull(w, g)` as d.
   template <class Pull, class Direction>
   void step_along(element_range range, const at::Tensor& weights,

@@ -8,20 +8,27 @@
 
 namespace caps {
 
+void counted_step(optimizer& rule, const at::Tensor& weights,
+                  const at::Tensor& gradient, const at::Tensor& next) {
+  double bytes = 0;
+  {
+    memory_traffic_scope reported{&bytes};
+    rule.step(weights, gradient, next);
+  }
+  if (bytes > 0)
+    count_memory_traffic(bytes);
+  else
+    count_passes(3, gradient);
+}
+
 void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
             double rate_factor) {
   auto rate = rule.learning_rate();
   rule.learning_rate(rate * rate_factor);
-  double bytes = 0;
   weights.renew([&](const at::Tensor& next) {
-    memory_traffic_scope reported{&bytes};
-    rule.step(weights.read(), gradient, next);
+    counted_step(rule, weights.read(), gradient, next);
   });
   rule.learning_rate(rate);
-  if (bytes > 0)
-    count_memory_traffic(bytes);
-  else // as plain SGD
-    count_passes(3, gradient);
 }
 
 void step_direction(optimizer& rule, const at::Tensor& weights,

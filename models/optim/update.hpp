@@ -5,6 +5,11 @@
 
 namespace caps {
 
+/// Calls `rule.step`. If it reports no memory traffic, that of plain SGD
+/// counts.
+void counted_step(optimizer& rule, const at::Tensor& weights,
+                  const at::Tensor& gradient, const at::Tensor& next);
+
 /// Applies one optimizer step to `weights` at `rate_factor` times the learning
 /// rate.
 void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,

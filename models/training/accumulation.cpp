@@ -8,10 +8,6 @@
 
 namespace caps {
 
-namespace {
-
-/// Adds a batch to the running means in `total` and returns the batch's
-/// fraction of all samples so far.
 double add_batch_summary(gradient_summary& total,
                          const gradient_summary& next) {
   if (next.samples == 0)
@@ -29,8 +25,6 @@ double add_batch_summary(gradient_summary& total,
   }
   return fraction;
 }
-
-} // namespace
 
 gradient_summary accumulate_gradient(gradient_tensors& tensors, size_t batches,
                                      bool sums_loss,

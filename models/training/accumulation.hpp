@@ -11,6 +11,10 @@ namespace caps {
 using batch_gradient
   = std::function<gradient_summary(gradient_tensors& tensors, size_t index)>;
 
+/// Adds a batch to the running means in `total` and returns the batch's
+/// fraction of all samples so far.
+double add_batch_summary(gradient_summary& total, const gradient_summary& next);
+
 /// Accumulates the gradients of several mini-batches in `tensors.gradient`, of
 /// shape [P]. Batches are weighted by their samples, so the result is the
 /// gradient of one large batch. Buffers are updated by each batch in turn. A

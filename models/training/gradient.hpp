@@ -18,6 +18,9 @@ struct gradient_tensors {
   at::Tensor buffers;
   /// Output: the tensors without a gradient, for which `gradient` holds zeros.
   tensor_mask missing{};
+  /// Output if `step_request::measures_norm`: the L2 norm of the shared
+  /// parameters' gradient.
+  double norm = 0;
 };
 
 /// Fraction of correct predictions; 0 for no samples.

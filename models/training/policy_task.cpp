@@ -181,21 +181,29 @@ public:
 
   gradient_summary gradient(gradient_tensors& tensors,
                             const gradient_request& request) const override {
-    auto [weights, buffers] = assemble(tensors.weights, tensors.buffers);
-    gradient_tensors whole{
-      weights, at::empty(weights.sizes(), tensors.gradient.options()), buffers};
-    auto result = model_->gradient(whole, request);
-    placement_.shared.gather(whole.gradient, tensors.gradient);
-    if (tensors.gradient.numel() > layout().numel())
-      placement_.personal_gradient.gather(whole.gradient, tensors.gradient);
-    placement_.buffers.gather(whole.buffers, tensors.buffers);
-    if (!whole.weights.is_same(weights))
-      keep_modified_weights(whole.weights, tensors);
-    tensors.missing.clear();
-    if (!whole.missing.empty())
-      for (auto i : placement_.trained)
-        tensors.missing.push_back(whole.missing[i]);
+    gradient_summary result;
+    with_whole(tensors, [&](gradient_tensors& whole) {
+      result = model_->gradient(whole, request);
+    });
     return result;
+  }
+
+  gradient_summary step_gradient(gradient_tensors& tensors,
+                                 const step_request& request) const override {
+    if (!describe().has_workers)
+      return task::step_gradient(tensors, request);
+    gradient_summary result;
+    with_whole(tensors, [&](gradient_tensors& whole) {
+      result = model_->step_gradient(whole, with_policies(request));
+    });
+    return result;
+  }
+
+  void train(gradient_tensors& tensors,
+             const training_request& request) const override {
+    with_whole(tensors, [&](gradient_tensors& whole) {
+      model_->train(whole, with_policies(request));
+    });
   }
 
   evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
@@ -251,6 +259,36 @@ public:
   }
 
 private:
+  template <class Request>
+  Request with_policies(Request request) const {
+    request.unshared = {&placement_.personal_layout, &placement_.frozen_layout};
+    return request;
+  }
+
+  /// Calls `compute` with the tensors of the whole model, and takes the node's
+  /// part of its results.
+  template <class F>
+  void with_whole(gradient_tensors& tensors, F compute) const {
+    auto [weights, buffers] = assemble(tensors.weights, tensors.buffers);
+    gradient_tensors whole{weights, {}, buffers};
+    const auto& gradient = tensors.gradient;
+    if (gradient.defined())
+      whole.gradient = at::empty(weights.sizes(), gradient.options());
+    compute(whole);
+    if (gradient.defined())
+      placement_.shared.gather(whole.gradient, gradient);
+    if (gradient.defined() && gradient.numel() > layout().numel())
+      placement_.personal_gradient.gather(whole.gradient, gradient);
+    placement_.buffers.gather(whole.buffers, tensors.buffers);
+    if (!whole.weights.is_same(weights))
+      keep_modified_weights(whole.weights, tensors);
+    tensors.norm = whole.norm;
+    tensors.missing.clear();
+    if (!whole.missing.empty())
+      for (auto i : placement_.trained)
+        tensors.missing.push_back(whole.missing[i]);
+  }
+
   /// Returns the vectors of the whole model, given those of a node.
   preset_weights assemble(const at::Tensor& weights,
                           const at::Tensor& buffers) const {
@@ -302,7 +340,7 @@ private:
     return contents;
   }
 
-  /// Passes on the changes that a forward pass made to `weights`.
+  /// Passes on the changes that the model has made to `weights`.
   void keep_modified_weights(const at::Tensor& weights,
                              gradient_tensors& tensors) const {
     placement_.personal.gather(weights, tensors.buffers);

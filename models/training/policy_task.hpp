@@ -25,7 +25,6 @@ struct tensor_policies {
 /// @param weights initial values of all parameters of `model`, in host memory
 /// @param saved_start a file for which `omits_frozen_parameters` holds, with
 ///   initial values for all other tensors; empty for none
-/// @pre at least one parameter is shared
 std::shared_ptr<const task>
 make_policy_task(std::shared_ptr<const task> model,
                  const tensor_policies& policies, const at::Tensor& weights,

@@ -6,6 +6,7 @@
 #include "models/training/classification.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/gradient.hpp"
+#include "models/training/training_session.hpp"
 
 #include <map>
 #include <memory>
@@ -40,6 +41,8 @@ struct task_description {
   bool has_custom_step = false;
   /// Whether `task::gradient` honors `gradient_request::clip_norm`.
   bool clips_per_sample = false;
+  /// Whether the model is in other processes, and `task::train` is available.
+  bool has_workers = false;
 };
 
 /// A batch that a node will request later.
@@ -56,8 +59,6 @@ struct gradient_request {
   caps::augmentation augmentation{};
   uint64_t augmentation_seed = 0;
   uint64_t dropout_seed = 0;
-  /// What a custom step advances; if null, it uses a new optimizer.
-  caps::optimizer* optimizer = nullptr;
   /// The node that drew the batch; negative for a trial step.
   int64_t node = -1;
   /// The node's next `loading_options::lookahead` batches.
@@ -73,6 +74,23 @@ struct gradient_request {
                           tensor_options.dtype().toScalarType(), augmentation,
                           &stream);
   }
+};
+
+/// The mini-batches of one optimizer step.
+struct step_request {
+  /// All of one node; more than one with gradient accumulation.
+  std::vector<gradient_request> batches{};
+  /// Limit on the L2 norm of the accumulated gradient; 0 for none.
+  double max_grad_norm = 0;
+
+  // The rest is only for a task that `has_workers`.
+
+  /// The steps that the node has counted so far.
+  int64_t step = 0;
+  bool measures_norm = false;
+  /// What a custom step advances; if null, it uses a new optimizer.
+  caps::optimizer* optimizer = nullptr;
+  unshared_parameters unshared{};
 };
 
 /// A training task: a model and its loss, as functions of flat parameters
@@ -113,6 +131,17 @@ public:
   /// modifies parameters, it replaces `tensors.weights` with a new tensor.
   virtual gradient_summary gradient(gradient_tensors& tensors,
                                     const gradient_request& request) const = 0;
+
+  /// Like `gradient`, but accumulated over the batches and clipped.
+  virtual gradient_summary step_gradient(gradient_tensors& tensors,
+                                         const step_request& request) const;
+
+  /// Moves a node's model into a worker, calls `request.work`, and moves it
+  /// back: `tensors` and the optimizers are updated as by `gradient`.
+  /// `tensors.gradient` is undefined unless the work takes a last step.
+  /// @throws error unless the task `has_workers`
+  virtual void train(gradient_tensors& tensors,
+                     const training_request& request) const;
 
   /// Evaluates `samples` as one batch in evaluation mode.
   /// @param top k of the top-k accuracy

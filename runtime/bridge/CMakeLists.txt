@@ -28,6 +28,7 @@ caps_sources(bridge GROUP tasks
   forked_worker.cpp
   python_optimizer.cpp
   python_task.cpp
+  python_training.cpp
   python_worker.cpp
   worker_channel.cpp
   worker_pool.cpp)
@@ -39,13 +40,14 @@ set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
 set(worker_files
   __init__.py accumulator.py adapters.py arena.py checkpoint.py compression.py
-  data.py declarations.py errors.py evaluation_trial.py
-  fork_request.py fork_server.py generators.py handlers.py
-  hidden_state.py inventory.py linux.py loader.py loading.py loss_scaling.py
+  data.py declarations.py devices.py errors.py evaluation_trial.py
+  fork_request.py fork_server.py functions.py generators.py handlers.py
+  hidden_state.py inventory.py linux.py loader.py loading.py loans.py
+  loss_scaling.py
   node_link.py objective.py optimizer_state.py optimizer_trial.py optimizers.py
   overlap.py per_sample.py prefetch.py protocol_worker.py reproducibility.py
   request_loop.py roles.py samplers.py schedulers.py shard_checks.py slots.py
-  sources.py streams.py tensors.py vectors.py whole_set.py wire.py
+  sources.py streams.py tensors.py training.py vectors.py whole_set.py wire.py
   worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
 set(launch_files
@@ -54,7 +56,8 @@ set(launch_files
   schedules.py settings.py step_meter.py work.py worker.py)
 list(TRANSFORM launch_files PREPEND _launch/)
 list(APPEND worker_files ${launch_files}
-  compressor.py groups.py logged.py messages.py nodes.py protocol.py role_node.py task.py)
+  compressor.py groups.py local_model.py logged.py messages.py nodes.py
+  protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
 add_custom_command(OUTPUT ${archive}
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"

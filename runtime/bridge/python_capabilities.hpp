@@ -33,6 +33,11 @@ public:
     return declared("needs_gradients", Factory::needs_gradients());
   }
 
+  bool needs_shared_parameters() const final {
+    return declared("needs_shared_parameters",
+                    Factory::needs_shared_parameters());
+  }
+
   std::vector<field_size> field_sizes() const final {
     return class_.field_sizes();
   }

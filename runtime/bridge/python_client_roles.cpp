@@ -105,7 +105,8 @@ private:
     });
     define_operation(call, "clients.gather", [this](request r) {
       clients_->gather(r.get<node_list>("nodes"), r.get<std::string>("handler"),
-                       r.values, r.then, r.waiting(options_.round_end()));
+                       r.values, r.then, r.waiting(options_.round_end()),
+                       r.get<bool>("send_model"));
     });
     define_operation(call, "clients.mean", [this](request r) {
       std::vector<at::Tensor> values;

@@ -88,9 +88,14 @@ public:
     return code_->message(call, server.context(), {server.round()});
   }
 
+  std::optional<step_correction>
+  correction(const federated_client&) const override {
+    if (code_->overrides("local_step"))
+      return std::nullopt;
+    return step_correction{};
+  }
+
   void local_step(federated_client& client) const override {
-    if (!code_->overrides("local_step"))
-      return federated_algorithm::local_step(client);
     method_call call{"local_step", access::read_write,
                      client.weights().device()};
     add_client_argument(call, client);

@@ -112,6 +112,17 @@ at::Tensor python_role::reported_weights() {
   return state_[name];
 }
 
+std::string python_role::locate_function(const std::string& name) const {
+  // The name may come from a snapshot or from another node.
+  if (!code_.has_handler(name))
+    throw error(fmt::format("the protocol has no method '{}'", name));
+  const auto& own = code_.code();
+  return nlohmann::json{{"origin", own.description().at("origin")},
+                        {"options", own.configuration()},
+                        {"name", name}}
+    .dump();
+}
+
 // -- handlers -----------------------------------------------------------------
 
 void python_role::start() {

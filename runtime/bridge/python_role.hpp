@@ -59,6 +59,7 @@ public:
   bool regain(node_id peer) override;
   void neighbor_finished(node_id peer) override;
   at::Tensor reported_weights() override;
+  std::string locate_function(const std::string& name) const override;
 
 protected:
   /// Returns the values of a method that must not change the node.

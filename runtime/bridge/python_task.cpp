@@ -1,6 +1,7 @@
 #include "runtime/bridge/python_task.hpp"
 
 #include "runtime/bridge/python_optimizer.hpp"
+#include "runtime/bridge/python_training.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
 #include "runtime/bridge/worker_pool.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
@@ -11,8 +12,6 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <cmath>
-#include <cstring>
 #include <functional>
 #include <optional>
 #include <sstream>
@@ -32,52 +31,8 @@ worker_message batch_request(const dataset& data,
   return result;
 }
 
-/// Like `batch_request`, with what the worker needs to read a node's stream and
-/// to prefetch.
-worker_message training_request(const gradient_request& request) {
-  auto result
-    = batch_request(request.data, request.samples, request.dropout_seed);
-  if (request.node >= 0)
-    result.fields["node"] = request.node;
-  // Each worker builds a private dataset itself, and must get the same one.
-  if (request.node >= 0 && request.data.is_private())
-    result.fields["data_digest"] = request.data.load_node(request.node).digest;
-  if (request.clip_norm > 0)
-    result.fields["clip_norm"] = request.clip_norm;
-  for (const auto& x : request.upcoming)
-    result.fields["upcoming"].push_back({x.samples, x.dropout_seed});
-  return result;
-}
-
-/// Returns the node if one worker should serve all its batches, because it
-/// holds an open stream or prefetched batches.
-std::optional<int64_t> affinity_of(const gradient_request& request) {
-  if (request.node >= 0
-      && (!request.upcoming.empty() || request.data.is_stream(request.node)))
-    return request.node;
-  return std::nullopt;
-}
-
 std::vector<int64_t> integers_of(const at::Tensor& x) {
   return {x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel()};
-}
-
-/// Reads a `gradient_summary` or `evaluation_sum`, except for its sample count.
-/// The values come as a tensor, because JSON has no NaN.
-template <class Scores>
-Scores scores_of_reply(const worker_message& reply) {
-  Scores result;
-  const auto* value = reply.tensor("values").data_ptr<double>();
-  result.loss = *value++;
-  for (const auto& name : reply.fields.at("metrics"))
-    result.metrics[name.get<std::string>()] = *value++;
-  return result;
-}
-
-bool have_same_bits(const at::Tensor& host, const at::Tensor& other) {
-  return std::memcmp(host.data_ptr(), other.to(host.options()).data_ptr(),
-                     host.nbytes())
-         == 0;
 }
 
 class python_task final : public task {
@@ -91,29 +46,17 @@ public:
 
   gradient_summary gradient(gradient_tensors& tensors,
                             const gradient_request& request) const override {
-    auto message = training_request(request);
-    gradient_summary result;
-    pool_.run("gradient", affinity_of(request), [&](python_worker& worker) {
-      worker.assign(tensors.weights, tensors.buffers);
-      auto reply = request.optimizer != nullptr
-                     ? call_with_optimizer(worker, "gradient", message,
-                                           *request.optimizer)
-                     : worker.call("gradient", message);
-      result = scores_of_reply<gradient_summary>(reply);
-      auto count = reply.fields.at("count").get<double>();
-      result.samples = static_cast<int64_t>(std::ceil(count));
-      if (count != result.weight())
-        result.fractional_count = count;
-      auto sum = reply.tensor("clipped_sum");
-      tensors.gradient.copy_(sum.defined() ? sum : worker.gradient());
-      reply.fields.at("missing").get_to(tensors.missing);
-      if (layout().buffer_numel() > 0)
-        tensors.buffers.copy_(worker.buffers());
-      if (!have_same_bits(worker.weights(), tensors.weights))
-        tensors.weights
-          = worker.weights().clone().to(tensors.weights.options());
-    });
-    return result;
+    return step_gradient(tensors, {.batches = {request}});
+  }
+
+  gradient_summary step_gradient(gradient_tensors& tensors,
+                                 const step_request& request) const override {
+    return compute_in_worker(pool_, tensors, request);
+  }
+
+  void train(gradient_tensors& tensors,
+             const training_request& request) const override {
+    train_in_worker(pool_, describe(), tensors, request);
   }
 
   evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
@@ -124,7 +67,8 @@ public:
     auto message
       = batch_request(data, samples, static_cast<uint64_t>(samples.front()));
     auto reply = query("evaluate", weights, buffers, message);
-    auto result = scores_of_reply<evaluation_sum>(reply);
+    const auto* values = reply.tensor("values").data_ptr<double>();
+    auto result = read_scores<evaluation_sum>(reply.fields, values);
     reply.fields.at("count").get_to(result.count);
     return result;
   }
@@ -211,8 +155,9 @@ public:
   }
 
   /// A `worker_runner` for the task's optimizers.
-  void run_optimizer(const std::function<void(python_worker&)>& job) const {
-    pool_.run("optimizer", job);
+  void run_optimizer(at::TensorList vectors,
+                     const std::function<void(python_worker&)>& job) const {
+    pool_.run("optimizer", pool_.device_affinity(vectors), job);
   }
 
   /// Implements `dataset::batches`.
@@ -271,7 +216,8 @@ task_description describe_worker_task(const python_worker& worker,
           .is_fork_safe = false,
           .has_whole_set_metrics = fields.at("has_whole_set_metrics"),
           .has_custom_step = fields.at("has_custom_step"),
-          .clips_per_sample = fields.at("clips_per_sample")};
+          .clips_per_sample = fields.at("clips_per_sample"),
+          .has_workers = true};
 }
 
 loaded_task adopt_worker(const scenario& scenario,

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/base/checked_arithmetic.hpp"
+#include "models/tensor/parameter_layout.hpp"
 #include "runtime/bridge/shared_arena.hpp"
 #include "runtime/bridge/worker_channel.hpp"
 
@@ -8,7 +8,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 namespace caps {
@@ -21,6 +23,13 @@ struct python_worker_config {
   /// Time limit of one request; zero for none.
   std::chrono::nanoseconds timeout{0};
 };
+
+/// Whether a contiguous CPU tensor has the bits of `other`.
+bool have_same_bits(const at::Tensor& host, const at::Tensor& other);
+
+/// Copies `source` to such a tensor, unless it has these bits. Returns whether
+/// it did.
+bool copy_if_different(const at::Tensor& host, const at::Tensor& source);
 
 /// A Python process with a loaded task, and the vectors that it shares with
 /// this process. Not thread-safe.
@@ -47,14 +56,19 @@ public:
   /// the model has none.
   void assign(const at::Tensor& weights, const at::Tensor& buffers);
 
+  /// Copies the parameters of `part` to their places in `shared`, which is
+  /// `weights` or `gradient`. A worker on a device keeps its own copy if
+  /// nothing has changed.
+  void write(const at::Tensor& shared, const parameter_layout& part,
+             const at::Tensor& values);
+
+  /// The inverse of `write`. The result may be a view of `shared`.
+  at::Tensor read(const at::Tensor& shared, const parameter_layout& part) const;
+
   /// See `worker_channel::call`.
   /// @param batches the time limit applies to each batch of the request
-  worker_message call(const std::string& method, const worker_message& request,
-                      int64_t batches = 1) {
-    return channel_.call(
-      method, request,
-      bounded_duration(timeout_ * static_cast<double>(batches)));
-  }
+  worker_message call(const std::string& method, worker_message request,
+                      int64_t batches = 1);
 
   /// Tells the process to exit, without waiting.
   void close() noexcept { channel_.close(); }
@@ -70,6 +84,10 @@ private:
   at::Tensor weights_;
   at::Tensor gradient_;
   at::Tensor buffers_;
+  /// Of the parameters in the shared vectors, by name.
+  std::map<std::string, int64_t> offsets_;
+  /// The shared vectors that have changed since the last call.
+  std::set<std::string> written_;
 };
 
 /// Constructs a worker under `retry_on_worker_exit`.

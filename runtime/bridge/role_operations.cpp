@@ -65,6 +65,12 @@ void offer_queries(method_call& call, role& owner) {
   define_query(call, "is_available", [&](request r) {
     return owner.peers().is_available(r.get<node_id>("node"));
   });
+  define_query(call, "optimizer_state", [&](request r) {
+    return owner.optimizer_state(r.get<std::string>("name"));
+  });
+  define_operation(call, "set_optimizer_state", [&](request r) {
+    owner.set_optimizer_state(r.get<std::string>("name"), r.values["value"]);
+  });
   define_operation(call, "log_metric", [&](request r) {
     owner.log_metric(r.get<std::string>("name"), r.values.scalar("value"));
   });
@@ -79,7 +85,17 @@ void offer_computations(method_call& call, role& owner) {
   };
   define_operation(call, "gradient", [&, require_data](request r) {
     require_data();
-    owner.gradient(r.then);
+    if (r.get<bool>("same_batch"))
+      owner.repeat_gradient(r.then);
+    else
+      owner.gradient(r.then);
+  });
+  define_operation(call, "compute", [&, require_data](request r) {
+    function_options options{r.get<double>("cost"), r.get<int64_t>("batches"),
+                             r.get<bool>("same_batch")};
+    if (options.batches > 0)
+      require_data();
+    owner.compute(r.get<std::string>("method"), r.values, options, r.then);
   });
   define_operation(call, "train", [&, require_data](request r) {
     require_data();

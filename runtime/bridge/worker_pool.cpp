@@ -10,7 +10,7 @@ namespace caps {
 python_worker_pool::python_worker_pool(python_worker_config config,
                                        std::unique_ptr<python_worker> first)
   : config_(std::move(config)), description_(first->description().fields) {
-  slots_.push_back({std::move(first)});
+  slots_.push_back({0, std::move(first)});
 }
 
 python_worker_pool::~python_worker_pool() {
@@ -23,11 +23,11 @@ void python_worker_pool::reserve(size_t count) {
   std::lock_guard lock{mutex_};
   limit_ = std::max<size_t>(count, 1);
   std::vector<std::future<std::unique_ptr<python_worker>>> starting;
-  while (slots_.size() + starting.size() < limit_)
+  for (auto i = slots_.size(); i < limit_; ++i)
     starting.push_back(
-      std::async(std::launch::async, [this] { return start_worker(); }));
+      std::async(std::launch::async, [this, i] { return start_worker(i); }));
   for (auto& worker : starting)
-    slots_.push_back({worker.get()});
+    slots_.push_back({slots_.size(), worker.get()});
   homes_.clear();
 }
 
@@ -39,7 +39,7 @@ void python_worker_pool::run(const std::string& kind,
   try {
     retry_on_worker_exit([&] {
       if (worker == nullptr)
-        worker = start_worker();
+        worker = start_worker(taken.index);
       try {
         job(*worker);
       } catch (const worker_lost_error&) {
@@ -61,8 +61,37 @@ void python_worker_pool::run(const std::string& kind,
   release(taken);
 }
 
-std::unique_ptr<python_worker> python_worker_pool::start_worker() const {
-  auto result = start_python_worker(config_);
+std::optional<int64_t>
+python_worker_pool::device_affinity(int64_t node, at::TensorList vectors) {
+  std::lock_guard lock{mutex_};
+  if (node < 0 || !description_.value("is_on_device", false)
+      || node_vectors_.size() > slots_.size())
+    return std::nullopt;
+  auto& addresses = node_vectors_[node];
+  addresses.clear();
+  for (const auto& vector : vectors)
+    if (vector.defined())
+      addresses.insert(vector.data_ptr());
+  return node;
+}
+
+std::optional<int64_t>
+python_worker_pool::device_affinity(at::TensorList vectors) {
+  std::lock_guard lock{mutex_};
+  if (node_vectors_.size() > slots_.size())
+    return std::nullopt;
+  for (const auto& vector : vectors)
+    for (const auto& [node, addresses] : node_vectors_)
+      if (addresses.contains(vector.data_ptr()))
+        return node;
+  return std::nullopt;
+}
+
+std::unique_ptr<python_worker>
+python_worker_pool::start_worker(size_t index) const {
+  auto config = config_;
+  config.settings["worker_index"] = index;
+  auto result = start_python_worker(config);
   if (result->description().fields != description_)
     throw input_error(
       "task.python: two workers built different models or data; do not edit "
@@ -82,7 +111,9 @@ python_worker_pool::find_free(std::optional<int64_t> affinity) {
   for (size_t i = 0; i < count; ++i)
     if (!slots_[i].is_busy && (result == nullptr || result->worker == nullptr))
       result = &slots_[i];
-  return result == nullptr && count < limit_ ? &slots_.emplace_back() : result;
+  return result == nullptr && count < limit_
+           ? &slots_.emplace_back(slot{count, nullptr})
+           : result;
 }
 
 python_worker_pool::slot&

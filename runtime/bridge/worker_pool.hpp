@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace caps {
@@ -46,15 +47,25 @@ public:
     run(kind, std::nullopt, job);
   }
 
+  /// Returns the affinity that keeps a node's model and optimizer state on one
+  /// device. There is none on the CPU, or once nodes outnumber the workers.
+  /// @param vectors the node's weights and gradient, for the other overload
+  std::optional<int64_t> device_affinity(int64_t node, at::TensorList vectors);
+
+  /// For an optimizer, which does not know its node: finds the node whose last
+  /// job had one of these vectors. A wrong match costs only transfers.
+  std::optional<int64_t> device_affinity(at::TensorList vectors);
+
 private:
   struct slot {
+    size_t index = 0;
     /// Null if it has yet to be started, or was lost.
     std::unique_ptr<python_worker> worker;
     bool is_busy = false;
   };
 
   /// @throws input_error if the new worker builds a different task
-  std::unique_ptr<python_worker> start_worker() const;
+  std::unique_ptr<python_worker> start_worker(size_t index) const;
   /// Returns a slot that a job can take now, or null. Needs the lock.
   slot* find_free(std::optional<int64_t> affinity);
   slot& acquire(const std::string& kind, std::optional<int64_t> affinity);
@@ -68,6 +79,8 @@ private:
   std::deque<slot> slots_;
   /// The slot of each affinity, assigned in turn.
   std::map<int64_t, size_t> homes_;
+  /// The addresses of the vectors of each node's last job on a device.
+  std::map<int64_t, std::set<const void*>> node_vectors_;
   size_t limit_ = std::numeric_limits<size_t>::max();
   /// By kind of job.
   std::map<std::string, worker_lost_error> losses_;

@@ -183,6 +183,11 @@ memory_cost memory_of_nodes(const run_plan& plan,
     own.resident += outer_change * outer_share(plan, *node);
     own.stored += outer_change * outer_share(plan, *node);
     auto moments = optimizer * optimizer_share(plan, *node);
+    // The result of a worker's local steps waits beside the node's own model.
+    if (e.describe_model().has_workers && node->duties.has_data
+        && (e.has_idle_nodes || plan.facts.outline.local_steps > 1))
+      own.resident
+        += 2 * optimizer_share(plan, *node) + (e.has_idle_nodes ? 0 : moments);
     if (node->device.value_or(at::kCPU).is_cpu())
       result.resident += count * (own.resident + moments);
     // Federated runs are saved as a round begins, before any local step.

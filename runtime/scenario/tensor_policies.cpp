@@ -193,10 +193,10 @@ tensor_policies resolve_tensor_policies(const parameter_layout& layout,
     buffer.is_private = policy == tensor_policy::local;
     ++index;
   }
-  if (std::ranges::count(result.parameters, tensor_policy::shared) == 0)
+  if (std::ranges::count(result.parameters, tensor_policy::frozen)
+      == std::ssize(result.parameters))
     throw input_error(fmt::format(
-      "{} leaves no shared parameter, so the nodes have nothing to train "
-      "together; narrow the patterns",
+      "{} leaves no shared parameter and no personal one; narrow the patterns",
       tensors_key));
   return result;
 }

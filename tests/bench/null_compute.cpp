@@ -9,9 +9,12 @@ namespace {
 
 class null_compute final : public compute_service {
 public:
-  compute_pool::ticket compute(caf::scheduled_actor* self, compute_work,
-                               const cost& step_cost) override {
+  completion begin(caf::scheduled_actor* self, const cost& step_cost) override {
     schedule_computed(step_cost.step_time, self);
+    return {};
+  }
+
+  compute_pool::ticket submit(compute_work, completion) override {
     return nullptr;
   }
 

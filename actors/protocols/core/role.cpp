@@ -8,6 +8,9 @@
 #include "models/optim/update.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <ATen/ops/zeros_like.h>
 
 #include <algorithm>
 #include <numeric>
@@ -23,6 +26,13 @@ bool releases_own_metrics(node_context& node) {
   return release_policy{privacy.mode, privacy.is_simulated()}
     .of_node(node.role() != node_role::parameter_server)
     .allows(disclosure::diagnostics);
+}
+
+void visit_queued(state_visitor& visitor, auto& computations) {
+  visit_list(visitor, "queued", computations, {},
+             [&](const std::string& index, auto& work) {
+               visit_nested(visitor, index, work);
+             });
 }
 
 } // namespace
@@ -84,6 +94,24 @@ void role::process_start(duration elapsed) {
 
 void role::process_gradient(const gradient_ready& batch) {
   handle_event([&] { take_gradient(batch); });
+}
+
+void role::process_function(const gradient_ready& batch,
+                            function_result result) {
+  handle_event([&] {
+    if (!computation_ || is_finished())
+      return;
+    if (!trains_on_gradient())
+      return end_computation();
+    computation_->batches.add(batch);
+    if (result.has_stepped && node_.has_data())
+      announce_step(batch);
+    named_values values;
+    for (auto& [name, value] : result.values)
+      values.set({std::move(name),
+                  value.to(value.dim() == 0 ? at::kCPU : weights().device())});
+    end_computation(std::move(values));
+  });
 }
 
 void role::process_message(const protocol_message& content) {
@@ -254,8 +282,40 @@ const at::Tensor& role::last_gradient() const {
 
 void role::optimizer_step(const at::Tensor& direction) {
   require_like(direction, weights(), "the argument of optimizer_step");
+  if (computation_ && computation_->is_function())
+    throw error(fmt::format("the pending function '{}' has the optimizer; step "
+                            "it there, or in its continuation",
+                            computation_->function));
   update(node_.optimizer(), node_.parameters().weights(),
          direction.contiguous());
+}
+
+void role::require_optimizer_state(const std::string& name) const {
+  auto names = node_.optimizer().state_names();
+  if (names.empty())
+    throw error(fmt::format("the optimizer has no state, so there is no '{}'; "
+                            "use one with momentum, such as adam",
+                            name));
+  if (!names.contains(name))
+    throw error(fmt::format("the optimizer has no state '{}'; it has {}", name,
+                            fmt::join(names, ", ")));
+}
+
+at::Tensor role::optimizer_state(const std::string& name) const {
+  require_optimizer_state(name);
+  auto result = at::zeros_like(weights());
+  node_.optimizer().read_state(name, result);
+  return result;
+}
+
+void role::set_optimizer_state(const std::string& name,
+                               const at::Tensor& value) {
+  require_optimizer_state(name);
+  require_like(value, weights(), "the argument of set_optimizer_state");
+  if (computation_ && !is_applying_gradient_)
+    throw error("cannot set the optimizer's state while a computation is "
+                "pending; set it before, or in the continuation");
+  node_.optimizer().write_state(name, value);
 }
 
 void role::log_metric(const std::string& name, double value) {
@@ -294,6 +354,12 @@ void role::gradient(continuation then) {
   begin_computation({.then = bind(std::move(then))});
 }
 
+void role::repeat_gradient(continuation then) {
+  begin_computation({.use = computation::purpose::repetition,
+                     .then = bind(std::move(then)),
+                     .options = {.same_batch = true}});
+}
+
 void role::train(int64_t steps, continuation then, std::string update) {
   if (!update.empty())
     handlers_.handler(update);
@@ -301,6 +367,25 @@ void role::train(int64_t steps, continuation then, std::string update) {
                      .remaining = steps,
                      .then = bind(std::move(then)),
                      .update = std::move(update)});
+}
+
+void role::train_round(continuation then) {
+  begin_computation({.use = computation::purpose::training,
+                     .then = bind(std::move(then)),
+                     .is_round = true});
+}
+
+void role::compute(std::string function, named_values arguments,
+                   const function_options& options, continuation then) {
+  begin_computation({.use = computation::purpose::function,
+                     .then = bind(std::move(then)),
+                     .function = std::move(function),
+                     .arguments = std::move(arguments),
+                     .options = options});
+}
+
+std::string role::locate_function(const std::string&) const {
+  throw error("only a Python protocol can run a function with the model");
 }
 
 void role::evaluate(int64_t batches, continuation then) {
@@ -326,7 +411,27 @@ void role::begin_computation(computation work) {
   if (work.remaining < 1)
     throw error(fmt::format("cannot compute {} batches; at least 1 is needed",
                             work.remaining));
-  if (has_uncounted_step_)
+  auto has_only_functions
+    = (!computation_ || computation_->is_function())
+      && std::ranges::all_of(queued_, &computation::is_function);
+  if (!has_computation() || !(work.is_function() || has_only_functions))
+    return begin_now(std::move(work));
+  auto place = work.options.same_batch ? queued_.begin() : queued_.end();
+  queued_.insert(place, std::move(work));
+  begin_queued();
+}
+
+void role::begin_queued() {
+  if (computation_ || queued_.empty())
+    return;
+  auto work = std::move(queued_.front());
+  queued_.erase(queued_.begin());
+  begin_now(std::move(work));
+}
+
+void role::begin_now(computation work) {
+  if (has_uncounted_step_ && !work.options.same_batch
+      && work.options.batches > 0)
     finish_step();
   if (computation_)
     throw error(fmt::format("cannot start a computation before the pending one "
@@ -338,15 +443,26 @@ void role::begin_computation(computation work) {
     for (; work.remaining > 1 && is_catching_up(); --work.remaining)
       finish_step();
   computation_ = std::move(work);
-  compute();
+  request_computation();
 }
 
-void role::compute() {
+void role::request_computation() {
   computation_->is_deferred = is_held_;
   if (is_held_)
     return;
   computing_since_ = node_.now();
-  node_.compute();
+  const auto& own = *computation_;
+  model_work work{.local_steps = plain_steps(),
+                  .same_batch = own.options.same_batch};
+  if (own.is_function()) {
+    work.function = {locate_function(own.function)};
+    for (const auto& [name, value] : own.arguments.fields())
+      work.function->arguments.push_back({name, value});
+    work.batches = own.options.batches;
+    work.cost = own.options.cost;
+    return node_.compute(std::move(work));
+  }
+  node_.compute(std::move(work));
   for_each_part("begin_gradient",
                 [](role_part& part) { part.begin_gradient(); });
 }
@@ -354,10 +470,11 @@ void role::compute() {
 void role::hold_computation(bool is_held) {
   is_held_ = is_held;
   if (computation_ && computation_->is_deferred && !is_finished())
-    compute();
+    request_computation();
 }
 
 void role::interrupt(continuation then) {
+  queued_.clear();
   has_uncounted_step_ = false;
   if (!is_computing()) {
     computation_.reset();
@@ -371,7 +488,36 @@ void role::interrupt(continuation then) {
 bool role::trains_on_gradient() const noexcept {
   using purpose = computation::purpose;
   return !computation_ || computation_->use == purpose::gradient
-         || computation_->use == purpose::training;
+         || computation_->use == purpose::training
+         || computation_->use == purpose::function;
+}
+
+int64_t role::plain_steps() const {
+  if (!computation_ || computation_->use != computation::purpose::training
+      || !computation_->update.empty())
+    return 0;
+  return computation_->is_round ? std::max<int64_t>(1, steps_left_in_round())
+                                : computation_->remaining;
+}
+
+int64_t role::undisturbed_steps() const {
+  return channel_.has_waits() ? 0 : plain_steps();
+}
+
+void role::take_local_step() {
+  auto terms = correction();
+  optimizer_step(terms.direction(weights(), last_gradient()));
+  if (terms.drift.defined())
+    node_.parameters().weights().writable().sub_(
+      terms.drift.mul(node_.optimizer().learning_rate()));
+}
+
+void role::announce_step(const gradient_ready& batch) {
+  has_uncounted_step_ = true;
+  for (const auto& kind : handlers_.messages())
+    if (kind.options.codec != nullptr)
+      kind.options.codec->observe(batch);
+  for_each_part("observe", [&](role_part& part) { part.observe(batch); });
 }
 
 void role::take_gradient(const gradient_ready& batch) {
@@ -382,15 +528,13 @@ void role::take_gradient(const gradient_ready& batch) {
   computation_->batches.add(batch);
   auto use = computation_->use;
   is_applying_gradient_ = true;
-  if (trains_on_gradient()) {
-    has_uncounted_step_ = true;
-    for (const auto& kind : handlers_.messages())
-      if (kind.options.codec != nullptr)
-        kind.options.codec->observe(batch);
-    for_each_part("observe", [&](role_part& part) { part.observe(batch); });
+  if (auto steps = plain_steps(); steps > 0) {
+    computation_->remaining = steps;
+    if (!batch.is_applied)
+      take_local_step();
   }
-  if (use == purpose::training && computation_->update.empty())
-    optimizer_step(last_gradient());
+  if (trains_on_gradient())
+    announce_step(batch);
   if (use == purpose::training && !computation_->update.empty()) {
     event argument;
     argument.batches = computation_->batches;
@@ -403,13 +547,19 @@ void role::take_gradient(const gradient_ready& batch) {
   auto is_training = use == purpose::training;
   if (--computation_->remaining > 0 && !(is_training && node_.is_last_step())) {
     if (!is_training || finish_step())
-      compute();
+      request_computation();
     return;
   }
+  end_computation();
+}
+
+void role::end_computation(named_values values) {
   auto done = *std::exchange(computation_, std::nullopt);
   event result;
+  result.values = std::move(values);
   result.batches = done.batches;
   resume(std::move(done.then), std::move(result));
+  begin_queued();
 }
 
 // -- phases -------------------------------------------------------------------
@@ -418,7 +568,7 @@ std::optional<role::phase> role::current_phase() const {
   if (is_counting_step_)
     return std::nullopt;
   return phase{computation_, channel_.copy_waits(), has_uncounted_step_,
-               computation_ ? at::Tensor{} : last_gradient()};
+               has_last_gradient() ? last_gradient() : at::Tensor{}, queued_};
 }
 
 void role::leave_phase(continuation then) {
@@ -428,6 +578,7 @@ void role::leave_phase(continuation then) {
 
 void role::enter_phase(phase other) {
   computation_ = std::move(other.work);
+  queued_ = std::move(other.queued);
   if (computation_)
     computation_->is_deferred = true;
   channel_.adopt_waits(std::move(other.waits));
@@ -440,6 +591,7 @@ void role::enter_phase(phase other) {
 
 void role::phase::visit_state(state_visitor& visitor, node_context& node) {
   visit_value(visitor, "work", work);
+  visit_queued(visitor, queued);
   visit_list(visitor, "waits", waits, {},
              [&](const std::string& index, pending_wait& wait) {
                visitor.enter(index);
@@ -671,6 +823,15 @@ void role::computation::visit_state(state_visitor& visitor) {
   visitor.bytes("update", update);
   visit_nested(visitor, "batches", batches);
   visit_value(visitor, "is_deferred", is_deferred);
+  visit_value(visitor, "is_round", is_round);
+  if (use == purpose::repetition || use == purpose::function)
+    visit_value(visitor, "same_batch", options.same_batch);
+  if (use != purpose::function)
+    return;
+  visitor.bytes("function", function);
+  visit_nested(visitor, "arguments", arguments);
+  visit_value(visitor, "cost", options.cost);
+  visit_value(visitor, "batch_count", options.batches);
 }
 
 void role::share_state(state_visitor& visitor) {
@@ -700,6 +861,7 @@ void role::visit_state(state_visitor& visitor) {
   if (computes)
     visit_nested(visitor, "computation",
                  computation_ ? *computation_ : computation_.emplace());
+  visit_queued(visitor, queued_);
   visit_value(visitor, "is_held", is_held_);
   visit_value(visitor, "has_uncounted_step", has_uncounted_step_);
   visit_value(visitor, "computing_since", computing_since_);

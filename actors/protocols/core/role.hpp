@@ -41,6 +41,13 @@ struct addressed_values {
   named_values values{};
 };
 
+/// The data and the simulated time of `role::compute`; see `model_work`.
+struct function_options {
+  double cost = 1;
+  int64_t batches = 1;
+  bool same_batch = false;
+};
+
 /// What one node does in a protocol: handlers over declared state.
 ///
 /// A handler starts operations, and each operation names the handler that
@@ -134,12 +141,23 @@ public:
 
   /// False while a pending computation overwrites the gradient.
   bool has_last_gradient() const noexcept {
-    return !computation_ || is_applying_gradient_;
+    return !computation_ || computation_->is_function()
+           || is_applying_gradient_;
   }
 
   /// Applies the scenario's optimizer to the parameters, with `direction`, [P],
   /// as the gradient.
   void optimizer_step(const at::Tensor& direction);
+
+  /// Returns a copy of one vector of the optimizer's state, [P], by the name
+  /// that torch.optim uses, such as "exp_avg". It is zero before the first
+  /// step.
+  /// @throws error if the optimizer has no such state
+  at::Tensor optimizer_state(const std::string& name) const;
+
+  /// Replaces that vector. The optimizer's step count stays.
+  /// @throws error also while a computation is pending
+  void set_optimizer_state(const std::string& name, const at::Tensor& value);
 
   /// Whether the node has joined a run in progress.
   bool is_late_joiner() const noexcept { return is_late_joiner_; }
@@ -161,16 +179,39 @@ public:
   // -- computation ------------------------------------------------------------
   // Each of these first counts the step of the previous gradient, unless
   // `finish_step` has, and does nothing if training has ended. They throw
-  // `error` if a computation is pending.
+  // `error` if a computation is pending, unless one of the two is a function:
+  // then they run in order. Only one that repeats a batch goes first.
 
   /// Computes the gradient of the next mini-batch at the current parameters,
   /// which may be replaced meanwhile.
   void gradient(continuation then);
 
+  /// Computes another gradient of the latest mini-batch, with the same random
+  /// numbers, at the current parameters. It belongs to the same step, and
+  /// leaves buffers, personal parameters and training metrics unchanged.
+  /// @throws input_error under DP-SGD, or with a task's own training step
+  void repeat_gradient(continuation then);
+
   /// Takes `steps` optimizer steps, or as many as the run has left. The last is
   /// not yet counted in `then`, so an evaluation sees the result of the round.
-  /// @param update names a handler that replaces the optimizer step
+  /// @param update names a handler that replaces the optimizer step. Without
+  ///   one, the steps of a Python task stay in its worker.
   void train(int64_t steps, continuation then, std::string update = {});
+
+  /// Like `train`, until `steps_left_in_round` says that a step was the last.
+  void train_round(continuation then);
+
+  /// Includes the current step. It is asked before and after each gradient, and
+  /// must not access the model.
+  virtual int64_t steps_left_in_round() const { return 1; }
+
+  /// Runs a method of a Python protocol with the node's model, and continues
+  /// with its values. It counts the previous step only if it draws new batches.
+  void compute(std::string function, named_values arguments,
+               const function_options& options, continuation then);
+
+  /// Returns the `model_function::locator` of that method.
+  virtual std::string locate_function(const std::string& name) const;
 
   /// Measures the loss of the next `batches` mini-batches, without a step. Each
   /// costs as much as a gradient and replaces `last_gradient`, but is no part
@@ -184,12 +225,14 @@ public:
     return computation_.has_value() && !computation_->is_deferred;
   }
 
-  /// Unlike `is_computing`, also true while the computation is held.
-  bool has_computation() const noexcept { return computation_.has_value(); }
+  /// Unlike `is_computing`, also true while the computation is held or queued.
+  bool has_computation() const noexcept {
+    return computation_ || !queued_.empty();
+  }
 
   /// Whether no computation, timer or wait for a message is pending.
   bool is_idle() const noexcept {
-    return !computation_ && !channel_.has_waits();
+    return !has_computation() && !channel_.has_waits();
   }
 
   /// Discards the pending computation, if any, and runs `then` when it has
@@ -317,6 +360,9 @@ public:
 
   void process_start(duration elapsed) final;
   void process_gradient(const gradient_ready& batch) final;
+  void process_function(const gradient_ready& batch,
+                        function_result result) final;
+  int64_t undisturbed_steps() const final;
   void process_message(const protocol_message& content) final;
   void process_timer() final;
   void process_loss(node_id peer, const std::string& reason) final;
@@ -329,14 +375,16 @@ public:
   void visit_state(state_visitor& visitor) final;
 
 private:
-  /// A pending `gradient`, `train` or `evaluate`.
+  /// A pending operation of the section "computation".
   struct computation {
     enum class purpose : uint8_t {
       gradient,
       training,
       evaluation,
       interrupted,
-      program
+      program,
+      repetition,
+      function
     };
 
     purpose use = purpose::gradient;
@@ -347,6 +395,13 @@ private:
     batch_totals batches{};
     /// Its next gradient waits for `hold_computation(false)`.
     bool is_deferred = false;
+    /// Whether `remaining` follows `steps_left_in_round`.
+    bool is_round = false;
+    std::string function{};
+    named_values arguments{};
+    function_options options{};
+
+    bool is_function() const noexcept { return use == purpose::function; }
 
     void visit_state(state_visitor& visitor);
   };
@@ -389,7 +444,15 @@ private:
   void end_if_drained();
   void begin_ending(ending how);
   void begin_computation(computation work);
-  void compute();
+  void begin_queued();
+  void begin_now(computation work);
+  void request_computation();
+  /// See `model_work::local_steps`.
+  int64_t plain_steps() const;
+  void take_local_step();
+  void announce_step(const gradient_ready& batch);
+  void end_computation(named_values values = {});
+  void require_optimizer_state(const std::string& name) const;
   void take_gradient(const gradient_ready& batch);
   wait_id start_wait(pending_wait wait, continuation then);
   /// Null for a message that is not compressed.
@@ -406,6 +469,7 @@ private:
   std::vector<role_part*> groups_;
   channel channel_;
   std::optional<computation> computation_;
+  std::vector<computation> queued_;
   bool is_held_ = false;
   /// Whether a gradient has arrived whose step is not counted.
   bool has_uncounted_step_ = false;
@@ -433,6 +497,7 @@ struct role::phase {
   bool has_uncounted_step = false;
   /// `last_gradient`; undefined if `work` is about to replace it.
   at::Tensor gradient{};
+  std::vector<computation> queued{};
 
   void visit_state(state_visitor& visitor, node_context& node);
 };

@@ -55,7 +55,8 @@ public:
   /// The node has started to compute a gradient.
   virtual void begin_gradient() {}
 
-  /// A gradient is complete; its continuation runs next.
+  /// A gradient is complete; its continuation runs next. A plain local step has
+  /// already applied it.
   virtual void observe(const gradient_ready&) {}
 
   /// The node is about to count its last step. A group that returns true keeps

@@ -10,6 +10,11 @@ class fedavg_algorithm final : public federated_algorithm {
 public:
   fedavg_algorithm() : federated_algorithm("fedavg") {}
 
+  std::optional<step_correction>
+  correction(const federated_client&) const override {
+    return step_correction{};
+  }
+
   bool data_independent() const override { return true; }
 };
 

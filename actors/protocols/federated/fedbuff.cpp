@@ -34,6 +34,11 @@ public:
     server.optimizer_step(server.mean(scaled));
   }
 
+  std::optional<step_correction>
+  correction(const federated_client&) const override {
+    return step_correction{};
+  }
+
   bool data_independent() const override { return true; }
 
 private:

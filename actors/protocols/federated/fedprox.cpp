@@ -2,8 +2,6 @@
 
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
-#include <ATen/TensorOperators.h>
-
 namespace caps {
 
 namespace {
@@ -19,9 +17,11 @@ public:
 
   bool needs_gradients() const override { return mu_ > 0; }
 
-  void local_step(federated_client& client) const override {
-    auto drift = client.weights() - client.received()["weights"];
-    client.optimizer_step(client.gradient().add(drift, mu_));
+  std::optional<step_correction>
+  correction(const federated_client& client) const override {
+    if (mu_ == 0)
+      return step_correction{};
+    return step_correction{.center = client.received()["weights"], .mu = mu_};
   }
 
   bool data_independent() const override { return true; }

@@ -31,11 +31,10 @@ public:
             {"control", server.state()["control"]}};
   }
 
-  void local_step(federated_client& client) const override {
-    auto correction = client.received()["control"] - client.state()["control"];
-    client.optimizer_step(client.gradient());
-    client.set_weights(
-      client.weights().sub(correction, client.learning_rate()));
+  std::optional<step_correction>
+  correction(const federated_client& client) const override {
+    return step_correction{.drift = client.received()["control"]
+                                    - client.state()["control"]};
   }
 
   named_values upload(federated_client& client) const override {

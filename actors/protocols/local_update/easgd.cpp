@@ -33,10 +33,12 @@ public:
       weighting_(serving.weighting),
       servers_(*this, serving, {}, push_content::parameters) {
     on("train", &easgd_worker::begin_round);
-    on("local_step", &easgd_worker::local_step);
-    on("push", [this](const event& trained) {
-      servers_.push(weights(), trained.batches, "train", "elastic_step");
+    on("last_step", &easgd_worker::last_step);
+    on("push", [this](const event& last) {
+      servers_.push(weights(), batches_ += last.batches, "train",
+                    "elastic_step");
     });
+    state("batches", batches_);
     on("elastic_step", &easgd_worker::elastic_step);
   }
 
@@ -45,14 +47,17 @@ public:
 private:
   void begin_round() {
     auto steps = servers_.round_length(local_steps_ - step() % local_steps_);
-    train(steps, {"push", {{"steps", static_cast<double>(steps)}}},
-          "local_step");
+    steps = std::min(steps, node().steps_total() - step());
+    if (steps > 1)
+      train(steps - 1, "last_step");
+    else
+      last_step({});
   }
 
   /// The last gradient of a round is applied after the exchange.
-  void local_step(const event& round) {
-    if (round.batches.steps < round.kept.count("steps"))
-      optimizer_step(last_gradient());
+  void last_step(const event& trained) {
+    batches_ = trained.batches;
+    gradient("push");
   }
 
   void elastic_step(const event& center) {
@@ -71,6 +76,8 @@ private:
   double alpha_;
   std::string weighting_;
   server_group servers_;
+  /// Of the current round.
+  batch_totals batches_;
 };
 
 class easgd_server final : public role {

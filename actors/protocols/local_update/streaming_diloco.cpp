@@ -36,7 +36,7 @@ public:
     : role(node, "streaming_diloco"), options_(options), rounds_(rounds),
       servers_(*this, serving, outer_rate), fragments_(node.servers().size()) {
     on("begin", &streaming_worker::begin);
-    on("trained", &streaming_worker::trained);
+    on("trained", &streaming_worker::synchronize);
     on("received", &streaming_worker::received);
     state("updates", updates_);
     for (size_t i = 0; i < fragments_.size(); ++i)
@@ -64,17 +64,24 @@ private:
   void begin() {
     for (size_t i = 0; i < fragments_.size(); ++i)
       schedule(i);
-    train(1, "trained");
+    train_round("trained");
   }
 
   void observe(const gradient_ready& batch) override {
+    ++updates_;
     for (auto& each : fragments_)
       each.batches.add(batch);
   }
 
-  void trained() {
-    ++updates_;
-    synchronize();
+  /// Until the next push; a single step while a fragment awaits its merge.
+  int64_t steps_left_in_round() const override {
+    auto result = rounds_.total - updates_;
+    for (size_t i = 0; i < fragments_.size(); ++i)
+      if (fragments_[i].merge_at || servers_.shards()[i].is_final())
+        return 1;
+      else
+        result = std::min(result, fragments_[i].push_at - updates_);
+    return result;
   }
 
   void received(const event& reply) {
@@ -112,7 +119,7 @@ private:
     if (is_blocked)
       servers_.begin_waiting();
     else if (servers_.finish_step())
-      train(1, "trained");
+      train_round("trained");
   }
 
   void push(size_t i) {

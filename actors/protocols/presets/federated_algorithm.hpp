@@ -4,6 +4,7 @@
 #include "actors/protocols/presets/federated_nodes.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,14 @@ public:
   /// Updates the client's parameters after each gradient. By default,
   /// `optimizer_step(gradient())`.
   virtual void local_step(federated_client& client) const;
+
+  /// An algorithm whose local steps have this form returns its terms, which are
+  /// empty for plain steps, instead of overriding `local_step`. The steps of a
+  /// Python task then stay in its worker. They must not change during a round.
+  virtual std::optional<step_correction>
+  correction(const federated_client&) const {
+    return std::nullopt;
+  }
 
   /// Returns the client's result after its last local step, with the same
   /// fields and shapes in every call. By default, the field "delta" holds the

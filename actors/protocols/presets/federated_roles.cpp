@@ -268,7 +268,12 @@ private:
     own.initialize(node().parameters());
     state_before_ = own;
     steps_ = 0;
-    train(model_.local_steps(), "upload", "local_step");
+    train(model_.local_steps(), "upload",
+          algorithm_.correction(*this) ? "" : "local_step");
+  }
+
+  step_correction correction() const override {
+    return algorithm_.correction(*this).value();
   }
 
   void local_step() {
@@ -286,6 +291,7 @@ private:
   void upload(const event& done) {
     if (!finish_step())
       return;
+    steps_ = done.batches.steps;
     named_values values;
     guard_.watch(received_);
     federated_node::call(algorithm_.name(), "upload",

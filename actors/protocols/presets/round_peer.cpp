@@ -11,7 +11,7 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
                        std::variant<neighbor_options, ring_options> group,
                        std::unique_ptr<optimizer> outer)
   : role(node, protocol_name), options_(options) {
-  on("local_step", &round_peer::local_step);
+  on("synchronize", &round_peer::synchronize);
   on("end_round", &round_peer::end_round);
   if (auto ring = std::get_if<ring_options>(&group)) {
     averages_updates_ = ring->needs_updates();
@@ -35,17 +35,23 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
 void round_peer::start() {
   if (outer_)
     outer_->begin(weights());
-  gradient("local_step");
+  train_round("synchronize");
 }
 
-void round_peer::local_step() {
+int64_t round_peer::steps_left_in_round() const {
+  return options_.local_steps - step() % options_.local_steps;
+}
+
+void round_peer::observe(const gradient_ready&) {
   if (options_.follows_inner_rate && step() % options_.local_steps == 0)
-    gamma_ = node().optimizer().learning_rate();
-  optimizer_step(last_gradient());
-  auto ends_round = (step() + 1) % options_.local_steps == 0
+    gamma_ = node().optimizer_settings().learning_rate();
+}
+
+void round_peer::synchronize() {
+  auto ends_round = steps_left_in_round() == 1
                     || (options_.final_sync && node().is_last_step());
   if (!ends_round)
-    gradient("local_step");
+    train_round("synchronize");
   else if (averages_updates_)
     group_->average(outer_->anchor().sub(weights()), "end_round");
   else
@@ -62,7 +68,7 @@ void round_peer::end_round(const event& result) {
     outer_->step(own.weights(), own.gradient(), 1 / gamma_);
     outer_->rule().learning_rate(outer_rate_); // snapshots do not restore it
   }
-  gradient("local_step");
+  train_round("synchronize");
 }
 
 } // namespace caps

@@ -34,7 +34,9 @@ public:
   void start() override;
 
 private:
-  void local_step();
+  int64_t steps_left_in_round() const override;
+  void observe(const gradient_ready& batch) override;
+  void synchronize();
   void end_round(const event& result);
 
   round_options options_;

@@ -5,6 +5,7 @@
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 
@@ -16,26 +17,35 @@ using machine_clock = std::chrono::steady_clock;
 
 } // namespace
 
-compute_pool::ticket real_compute::compute(caf::scheduled_actor* self,
-                                           compute_work work,
-                                           const cost& step_cost) {
-  auto spent = std::make_shared<machine_clock::duration>(0);
-  auto timed = [spent, work = std::move(work)] {
-    auto begin = machine_clock::now();
-    work();
-    *spent = machine_clock::now() - begin;
-  };
-  auto answer = [spent, step_cost, handle = caf::actor_cast<caf::actor>(self)](
-                  const compute_pool::ticket&) {
+compute_service::completion real_compute::begin(caf::scheduled_actor* self,
+                                                const cost& step_cost) {
+  return [start = machine_clock::now(), step_cost,
+          handle = caf::actor_cast<caf::actor>(self)](duration spent) {
     auto stretch = bounded_duration(
-      *spent * (step_cost.slowdown > 1 ? step_cost.slowdown - 1 : 0));
+      spent * (step_cost.slowdown > 1 ? step_cost.slowdown - 1 : 0));
     auto wait = step_cost.delay + stretch;
+    // A worker runs ahead of a slowed node, which must still spend this time.
+    if (wait.count() > 0)
+      wait += std::max(duration{0}, start + spent - machine_clock::now());
     if (wait.count() > 0)
       caf::delayed_anon_send(handle, wait, computed_message());
     else
       caf::anon_send(handle, computed_message());
   };
-  return pool_.submit(std::move(timed), std::move(answer));
+}
+
+compute_pool::ticket real_compute::submit(compute_work work, completion done) {
+  if (!done)
+    return pool().submit(std::move(work));
+  auto spent = std::make_shared<duration>(0);
+  auto timed = [spent, work = std::move(work)] {
+    auto start = machine_clock::now();
+    work();
+    *spent = machine_clock::now() - start;
+  };
+  return pool().submit(std::move(timed),
+                       [spent, done = std::move(done)](
+                         const compute_pool::ticket&) { done(*spent); });
 }
 
 } // namespace caps

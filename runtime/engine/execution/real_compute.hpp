@@ -11,8 +11,9 @@ class real_compute final : public compute_service {
 public:
   explicit real_compute(size_t threads) : pool_(threads) {}
 
-  compute_pool::ticket compute(caf::scheduled_actor* self, compute_work work,
-                               const cost& step_cost) override;
+  completion begin(caf::scheduled_actor* self, const cost& step_cost) override;
+
+  compute_pool::ticket submit(compute_work work, completion done) override;
 
   compute_pool& pool() override { return pool_; }
 

@@ -4,8 +4,6 @@
 #include <caf/mailbox_element.hpp>
 #include <caf/scheduled_actor.hpp>
 
-#include <utility>
-
 namespace caps {
 
 void schedule_computed(compute_service::duration time,
@@ -17,11 +15,10 @@ void schedule_computed(compute_service::duration time,
                               computed_message()));
 }
 
-compute_pool::ticket virtual_compute::compute(caf::scheduled_actor* self,
-                                              compute_work work,
-                                              const cost& step_cost) {
+compute_service::completion virtual_compute::begin(caf::scheduled_actor* self,
+                                                   const cost& step_cost) {
   schedule_computed(step_cost.step_time + step_cost.delay, self);
-  return pool_.submit(std::move(work));
+  return {};
 }
 
 } // namespace caps

@@ -19,8 +19,7 @@ public:
   explicit virtual_compute(size_t threads)
     : pool_(event_loop_pool_size(threads)) {}
 
-  compute_pool::ticket compute(caf::scheduled_actor* self, compute_work work,
-                               const cost& step_cost) override;
+  completion begin(caf::scheduled_actor* self, const cost& step_cost) override;
 
   compute_pool& pool() override { return pool_; }
 

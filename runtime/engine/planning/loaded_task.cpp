@@ -194,6 +194,13 @@ loaded_task load_task(const scenario& scenario, const source_map& locations) {
   auto policies = locations.locate("model.tensors", [&] {
     return resolve_tensor_policies(result.model->layout(), scenario.tensors);
   });
+  if (std::ranges::count(policies.parameters, tensor_policy::shared) == 0
+      && scenario.protocol.factory()->needs_shared_parameters())
+    throw input_error(
+      locations.location("model.tensors")
+      + ": model.tensors leaves no shared parameter, so the nodes have nothing "
+        "to train together; narrow the patterns, or use a protocol whose "
+        "needs_shared_parameters is false");
   auto freezes
     = std::ranges::count(policies.parameters, tensor_policy::frozen) > 0;
   if (freezes && result.model->describe().clips_per_sample)

@@ -38,6 +38,8 @@ void align_to_tensors(std::vector<int64_t>& boundaries,
 
 std::vector<int64_t> shard_boundaries(const parameter_layout& layout,
                                       int64_t servers, bool whole_tensors) {
+  if (servers == 1) // also without shared parameters
+    return {0, layout.numel()};
   if (servers > layout.numel())
     throw input_error(fmt::format(
       "protocol.servers: cannot shard {} parameters across {} servers",

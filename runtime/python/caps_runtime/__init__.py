@@ -7,6 +7,7 @@ from .comparison import compare
 from .compressor import Compressor
 from .cursor import CommandResult, Cursor, RecordedEvent
 from .diagnosis import Diagnosis, Finding
+from .local_model import LocalModel, LocalOptimizer
 from .logged import log
 from .messages import Event, Field, ReceivedMessage, on_message
 from .nodes import ClientUpload, FederatedClient, FederatedServer, Message, Neighbor, PeerNode
@@ -37,6 +38,8 @@ __all__ = [
     "FederatedServer",
     "Field",
     "Finding",
+    "LocalModel",
+    "LocalOptimizer",
     "Message",
     "Neighbor",
     "NodeSetting",

@@ -255,14 +255,19 @@ class Clients(_Group):
         kept: Values = None,
         quorum: int | None = None,
         deadline: float | None = None,
+        send_model: bool = True,
     ) -> None:
         """Send the model to clients, which load it and run `handler`; continue as ``node.gather``.
 
         The clients get `values`, and the parameters as "weights" unless `values` has that field.
         `deadline` defaults to ``protocol.deadline``. ``event.received`` may be empty. The buffers
         of uploads are averaged before `then` runs.
+
+        Without `send_model`, the request has only `values`. A client's shared parameters and
+        averaged buffers then start the round with the run's initial values, so set
+        ``node.weights`` before a gradient.
         """
-        wait = {"quorum": quorum, "deadline": deadline}
+        wait = {"quorum": quorum, "deadline": deadline, "send_model": bool(send_model)}
         self._operate("gather", values, then, kept, nodes=clients, handler=handler, **wait)
 
     def mean(self, replies: Sequence[ReceivedMessage], field: str) -> Value:

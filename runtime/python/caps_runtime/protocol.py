@@ -129,13 +129,14 @@ class _Protocol:
     """One instance serves all nodes, so it must not change after ``__init__``."""
 
     #: Incremented whenever older programs would misinterpret a protocol.
-    protocol_version: ClassVar[int] = 1
+    protocol_version: ClassVar[int] = 2
 
     # See `Protocol`. None stands for the default of the group or preset.
     elastic_membership: bool | None = None
     client_privacy: bool | None = None
     data_independent: bool | None = None
     needs_gradients: bool | None = None
+    needs_shared_parameters: bool | None = None
     field_sizes: Mapping[str, FieldSize] = MappingProxyType({})
 
     def validate(self, setting: NodeSetting) -> None:
@@ -214,7 +215,7 @@ class Protocol(_Protocol):
         tolerates_drops: "neighbors": see `PeerProtocol.tolerates_drops`.
         needs_whole_tensors: "servers": whether shards must end at tensor boundaries.
         elastic_membership: Whether the protocol stays correct when nodes leave and join. A lost
-            process then rejoins by default. The presets have this and the next three too.
+            process then rejoins by default. The presets have this and the next four too.
         client_privacy: Allows ``privacy.level = "client"``. Each round must be one
             ``clients.gather`` of ``clients.sample()``, whose uploads have the single field "delta".
             The runtime enforces this.
@@ -222,6 +223,8 @@ class Protocol(_Protocol):
             gradients and losses. Otherwise ``target.timing_only`` warns.
         needs_gradients: Whether gradients are exchanged or modified, so that a task with its own
             ``step`` is refused before training.
+        needs_shared_parameters: False allows ``model.tensors`` to make all parameters personal.
+            ``node.weights`` is then empty.
     """
 
     _kind = "protocol"

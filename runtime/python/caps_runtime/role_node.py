@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import operator
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ._worker.errors import ProtocolError
@@ -116,6 +116,18 @@ class RoleNode(Node):
     def last_gradient(self, value: torch.Tensor) -> None:
         self._link.set("node.last_gradient", value)
 
+    def optimizer_state(self, name: str) -> torch.Tensor:
+        """Return a copy of one vector of the optimizer's state, [P]; zero before the first step.
+
+        The names are those of torch.optim, such as "exp_avg" or "momentum_buffer", also for a
+        built-in optimizer. An unknown one is an error that lists them.
+        """
+        return self._link.call("optimizer_state", name=str(name))
+
+    def set_optimizer_state(self, name: str, value: torch.Tensor) -> None:
+        """Replace that vector, while no computation is pending. The step count stays."""
+        self._link.call("set_optimizer_state", {"value": value}, name=str(name))
+
     @property
     def in_neighbors(self) -> dict[int, float]:
         """The nodes that send to this one, with their mixing weights, by ascending id."""
@@ -186,9 +198,52 @@ class RoleNode(Node):
     # Each first counts the step of the previous gradient, unless `finish_step` has, and does
     # nothing once training has ended. So a loop of handlers needs no condition of its own.
 
-    def gradient(self, *, then: Handler, kept: Values = None) -> None:
-        """Compute `last_gradient` on the next mini-batch, and continue with ``event.loss``."""
-        self._operate("gradient", then=then, kept=kept)
+    def gradient(self, *, then: Handler, kept: Values = None, same_batch: bool = False) -> None:
+        """Compute `last_gradient` on the next mini-batch, and continue with ``event.loss``.
+
+        With `same_batch`, it repeats the latest samples and random numbers at the current
+        parameters, as part of the same step. Buffers, personal parameters and training metrics
+        then stay as the first gradient left them. DP-SGD refuses this.
+        """
+        self._operate("gradient", then=then, kept=kept, same_batch=bool(same_batch))
+
+    def compute(
+        self,
+        function: Callable[..., Values],
+        values: Values = None,
+        *,
+        then: Handler,
+        cost: float,
+        batches: int = 1,
+        same_batch: bool = False,
+        kept: Values = None,
+    ) -> None:
+        """Run a method with the node's module, in a worker of a Python task.
+
+        If it steps the optimizer, however often, that is one step of the node. The previous step
+        is counted first only if it draws new batches. It waits for pending computations, and later
+        ones wait for it. ``[privacy]`` refuses it.
+
+        Args:
+            function: A method that takes ``(self, local)`` or ``(self, local, values)``, where
+                ``local`` is a `LocalModel`. It returns tensors and numbers by name, or None.
+            values: Tensors and numbers, of which the function gets copies.
+            then: Finds the results in its event. One named "loss" is also ``event.loss``, and the
+                training loss of a step.
+            cost: Its simulated time, in gradients of one mini-batch. A forward pass is about 1/3.
+            batches: The mini-batches to draw from the node's data; 0 at a server.
+            same_batch: Repeat the batches and random numbers that the node drew last.
+            kept: See the module.
+        """
+        if not 0 <= cost <= 1e9:
+            raise ProtocolError(f"the cost must be from 0 to 1e9 gradients, not {cost}")
+        if not 0 <= operator.index(batches) <= 10**6:
+            raise ProtocolError(f"batches must be from 0 to 1e6, not {batches}")
+        if same_batch and batches != 1:
+            raise ProtocolError("same_batch determines the batches; remove the argument batches")
+        work = {"cost": float(cost), "batches": int(batches), "same_batch": bool(same_batch)}
+        name = self._handlers.name_of(function, "function")
+        self._operate("compute", values, then, kept, method=name, **work)
 
     def train(
         self,
@@ -204,6 +259,7 @@ class RoleNode(Node):
             steps: By default, a client's `local_steps`, or else `Protocol.steps_per_round`.
             then: Runs before the last step is counted, so an evaluation sees its result.
             update: Runs after each gradient in place of the optimizer step, and also gets `kept`.
+                Without it, the steps of a Python task stay in its worker, which is faster.
             kept: See the module.
         """
         if steps is None:
@@ -372,7 +428,7 @@ class RoleNode(Node):
     def upload(self, values: Values) -> None:
         """Like `reply`, for a result of training; the node then releases its model.
 
-        The model's buffers and the training metrics of the handler's event are sent along.
+        The model's buffers and the training metrics of the round are sent along.
         ``protocol.compressor`` applies to the fields of shape [P].
         """
         self._operate("upload", values)

@@ -43,6 +43,7 @@ class Task:
             than -100 with the default loss.
         perplexity: Whether to report ``exp(loss)``.
         device: Where the model and batches are moved; by default, where the model is.
+            With ``"cuda"``, each worker takes the next visible GPU.
         state: Names of buffers, frozen parameters or numeric attributes that each node needs
             its own copy of. Those that change in the first steps are found automatically.
         optimizer: ``optimizer(model)`` creates a ``torch.optim.Optimizer``, or a tuple or
@@ -55,6 +56,7 @@ class Task:
         outer_scheduler: Like `scheduler`; it steps after each outer step.
         step: ``step(model, batch, optimizer)`` is a whole training step, with backward passes and
             optimizer steps. It returns what `loss` does, which then serves only for evaluation.
+            Gradients stay between calls. A parameter named ``step`` gets the node's step, from 0.
         sampler: ``sampler(dataset)`` returns a node's sampler, which replaces shuffling.
             ``dataset`` is a ``Subset`` with the node's samples. The sampler is iterated once per
             epoch, after ``set_epoch`` if it has that method.
@@ -83,7 +85,7 @@ class Task:
     scheduler_interval: str = "step"
     outer_optimizer: Callable[[Any], Any] | None = None
     outer_scheduler: Callable[[Any, int], Any] | None = None
-    step: Callable[[Any, Any, Any], Any] | None = None
+    step: Callable[..., Any] | None = None
     sampler: Callable[[Subset], Iterable[int]] | None = None
     batch_sampler: Callable[[Subset], Iterable[Sequence[int]]] | None = None
     prefetch: int = 0

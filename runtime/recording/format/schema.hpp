@@ -65,7 +65,9 @@ struct recording_table {
 /// - step, version: from the message stamp
 /// - staleness: receiver updates since that version; 0 if the sender was ahead
 /// - bytes, digest: serialized size and hash of the content
-/// - state: hash of the receiver's parameters, if the event replaced them
+/// - state: hash of the receiver's parameters, if the event replaced them. In
+///   a Python task's local steps, except the last of each `train`, state and
+///   digest are a hash of the step, the loss and the norm
 /// - node_step: the receiver's update count after the event
 /// - loss, norm: batch loss and gradient norm
 /// - cause, sent: number and time of the causing event; NULL for none

@@ -111,12 +111,12 @@ void check_fork(recording_file& file, int64_t after) {
 
 std::optional<int64_t> first_membership_change(recording_file& file,
                                                int64_t after, int64_t until) {
-  // A gradient without a loss was rejected, and a start after a run snapshot
+  // A gradient without a digest was rejected, and a start after a run snapshot
   // belongs to a restarted process.
   query first{file,
               "SELECT sequence FROM event WHERE sequence > ? AND sequence <= ? "
               "AND (kind IN ('proposal', 'view', 'down', 'crash') OR (kind = "
-              "'gradient_ready' AND loss IS NULL) OR (kind = 'start' AND ? > "
+              "'gradient_ready' AND digest = 0) OR (kind = 'start' AND ? > "
               "0)) ORDER BY sequence LIMIT 1"};
   first.bind(after).bind(until).bind(after);
   return first.next() ? first.integer(0) : std::nullopt;

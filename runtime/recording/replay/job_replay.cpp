@@ -34,7 +34,7 @@ double length_of(const at::Tensor& x) {
 class job_replay final : public replayed_gradient {
 public:
   job_replay(const gradient_job& job, const at::Tensor& buffers)
-    : environment_(job.environment), batches_(job.batches),
+    : environment_(job.environment), step_(job.step), batches_(job.batches),
       weights_(job.tensors.weights), buffers_(buffers.clone()),
       used_(job.tensors.gradient.clone()) {
     for (auto& batch : batches_)
@@ -115,6 +115,7 @@ private:
   gradient_job compute(std::vector<mini_batch> batches) const {
     gradient_job job;
     job.environment = environment_;
+    job.step = step_;
     job.tensors = {weights_, at::empty_like(weights_), buffers_.clone()};
     job.batches = std::move(batches);
     job.run();
@@ -134,6 +135,7 @@ private:
   }
 
   std::shared_ptr<const node_environment> environment_;
+  int64_t step_;
   std::vector<mini_batch> batches_;
   at::Tensor weights_;
   at::Tensor buffers_;

@@ -111,7 +111,7 @@ bool pending_deliveries::restore(const due_delivery& x) {
     return false;
   auto due = x.time - virtual_start;
   if (x.what == due_delivery::kind::computation) {
-    computations[x.to] = {nullptr, due.count()};
+    computations[x.to] = {due.count()};
     return true;
   }
   auto key = in_flight_key_of(x.to, x.msg.origin);
@@ -122,9 +122,8 @@ bool pending_deliveries::restore(const due_delivery& x) {
   return true;
 }
 
-void pending_deliveries::forget(node_id id, compute_pool& pool) {
-  if (auto own = computations.extract(id))
-    pool.wait(own.mapped().ticket);
+void pending_deliveries::forget(node_id id) {
+  computations.erase(id);
   std::erase_if(messages, [id](const auto& x) {
     const auto& [destination, kind, source, number] = x.first;
     return destination == id && source == id;

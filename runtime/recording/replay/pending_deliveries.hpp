@@ -45,8 +45,6 @@ in_flight_key key_of(const event_row& x);
 class pending_deliveries {
 public:
   struct computation {
-    /// Null if the node already has the result.
-    compute_pool::ticket ticket{};
     /// Completion time by the compute model, in nanoseconds since the start.
     int64_t due = 0;
   };
@@ -64,7 +62,7 @@ public:
   bool restore(const due_delivery& x);
 
   /// Discards the timers and the computation of a terminated node.
-  void forget(node_id id, compute_pool& pool);
+  void forget(node_id id);
 
   /// Enqueues the message of event `event` in its destination's mailbox.
   /// Returns an error description, or an empty string on success.

@@ -103,16 +103,14 @@ bool replay_driver::take(node_id to, const observed_message& x,
   return held_.has_value();
 }
 
-compute_pool::ticket replay_driver::compute(caf::scheduled_actor* self,
-                                            compute_work work,
-                                            const cost& step_cost) {
+compute_service::completion replay_driver::begin(caf::scheduled_actor* self,
+                                                 const cost& step_cost) {
   if (!held_)
-    return compute_->compute(self, std::move(work), step_cost);
+    return compute_->begin(self, step_cost);
   auto started = expected_ ? expected_->time : 0;
-  auto ticket = pool().submit(std::move(work));
   held_->computations[dynamic_cast<node&>(*self).id()]
-    = {ticket, started + (step_cost.step_time + step_cost.delay).count()};
-  return ticket;
+    = {started + (step_cost.step_time + step_cost.delay).count()};
+  return {};
 }
 
 } // namespace caps

@@ -88,8 +88,7 @@ private:
 
   // -- implementation of compute_service --------------------------------------
 
-  compute_pool::ticket compute(caf::scheduled_actor* self, compute_work work,
-                               const cost& step_cost) override;
+  completion begin(caf::scheduled_actor* self, const cost& step_cost) override;
   compute_pool& pool() override { return compute_->pool(); }
 
   node_environment* environment_ = nullptr;

@@ -113,7 +113,8 @@ public:
     auto result = std::make_shared<snapshot>();
     result->position = driver_.position();
     for (const auto& [id, x] : driver_.held().computations) {
-      compute_.pool().wait(x.ticket);
+      if (at(id).has_failed_computation())
+        throw error("cannot save a node whose computation has failed");
       result->computing.push_back(id);
     }
     for (node_id id = 0; id < nodes(); ++id) {
@@ -210,7 +211,7 @@ private:
     if (configs_.empty())
       return;
     auto retained = inherits ? at(id).withdraw() : std::string{};
-    driver_.held().forget(id, compute_.pool());
+    driver_.held().forget(id);
     auto& own = configs_.at(static_cast<size_t>(id));
     own.absent = true;
     own.is_restarted = true;

@@ -110,7 +110,7 @@ public:
 
   void end_round() override {}
 
-  void compute() override;
+  void compute(model_work) override;
 
   bool finish_step() override {
     is_running = ++step_ < steps;
@@ -301,7 +301,7 @@ inline node_context::duration fake_node::now() const {
   return network_.now;
 }
 
-inline void fake_node::compute() {
+inline void fake_node::compute(model_work) {
   network_.deliver(id_, gradient_time, [this](caps::role& self) {
     parameters_.gradient().adopt(at::ones({2}, at::kDouble));
     self.process_gradient({.loss = 2, .samples = 4});

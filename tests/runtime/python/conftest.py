@@ -64,6 +64,11 @@ def pytest_runtest_logreport(report):
             file.write(f"{name}: {report.longrepr[2].removeprefix('Skipped: ')}\n")
 
 
+def one_batch(seed, samples, **origin):
+    """Returns the argument of a worker's request "gradient"."""
+    return {"batches": [{"seed": seed, "split": "train", "samples": samples, **origin}]}
+
+
 def needs_debian_package(name, is_installed):
     """Skips a test whose tool is not in environment.yml. With Debian's packages, it must run."""
     reason = f"needs Debian's {name} or its equivalent"
@@ -141,6 +146,15 @@ class Sandbox:
 @pytest.fixture
 def sandbox(tmp_path):
     return Sandbox(tmp_path)
+
+
+@pytest.fixture
+def forking_sandbox(tmp_path):
+    """Faster for many commands, none of which may re-execute the program."""
+    from generated.forking_sandbox import ForkingSandbox
+
+    with ForkingSandbox(tmp_path) as result:
+        yield result
 
 
 @pytest.fixture(scope="module")

@@ -149,8 +149,11 @@ double client_group::weight(node_id client) const {
 
 void client_group::gather(std::vector<node_id> clients, std::string handler,
                           named_values values, continuation then,
-                          wait_options options) {
+                          wait_options options, bool sends_model) {
   require_own_fields(values);
+  if (privacy_ && !sends_model)
+    throw error("client-level privacy protects updates of the model, so a "
+                "request must carry it");
   auto pause
     = clients.empty() ? node_.communication().timeout : role::duration{0};
   if (privacy_) {
@@ -169,9 +172,10 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
     pending.wait = owner_.after(pause, std::move(take));
     return;
   }
-  if (!values.contains("weights"))
+  if (sends_model && !values.contains("weights"))
     values.set({"weights", owner_.weights()});
-  add_buffers(node_, values);
+  if (values.contains("weights"))
+    add_buffers(node_, values);
   std::vector<addressed_values> group;
   for (auto client : clients) {
     auto last = accepted_.find(client);

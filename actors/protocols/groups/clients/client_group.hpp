@@ -71,9 +71,12 @@ public:
   /// `version` of a reply is the round of its request. Without any client,
   /// `then` runs after `communication.timeout`, when some may have returned.
   /// @throws error if the name of a field starts with '@'
+  /// @param sends_model if false, the request has only `values`, and the
+  /// clients
+  ///   start from the initial values of all tensors that they do not keep
   void gather(std::vector<node_id> clients, std::string handler,
-              named_values values, continuation then,
-              wait_options options = {});
+              named_values values, continuation then, wait_options options = {},
+              bool sends_model = true);
 
   /// Ends all pending calls of `gather` without their continuations.
   void cancel();

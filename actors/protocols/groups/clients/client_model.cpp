@@ -47,14 +47,22 @@ void client_model::begin_round(const event& request, continuation then) {
 void client_model::load(const named_values& values, const request_id& request,
                         int64_t round) {
   auto& node = owner_.node();
+  auto has_model = values.contains("weights");
+  if (!has_model && progress_.request != 0) // an unanswered round has left one
+    node.end_round();
   node.begin_round(round);
-  require_like(values["weights"], owner_.weights(), "message field 'weights'");
-  owner_.set_weights(values["weights"]);
-  if (auto& own = node.parameters().buffers(); own.read().numel() > 0) {
+  if (has_model) {
+    require_like(values["weights"], owner_.weights(),
+                 "message field 'weights'");
+    owner_.set_weights(values["weights"]);
+  }
+  if (auto& own = node.parameters().buffers();
+      has_model && own.read().numel() > 0) {
     require_like(values[buffers_field], own.read(), "the received buffers");
     own.adopt(values[buffers_field]);
   }
   progress_.request = request.number;
+  progress_.batches = {};
   progress_.was_accepted
     = values.count("@accepted") == progress_.trained_request;
   if (privacy_)
@@ -72,7 +80,18 @@ int64_t client_model::local_steps() const {
            : options_.local_epochs * owner_.node().steps_per_pass();
 }
 
-void client_model::observe(const gradient_ready&) {
+void client_model::begin_gradient() {
+  if (progress_.request == 0 || progress_.batches.steps > 0)
+    return;
+  const auto& weights = owner_.node().parameters().weights();
+  if (weights.version() == 0 && weights.read().numel() > 0)
+    throw error(
+      "the request has no model, and a client keeps none between requests; "
+      "send it, or set the weights from the client's state");
+}
+
+void client_model::observe(const gradient_ready& batch) {
+  progress_.batches.add(batch);
   progress_.step = owner_.step() + 1;
   note_training();
   if (privacy_)
@@ -92,9 +111,10 @@ void client_model::note_training() {
 void client_model::upload(const event& done, named_values values) {
   require_own_fields(values);
   note_training();
-  const auto& batches = done.batches;
+  const auto& batches
+    = owner_.node().has_data() ? progress_.batches : done.batches;
   if (privacy_)
-    values = privacy_->privatize(values, batches.steps, owner_.weights());
+    values = privacy_->privatize(values, done.batches.steps, owner_.weights());
   add_buffers(owner_.node(), values);
   if (const auto& own = owner_.node().parameters();
       own.layout().counter_numel() > 0)
@@ -118,7 +138,7 @@ void client_model::reply(const event& done, named_values values) {
 void client_model::answer(const event& done, named_values values,
                           const char* kind,
                           std::optional<privacy_permit> permit) {
-  if (progress_.request == 0 || owner_.is_computing())
+  if (progress_.request == 0 || owner_.has_computation())
     throw error("a client can answer only once after begin_round, and not "
                 "while it computes");
   if (owner_.step() < progress_.step && !owner_.finish_step())
@@ -147,6 +167,7 @@ void client_model::progress::visit_state(state_visitor& visitor) {
   visit_value(visitor, "trained_round", trained_round);
   visit_value(visitor, "step", step);
   visit_value(visitor, "was_accepted", was_accepted);
+  visit_nested(visitor, "batches", batches);
   visit_nested(visitor, "then", then);
 }
 

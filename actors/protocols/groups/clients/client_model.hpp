@@ -41,9 +41,10 @@ public:
   bool was_accepted() const noexcept { return progress_.was_accepted; }
 
   /// Ends the round: answers `done.request` with `values`, the buffers and the
-  /// training metrics `done.batches`, and releases the model.
-  /// `protocol.compressor` applies to the fields of shape [P].
-  /// Under client-level privacy, the only field is "delta", [P].
+  /// training metrics, and releases the model. These are of all steps of a
+  /// client's round, or `done.batches` at a site. `protocol.compressor` applies
+  /// to the fields of shape [P]. Under client-level privacy, the only field is
+  /// "delta", [P].
   /// @throws error if the name of a field starts with '@', or a computation is
   ///   pending
   void upload(const event& done, named_values values);
@@ -53,6 +54,7 @@ public:
   /// @throws error under client-level privacy
   void reply(const event& done, named_values values);
 
+  void begin_gradient() override;
   void observe(const gradient_ready& batch) override;
   void end_event() override;
 
@@ -67,6 +69,7 @@ private:
     /// The node's step when its last gradient is counted.
     int64_t step = 0;
     bool was_accepted = true;
+    batch_totals batches{};
     /// Continues `begin_round` after an interrupted computation.
     continuation then{};
 

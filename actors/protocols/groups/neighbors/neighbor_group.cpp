@@ -109,7 +109,8 @@ void neighbor_group::send(int64_t schedule_step,
     return;
   if (std::exchange(sent_step_, node_.step()) == node_.step())
     throw error(fmt::format("the neighbors have already exchanged '{}' in step "
-                            "{}; a second exchange needs a second group",
+                            "{}; count a step first, with a new batch or "
+                            "finish_step, or use a second group",
                             options_.kind, sent_step_));
   if (owner_.is_catching_up())
     return;

@@ -354,7 +354,7 @@ void ring_group::begin_gradient() {
 }
 
 void ring_group::observe(const gradient_ready& batch) {
-  own_missing_ = owner_.node().optimizer().missing_gradients();
+  own_missing_ = owner_.node().optimizer_settings().missing_gradients();
   own_count_ = batch.count;
   if (operation_)
     begin_overlap();

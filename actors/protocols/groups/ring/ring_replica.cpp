@@ -127,7 +127,8 @@ void ring_replica::visit_model(state_visitor& visitor) {
   if (node.averages_buffers())
     visit_value(visitor, "buffers", node.parameters().buffers());
   visitor.enter("optimizer");
-  visit_state_except_lr(visitor, node.optimizer());
+  if (!node.has_private_optimizer())
+    visit_state_except_lr(visitor, node.optimizer());
   visitor.leave();
   visitor.leave();
 }

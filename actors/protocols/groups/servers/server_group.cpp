@@ -229,7 +229,7 @@ void server_group::end_round() {
 // -- steps --------------------------------------------------------------------
 
 void server_group::observe(const gradient_ready& batch) {
-  missing_ = owner_.node().optimizer().missing_gradients();
+  missing_ = owner_.node().optimizer_settings().missing_gradients();
   count_ = batch.count;
 }
 

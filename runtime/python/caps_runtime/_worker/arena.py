@@ -6,7 +6,7 @@ import functools
 import math
 import mmap
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import torch
@@ -25,6 +25,8 @@ class Arena:
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd
         self._memory: mmap.mmap | bytes = b""
+        #: Of all mappings so far, because views keep the earlier ones alive.
+        self._addresses: list[range] = []
 
     def view(self, dtype: torch.dtype, shape: Sequence[int], offset: int) -> torch.Tensor:
         """The result stays valid when the file grows. `offset` is in bytes."""
@@ -35,6 +37,8 @@ class Arena:
             if os.fstat(self._memory_fd).st_size < end:
                 os.ftruncate(self._memory_fd, 2 * end)
             self._memory = mmap.mmap(self._memory_fd, 0)
+            first = torch.frombuffer(self._memory, dtype=torch.uint8).data_ptr()
+            self._addresses.append(range(first, first + len(self._memory)))
         result = torch.frombuffer(self._memory, dtype=dtype, count=count, offset=offset)
         return result if len(shape) == 1 else result.view(shape)
 
@@ -42,23 +46,32 @@ class Arena:
         name, numel, offset = place
         return self.view(DTYPES[name], (numel,), offset)
 
-    def concatenate(self, tensors: list[torch.Tensor], offset: int) -> tuple[Place, int]:
-        """Writes tensors of one dtype at or after `offset`. Returns their place and its end."""
-        sizes = [x.numel() for x in tensors]
-        place = DTYPE_NAMES[tensors[0].dtype], sum(sizes), offset + -offset % _ALIGNMENT
-        for part, x in zip(self.vector(place).split(sizes), tensors):
-            part.view(x.shape).copy_(x.detach())
-        return place, _end(place)
+    def store(
+        self, tables: Sequence[Mapping[str, list[torch.Tensor]]], offset: int
+    ) -> list[dict[str, Place]]:
+        """Writes each list of tensors as one vector, in the order in which the program does.
 
-    def holds(self, place: Place, tensors: list[torch.Tensor]) -> bool:
-        """Whether `tensors` are consecutive views that fill the vector at `place`."""
-        vector = self.vector(place)
-        address = vector.data_ptr()
-        for x in tensors:
-            if x.data_ptr() != address or not x.is_contiguous():
-                return False
-            address += x.numel() * x.element_size()
-        return address == vector.data_ptr() + vector.numel() * vector.element_size()
+        A tensor that is a view of its place needs no copy. Returns the places.
+        """
+        result, moves = [], []
+        for table in tables:
+            result.append(places := {})
+            for name, tensors in sorted(table.items()):
+                sizes = [x.numel() for x in tensors]
+                offset += -offset % _ALIGNMENT
+                places[name] = DTYPE_NAMES[tensors[0].dtype], sum(sizes), offset
+                offset = _end(places[name])
+                for part, x in zip(self.vector(places[name]).split(sizes), tensors):
+                    if not self._contains(x):
+                        moves.append((part, x.detach()))
+                    elif x.data_ptr() != part.data_ptr() or not x.is_contiguous():
+                        moves.append((part, x.detach().clone()))  # another may overwrite it
+        for part, x in moves:
+            part.view(x.shape).copy_(x)
+        return result
+
+    def _contains(self, tensor: torch.Tensor) -> bool:
+        return tensor.is_cpu and any(tensor.data_ptr() in x for x in self._addresses)
 
 
 def _end(place: Place) -> int:

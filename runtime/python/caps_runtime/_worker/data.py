@@ -383,7 +383,7 @@ def class_indices(labels: Any, size: int) -> torch.Tensor:
 
 def to_device(batch: Any, device: torch.device) -> Any:
     """Moves the tensors in a batch, keeping the types of its containers."""
-    if hasattr(batch, "to"):
+    if callable(getattr(batch, "to", None)):
         return batch.to(device)
     if isinstance(batch, (list, tuple)):
         return getattr(batch, "_make", type(batch))(to_device(x, device) for x in batch)
@@ -391,5 +391,8 @@ def to_device(batch: Any, device: torch.device) -> Any:
         batch = copy.copy(batch)
         batch.update({key: to_device(x, device) for key, x in batch.items()})
     elif dataclasses.is_dataclass(batch):
-        return dataclasses.replace(batch, **to_device(vars(batch), device))
+        batch = copy.copy(batch)  # `replace` would run __post_init__ again
+        names = getattr(batch, "__dict__", None) or [x.name for x in dataclasses.fields(batch)]
+        for name in names:
+            object.__setattr__(batch, name, to_device(getattr(batch, name), device))
     return batch

@@ -107,7 +107,7 @@ class _Libraries:
 
         use_requested_blas_threads()
         if request.role == "task":
-            return Worker(request.memory_fd)
+            return Worker(request.memory_fd, channel)
         if request.role == "program":
             from .._launch.worker import ProgramWorker
 

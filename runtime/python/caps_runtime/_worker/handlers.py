@@ -67,6 +67,10 @@ class Handlers:
         self._kinds = list(traits["messages"])
         self._names = {getattr(instance, x["name"]): x["name"] for x in reversed(handlers)}
         self._remote = {x["name"] for x in handlers if x["is_remote"]}
+        self._with_event = {x["name"] for x in handlers if x["takes_event"]}
+
+    def takes_event(self, name: str) -> bool:
+        return name in self._with_event
 
     def name_of(self, handler: Any, argument: str) -> str:
         if inspect.ismethod(handler) and handler in self._names:

@@ -136,10 +136,8 @@ class _Trial:
 
     def run(self, trial_pass: TrialPass, objective: Objective) -> list[str]:
         """Fills `changed`, and returns warnings."""
-        is_exact = objective.device.type == "cpu"
         task = objective.task
-        owners = [("model", objective.model), ("loss", task.loss), ("step", task.step)]
-        roots = owners if is_exact else []
+        roots = [("model", objective.model), ("loss", task.loss), ("step", task.step)]
         first = self._perturbed(trial_pass)
         reachable = reachable_values(roots)
         self._keep_written(self._registered)
@@ -152,7 +150,7 @@ class _Trial:
             x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
         )
         last = self._after_another_node(trial_pass)
-        if is_exact and not have_same_bits(first, last):
+        if not _is_same_loss(first, last, objective):
             # Not a cache after all, but, for example, a flag for data-dependent initialization.
             self._keep_written(self._attributes)
             last = self._after_another_node(trial_pass)
@@ -161,7 +159,7 @@ class _Trial:
             hidden &= changed_paths(reachable, reachable_values(roots))
         self._restore()
         advice = "store it in Task.model with register_buffer, or as a frozen submodule"
-        if is_exact and not have_same_bits(first, last):
+        if not _is_same_loss(first, last, objective):
             example = f", such as '{min(hidden)}'" if hidden else ""
             raise TaskError(
                 f"the same batch, weights and seed gave the losses {first.item()} and "
@@ -225,6 +223,13 @@ class _Trial:
         for slot in self._trainable:
             slot.assign(self._initial[slot])
             slot.value.requires_grad = True
+
+
+def _is_same_loss(a: torch.Tensor, b: torch.Tensor, objective: Objective) -> bool:
+    """Some kernels of a device round differently in each call."""
+    if objective.device.type == "cpu":
+        return have_same_bits(a, b)
+    return torch.allclose(a.cpu(), b.cpu(), objective.tolerance(), atol=1e-5, equal_nan=True)
 
 
 def _views_of(parameters: list[Slot], others: list[Slot]) -> dict[Slot, Slot]:

@@ -18,6 +18,7 @@ from typing import Any
 import torch
 
 from ..task import Task
+from .devices import prepare_devices
 from .errors import TaskError
 from .sources import SOURCES, is_library_file, source_directory
 
@@ -44,6 +45,8 @@ class Settings:
     splits_optimizer: bool = False
     #: Whether checkpoints include the frozen tensors.
     saves_frozen: bool = True
+    #: Among the workers of one process. It selects a device, and must not affect results.
+    worker_index: int = 0
 
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
@@ -54,7 +57,9 @@ def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
             'task.python: expected "file.py:function" or "module:function", '
             f'found "{settings.entry_point}"'
         )
+    prepare_devices(settings.worker_index)
     module, root = import_source(source)
+    prepare_devices(settings.worker_index)  # the import may have added a backend
     function = getattr(module, name, None)
     if not callable(function):
         raise TaskError(f"task.python: {source} has no function '{name}'")
@@ -111,7 +116,16 @@ def provide_package() -> None:
     if "caps_runtime" in sys.modules or is_package_installed():
         return
     package = sys.modules["caps_runtime"] = ModuleType("caps_runtime")
-    for name in ("compressor", "logged", "messages", "nodes", "protocol", "role_node", "task"):
+    for name in [
+        "compressor",
+        "local_model",
+        "logged",
+        "messages",
+        "nodes",
+        "protocol",
+        "role_node",
+        "task",
+    ]:
         module = importlib.import_module(f"..{name}", __package__)
         sys.modules[f"caps_runtime.{name}"] = module
         vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))

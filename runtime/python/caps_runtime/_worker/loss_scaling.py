@@ -11,8 +11,9 @@ from typing import Any
 
 import torch
 
+from .devices import read_scalars
 from .errors import TaskError
-from .vectors import SharedVectors
+from .vectors import Gradients, SharedVectors
 
 #: Powers of two, which scale exactly. The first is GradScaler's initial scale.
 SCALES = tuple(2.0**exponent for exponent in range(16, -9, -3))
@@ -32,11 +33,11 @@ def uses_float16(model: torch.nn.Module, nodes: list[Any]) -> bool:
 
 def scaled_backward(
     loss: torch.Tensor, model: torch.nn.Module, vectors: SharedVectors
-) -> list[bool]:
-    """Stores the unscaled gradient from the largest scale that does not overflow.
+) -> Gradients:
+    """Returns the unscaled gradient from the largest scale that does not overflow.
 
     Only the backward pass is repeated. If no scale helps, the gradient is not finite, which the
-    program reports as divergence. Returns the result of `SharedVectors.store_gradient`.
+    program reports as divergence.
     """
     if any(x.grad is not None for x in model.parameters() if x.requires_grad):
         raise TaskError(
@@ -44,12 +45,13 @@ def scaled_backward(
             "return the sum of the losses instead"
         )
     scales = [x for x in SCALES if x <= torch.finfo(loss.dtype).max] if loss.isfinite() else [1.0]
-    vectors.store()
+    state = vectors.state()
     for attempt, scale in enumerate(scales):
         if attempt > 0:  # activation checkpointing updates buffers in each backward pass
-            vectors.load()
+            vectors.restart(state)
         loss.backward(torch.full_like(loss, scale), retain_graph=True)
-        missing = vectors.store_gradient()
-        if vectors.gradient.div_(scale).isfinite().all():
+        gradients = vectors.take_gradients()
+        finite = [x.div_(scale).isfinite().all() for x in gradients.values() if x is not None]
+        if all(read_scalars(finite)):
             break
-    return missing
+    return gradients

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import warnings
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ import torch
 from torch.nn import functional
 
 from ..task import Task
+from .devices import make_current
 from .errors import TaskError
 
 _RESERVED_METRICS = ("", "loss", "perplexity", "samples")
@@ -24,6 +26,10 @@ class Scores:
     loss: torch.Tensor
     metrics: dict[str, float] = field(default_factory=dict)
 
+    def values(self, count: float) -> list[float]:
+        """Returns the loss and the metrics. A mean of no terms is 0 instead of NaN."""
+        return [x if count else 0 for x in (self.loss.item(), *self.metrics.values())]
+
 
 class Objective:
     """Computes a task's loss and metrics. Between calls, the model is in training mode."""
@@ -32,11 +38,13 @@ class Objective:
         self.task = task
         self.model = task.model if task.device is None else task.model.to(task.device)
         self.device = next(self.model.parameters(), torch.empty(0)).device
+        make_current(self.device)
         #: `Task.metrics` if it is a function of one batch; see `WholeSetMetrics` for the others.
         self.batch_metrics = (
             task.metrics if callable(task.metrics) and not is_accumulator(task.metrics) else None
         )
         self._autocast = autocast
+        self._takes_number = task.step and "step" in inspect.signature(task.step).parameters
         #: A trial also sets this if the task turns out to use autocast itself.
         self.is_half_precision = autocast != "none" or any(
             x.dtype in (torch.bfloat16, torch.float16) for x in self.model.parameters()
@@ -76,10 +84,15 @@ class Objective:
         with torch.enable_grad(), self._precision():
             return self._scores(batch)
 
-    def step_scores(self, batch: Any, optimizers: Any) -> Scores:
-        """Takes the task's own training step."""
+    def loss(self, batch: Any) -> torch.Tensor:
+        with self._precision():
+            return self._scores(batch).loss
+
+    def step_scores(self, batch: Any, optimizers: Any, number: int = 0) -> Scores:
+        """Takes the task's own training step, after `number` earlier ones."""
+        keywords = {"step": number} if self._takes_number else {}
         with torch.enable_grad():
-            result = self.task.step(self.model, batch, optimizers)
+            result = self.task.step(self.model, batch, optimizers, **keywords)
         loss, metrics = result if isinstance(result, tuple) and len(result) == 2 else (result, {})
         if not isinstance(loss, (int, float)) and not (torch.is_tensor(loss) and loss.numel() == 1):
             raise TaskError(
@@ -104,6 +117,18 @@ class Objective:
                 yield
         finally:
             self._train()
+
+    @contextlib.contextmanager
+    def preserved_modes(self) -> Iterator[None]:
+        """Undoes calls of ``eval`` and ``train``."""
+        modes = [(x, x.training) for x in self.model.modules()]
+        try:
+            yield
+        finally:
+            if not self.model.training:
+                self.model.train()  # an override may have modified weights
+            for module, is_training in modes:
+                module.training = is_training
 
     def _train(self) -> None:
         self.model.train()

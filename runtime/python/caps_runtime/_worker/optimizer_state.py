@@ -16,11 +16,12 @@ import torch
 from torch.optim import Optimizer
 
 from .errors import TaskError
-from .tensors import DTYPE_NAMES, is_storable
+from .tensors import DTYPE_NAMES, aligned, is_storable
 
 #: The tensors of a state by kind, such as "exp_avg.F32". Each list travels as one vector.
 TensorLists = dict[str, list[torch.Tensor]]
 
+_CPU = torch.device("cpu")
 _SEQUENCES = {x.__name__: x for x in (list, tuple, torch.Size)}
 _DICTIONARIES = {x.__name__: x for x in (dict, collections.OrderedDict)}
 _DEFAULTS = {x.__name__: x for x in (dict, list, int, float)}
@@ -57,10 +58,16 @@ class OptimizerState:
         optimizers: list[Optimizer],
         parameters: Mapping[str, torch.Tensor],
         classes: dict[str, type],
+        keeps_gradients: bool = False,
     ) -> None:
-        """`classes` collects those that `save` meets; `load` creates objects of no others."""
+        """`classes` collects those that `save` meets; `load` creates objects of no others.
+
+        With `keeps_gradients`, the parameters' ``grad`` is part of the state.
+        """
+        self._keeps_gradients = keeps_gradients
         self._optimizers, self._parameters, self._classes = optimizers, parameters, classes
         self._names = {id(x): name for name, x in parameters.items()}
+        self._device = next((x.device for x in parameters.values() if x.requires_grad), _CPU)
         self._tables = [vars(x) for x in optimizers] + parameter_groups(optimizers)
         #: The keys of each table that belong to the state that was last here.
         self._keys: list[Collection[str]] = [() for _ in self._tables]
@@ -81,11 +88,19 @@ class OptimizerState:
             ) from None
         tables = [encoder.encode_table(x) for x in self._tables]
         self._keys = [x.keys() for x in tables]
-        return {"states": states, "tables": tables}, encoder.tensor_lists()
+        data = {"states": states, "tables": tables}
+        if self._device != _CPU:
+            data["is_from_device"] = True
+        if self._keeps_gradients:
+            gradients = [(x, _parts_of(x.grad)) for x in self._parameters.values()]
+            data["gradients"] = encoder.encode(gradients, "grad")
+        return data, encoder.tensor_lists()
 
-    def load(self, data: Any, vectors: Mapping[str, torch.Tensor]) -> None:
-        """The inverse of `save`. The restored tensors are views of `vectors` where possible."""
-        decoder = _Decoder(self._parameters, self._classes, vectors)
+    def load(self, data: Any, vectors: Mapping[str, torch.Tensor], aligns: bool = False) -> None:
+        """The inverse of `save`. The tensors are views of `vectors`, or else `aligned` copies."""
+        decoder = _Decoder(
+            self._parameters, self._classes, vectors, aligns, self._device, "is_from_device" in data
+        )
         for state, saved in zip(self._states(), data["states"]):
             state.clear()
             state.update(decoder.decode(saved))
@@ -96,6 +111,30 @@ class OptimizerState:
                 raise TaskError("the saved optimizer state is corrupt")
             table.update({key: decoder.decode(x) for key, x in saved.items()})
         self._keys = [x.keys() for x in data["tables"]]
+        for parameter, parts in decoder.decode(data["gradients"]) if self._keeps_gradients else ():
+            is_sparse = isinstance(parts, tuple)
+            parameter.grad = (
+                torch.sparse_coo_tensor(*parts, parameter.shape) if is_sparse else parts
+            )
+
+    def clear(self) -> None:
+        """Frees the tensors in ``state``."""
+        for state in self._states():
+            state.clear()
+
+    def entries_of(self, parameter: torch.Tensor) -> dict[str, torch.Tensor]:
+        """Returns a parameter's state that has one value per element, such as "exp_avg"."""
+        tables = (x.get(parameter) for x in self._states())
+        return {
+            name: x
+            for table in tables
+            if isinstance(table, dict)
+            for name, x in table.items()
+            if type(name) is str
+            and name != "step"
+            and torch.is_tensor(x)
+            and x.shape == parameter.shape
+        }
 
     def _states(self) -> Iterator[dict[Any, Any]]:
         return iter({id(x.state): x.state for x in self._optimizers}.values())
@@ -110,6 +149,17 @@ def state_by_name(data: Any, vectors: Mapping[str, torch.Tensor]) -> dict[Any, A
             earlier = result.get(key)  # from an optimizer that wraps this one
             result[key] = earlier | value if type(earlier) is type(value) is dict else value
     return result
+
+
+def _parts_of(gradient: torch.Tensor | None) -> Any:
+    if gradient is not None and gradient.is_sparse:
+        return gradient._indices(), gradient._values()
+    return gradient
+
+
+def _is_counter(kind: str) -> bool:
+    """Whether torch.optim keeps such tensors on the CPU, also for parameters on a device."""
+    return kind.startswith(("step.", "mu_product."))
 
 
 def _is_structure(key: str) -> bool:
@@ -203,9 +253,12 @@ class _Decoder:
         parameters: Mapping[str, torch.Tensor],
         classes: Mapping[str, type],
         vectors: Mapping[str, torch.Tensor],
+        aligns: bool = False,
+        device: torch.device = _CPU,
+        is_from_device: bool = False,
     ) -> None:
+        self._aligns, self._device, self._is_from_device = aligns, device, is_from_device
         self._parameters, self._classes, self._vectors = parameters, classes, vectors
-        self._device = next((x.device for x in parameters.values()), torch.device("cpu"))
         self._offsets = dict.fromkeys(vectors, 0)
         self._tensors: list[torch.Tensor] = []
 
@@ -227,8 +280,10 @@ class _Decoder:
         start = self._offsets[kind]
         end = self._offsets[kind] = start + torch.Size(shape).numel()
         result = self._vectors[kind][start:end].view(shape)
-        if not is_cpu:
+        if self._device != _CPU and not (is_cpu if self._is_from_device else _is_counter(kind)):
             result = result.to(self._device)
+        elif self._aligns:
+            result = aligned(result)
         if strides is not None:
             result = result.new_empty_strided(shape, strides).copy_(result)
         self._tensors.append(result)
@@ -247,12 +302,12 @@ class _Decoder:
         return collections.defaultdict(_DEFAULTS[default], self._pairs(items))
 
     def _decode_numpy(self, is_scalar: bool, tensor: Any) -> Any:
-        array = self.decode(tensor).numpy()
+        array = self.decode(tensor).cpu().numpy()
         return array[()] if is_scalar else array
 
     def _decode_generator(self, is_cpu: bool, state: Any) -> torch.Generator:
         result = torch.Generator("cpu" if is_cpu else self._device)
-        result.set_state(self.decode(state).clone())
+        result.set_state(self.decode(state).cpu().clone())
         return result
 
     def _decode_object(self, name: str, items: list[Any]) -> Any:

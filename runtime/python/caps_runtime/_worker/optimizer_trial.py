@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import json
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import torch
@@ -26,9 +25,9 @@ class OptimizerTrial:
         optimizer: TaskOptimizer,
         reset: Callable[[], None],
         seed: Callable[[int], None],
-        custom_step: Callable[[Any], Any],
+        custom_step: Callable[[Any, int], Any],
     ) -> None:
-        """`reset` restores the model's initial values and clears its gradients."""
+        """`reset` restores the model's initial values and dtypes, and clears its gradients."""
         self._optimizer, self._reset, self._seed = optimizer, reset, seed
         self._custom_step = custom_step
         self._trainable = optimizer.trainable
@@ -38,20 +37,22 @@ class OptimizerTrial:
 
         Coupling is measured only if the optimizer `is_split`, since that takes many steps.
         """
-        with _in_float32([] if self._optimizer.has_custom_step else self._trainable):
-            return self._run(is_split and not self._optimizer.has_custom_step)
-
-    def _run(self, is_split: bool) -> dict[str, Any]:
+        is_split = is_split and not self._optimizer.has_custom_step
         optimizers = self._train(1)
         _, tensor_lists = optimizers.state.save(self._optimizer.parameters)
         size = sum(_master_bytes(x) for tensors in tensor_lists.values() for x in tensors)
         vector = sum(map(_master_bytes, self._trainable))
+        names = {name for x in self._trainable for name in optimizers.state.entries_of(x)}
         # The test suite covers PyTorch's own, and further steps would delay each worker's start.
         if not optimizers.is_stock():
             self._refuse_hidden_state()
         couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
         self._reset()
-        return {"state_vectors": size / vector, "couples_tensors": couples_tensors}
+        return {
+            "state_vectors": size / vector,
+            "state_names": sorted(names),
+            "couples_tensors": couples_tensors,
+        }
 
     def _refuse_hidden_state(self) -> None:
         self._train(_STEPS)
@@ -101,6 +102,9 @@ class OptimizerTrial:
     ) -> OptimizerSet:
         """`factors` scale the gradients of some tensors; None removes one."""
         self._reset()
+        for x in () if self._optimizer.has_custom_step else self._trainable:
+            if x.element_size() < 4:  # an optimizer steps the master weights
+                x.data = x.data.float()
         self._seed(0)
         optimizers = self._optimizer.create()
         for step in range(steps):
@@ -108,7 +112,7 @@ class OptimizerTrial:
                 optimizers = self._copy(optimizers)
             self._seed(step)
             if self._optimizer.has_custom_step:
-                self._custom_step(optimizers.value)
+                self._custom_step(optimizers.value, step)
                 continue
             for x in self._trainable:
                 gradient = torch.randn_like(x) + 1  # a trend, so that adaptive rates grow
@@ -128,19 +132,6 @@ class OptimizerTrial:
         result = self._optimizer.create()
         result.state.load(json.loads(json.dumps(data)), vectors)
         return result
-
-
-@contextlib.contextmanager
-def _in_float32(parameters: list[torch.Tensor]) -> Iterator[None]:
-    """Converts the float16 `parameters`, as `TaskOptimizer.step` does."""
-    originals = {x: x.data for x in parameters if x.dtype == torch.float16}
-    try:
-        for x in originals:
-            x.grad, x.data = None, x.data.float()
-        yield
-    finally:
-        for x, original in originals.items():
-            x.grad, x.data = None, original
 
 
 def _master_bytes(x: torch.Tensor) -> int:

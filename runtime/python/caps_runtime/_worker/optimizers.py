@@ -1,53 +1,32 @@
-"""Steps a task's torch.optim optimizers with the state that a node lends to the worker.
-
-The other side is runtime/bridge/python_optimizer.cpp.
-"""
+"""A task's torch.optim optimizers. loans.py steps them with the state of a node."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 import sys
-from collections.abc import Callable, Collection, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
 from typing import Any
 
 import torch
 
 from ..task import Task
-from .arena import Arena, Place
 from .errors import TaskError
 from .optimizer_state import OptimizerState, nested_optimizers, parameter_groups
-from .reproducibility import digest
-from .schedulers import overriding, plain_value, required_arguments, tabulate
+from .schedulers import plain_value, required_arguments, tabulate
 
 #: The fields of `Task` that create optimizers.
 OPTIMIZER_FIELDS = ("optimizer", "outer_optimizer")
-
-
-@dataclass(frozen=True)
-class Loan:
-    """A node's optimizer state, and the settings of its next step."""
-
-    #: One of `OPTIMIZER_FIELDS`.
-    field: str
-    #: JSON; empty before the first step.
-    structure: str
-    vectors: dict[str, Place]
-    #: Where the unused part of the arena starts.
-    free_offset: int
-    #: The position in the schedule, and its row of the scheduler's table in JSON.
-    position: int
-    hyperparameters: str
-    #: Multiplies all learning rates.
-    rate_factor: float
 
 
 class OptimizerSet:
     """One result of ``Task.optimizer``: an optimizer, or a list, tuple or dictionary of them."""
 
     def __init__(
-        self, value: Any, parameters: Mapping[str, torch.Tensor], classes: dict[str, type]
+        self,
+        value: Any,
+        parameters: Mapping[str, torch.Tensor],
+        classes: dict[str, type],
+        keeps_gradients: bool,
     ) -> None:
         self.value = value
         if isinstance(value, Mapping):
@@ -56,7 +35,7 @@ class OptimizerSet:
         #: The members and the optimizers that they wrap.
         self.nested = nested_optimizers(self.members)
         self.groups = parameter_groups(self.nested)
-        self.state = OptimizerState(self.nested, parameters, classes)
+        self.state = OptimizerState(self.nested, parameters, classes, keeps_gradients)
 
     def parameters(self) -> list[torch.Tensor]:
         return [x for group in self.groups for x in group["params"]]
@@ -99,30 +78,33 @@ class TaskOptimizer:
         #: Whether ``Task.step`` calls the optimizers.
         self.has_custom_step = field == "optimizer" and task.step is not None
         self._classes: dict[str, type] = {}
-        #: Holds the state of whichever node is served.
-        self._current = self.create()
-        self._check(self._current)
+        self._unused = self.create()
+        self._check(self._unused)
+        self.is_stock = self._unused.is_stock()
+        #: The group whose rate protocols and logs see.
+        self.reference_group = self._reference(self._unused)[0]
 
     def create(self) -> OptimizerSet:
         """Returns new optimizers for the model's current weights."""
         # The last step may have frozen parameters, which the task would then leave out.
         paused = [x.requires_grad_() for x in self.trainable if not x.requires_grad]
-        result = OptimizerSet(self._make(self._model), self.parameters, self._classes)
+        result = OptimizerSet(
+            self._make(self._model), self.parameters, self._classes, self.has_custom_step
+        )
         for x in paused:
             x.requires_grad_(False)
         return result
 
     def describe(self) -> dict[str, Any]:
-        """Call before the first step."""
         return {
-            "name": " and ".join(type(x).__name__ for x in self._current.members),
-            "rate": self._reference(self._current)[1],
-            "is_plain": self._is_plain(self._current),
+            "name": " and ".join(type(x).__name__ for x in self._unused.members),
+            "rate": self._reference(self._unused)[1],
+            "is_plain": self._is_plain(self._unused),
             "interval": self._interval if self._make_scheduler else None,
         }
 
     def warnings(self) -> list[str]:
-        held = set(self._current.parameters())
+        held = set(self._unused.parameters())
         return [
             f"'{name}' requires a gradient, but is in no parameter group of Task.{self.field}, "
             "so it is not trained; add it, or freeze it with requires_grad_(False)"
@@ -147,94 +129,6 @@ class TaskOptimizer:
             "hyperparameters": [json.dumps(row) for row in rows],
             "is_plain": is_plain and all(key == "lr" for row in rows for _, key, _ in row),
         }
-
-    def step(
-        self,
-        loan: Loan,
-        arena: Arena,
-        seed: Callable[[int], None],
-        parameters: list[str],
-        skipped: list[bool],
-        weights: Place,
-        gradient: Place,
-    ) -> dict[str, Any]:
-        """Updates the flat `weights` of the named `parameters`, and returns the reply's fields."""
-        for x in self.parameters.values():
-            x.grad = None
-        own, reply = [self.parameters[name] for name in parameters], {}
-        with (
-            self._assigned(own, arena.vector(weights), arena.vector(gradient), skipped),
-            self.borrowed(loan, arena, set(parameters), reply, seed) as optimizers,
-        ):
-            optimizers.step()
-        return reply
-
-    @contextlib.contextmanager
-    def borrowed(
-        self,
-        loan: Loan,
-        arena: Arena,
-        names: Collection[str],
-        reply: dict[str, Any],
-        seed: Callable[[int], None] | None = None,
-    ) -> Iterator[OptimizerSet]:
-        """Yields optimizers with a node's state, and then puts their new state into `reply`.
-
-        Args:
-            names: The parameters whose state the node keeps.
-            seed: Seeds the random generators for this step. All nodes get the same numbers, so
-                that replicas stay equal.
-        """
-        saved = json.loads(loan.structure) if loan.structure else {"steps": 0}
-        if seed is not None:
-            seed(digest(self.field, loan.position, saved["steps"]))
-        if loan.structure:
-            vectors = {kind: arena.vector(x) for kind, x in loan.vectors.items()}
-            self._current.state.load(saved["state"], vectors)
-        else:
-            self._current = self.create()
-        optimizers = self._current
-        with overriding(optimizers.groups, json.loads(loan.hyperparameters), loan.rate_factor):
-            yield optimizers
-        state, tensor_lists = optimizers.state.save(names)
-        places, offset = {}, loan.free_offset
-        for kind, tensors in tensor_lists.items():
-            if kind in loan.vectors and arena.holds(loan.vectors[kind], tensors):
-                places[kind] = loan.vectors[kind]  # updated in place
-            else:
-                places[kind], offset = arena.concatenate(tensors, offset)
-        structure = json.dumps({"steps": saved["steps"] + 1, "state": state})
-        reply["state"] = {"structure": structure, "vectors": places}
-
-    @contextlib.contextmanager
-    def _assigned(
-        self,
-        parameters: list[torch.Tensor],
-        weights: torch.Tensor,
-        gradient: torch.Tensor,
-        skipped: list[bool],
-    ) -> Iterator[None]:
-        """Gives `parameters` the values in two flat vectors, and then updates `weights`."""
-        sizes = [x.numel() for x in parameters]
-        views = [part.view(x.shape) for part, x in zip(weights.split(sizes), parameters)]
-        originals = [x.data for x in parameters]
-        try:
-            for x, view, part, is_skipped in zip(parameters, views, gradient.split(sizes), skipped):
-                x.data = _in_format_of(x, view, self._dtype(x, view))
-                x.grad = None if is_skipped else _in_format_of(x, part.view(x.shape), x.dtype)
-            yield
-            for x, view in zip(parameters, views):
-                if x.data_ptr() != view.data_ptr():
-                    view.copy_(x.data)
-        finally:
-            for x, original in zip(parameters, originals):
-                x.grad = None
-                x.data = original
-
-    def _dtype(self, parameter: torch.Tensor, master: torch.Tensor) -> torch.dtype:
-        """A step has the parameter's dtype, as in PyTorch, unless small updates would vanish."""
-        uses_master = self.field == "outer_optimizer" or parameter.dtype == torch.float16
-        return master.dtype if uses_master else parameter.dtype
 
     def _reference(self, optimizers: OptimizerSet) -> tuple[int, float]:
         """Returns the group whose rate protocols and logs see, and that rate; 1 if it has none."""
@@ -273,11 +167,10 @@ class TaskOptimizer:
                 f"{field} has a parameter outside Task.model, of which nodes cannot have their "
                 "own copies; add it to the model"
             )
+        if len(devices := sorted({str(x.device) for x in self.trainable})) > 1:
+            raise TaskError(
+                f"{field} needs all trained parameters on one device, but they are on "
+                f"{' and '.join(devices)}; set Task.device, or use [optimizer]"
+            )
         if set(self.create().nested) & set(optimizers.nested):
             raise TaskError(f"{field} must create a new optimizer each time it is called")
-
-
-def _in_format_of(parameter: torch.Tensor, value: torch.Tensor, dtype: torch.dtype) -> torch.Tensor:
-    if parameter.is_cpu and parameter.is_contiguous():
-        return value.to(dtype)
-    return torch.empty_like(parameter.data, dtype=dtype).copy_(value)

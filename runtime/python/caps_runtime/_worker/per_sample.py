@@ -14,6 +14,7 @@ import numpy as np
 import torch
 
 from ..task import Task
+from .devices import generator_state
 from .errors import TaskError, format_error
 from .objective import Objective
 from .reproducibility import digest
@@ -134,10 +135,10 @@ class PerSampleClipper:
         def gradients(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
             batch, count = read(positions)
             seed(draw)
-            before = _random_state()
+            before = _random_state(self._objective.device)
             own = self._gradients(batch, len(positions), count)
             # Random code, such as mixup, may combine samples in only some of the batches.
-            self._needs_single_samples |= _random_state() != before
+            self._needs_single_samples |= _random_state(self._objective.device) != before
             for name, x in self._parameters.items():
                 if x.grad is not None and not (name in own and _close(own[name].sum(0), x.grad)):
                     raise TaskError(
@@ -247,5 +248,7 @@ class PerSampleClipper:
                 module.training = mode
 
 
-def _random_state() -> int:
-    return digest(random.getstate(), np.random.get_state(), torch.get_rng_state())
+def _random_state(device: torch.device) -> int:
+    return digest(
+        random.getstate(), np.random.get_state(), torch.get_rng_state(), generator_state(device)
+    )

@@ -18,6 +18,7 @@ from .handlers import Handlers
 from .hidden_state import ChangeWatch
 from .node_link import NodeLink
 from .reproducibility import seed_generators
+from .sources import SOURCES
 from .tensors import Reply, RequestHandler, Tensors
 from .wire import Channel
 
@@ -40,7 +41,7 @@ class ProtocolWorker(RequestHandler):
     def __init__(self, channel: Channel, memory_fd: int) -> None:
         self._channel = channel
         self._arena = Arena(memory_fd)
-        self._instances: dict[str, _Instance] = {}
+        self._instances: dict[str, ProtocolInstance] = {}
 
     def load(self, _: Tensors, entry_point: str) -> Reply:
         """Imports the class, and returns what does not depend on options."""
@@ -50,6 +51,7 @@ class ProtocolWorker(RequestHandler):
             "kind": declarations.kind_of(self._class),
             "handlers": declarations.handlers_of(self._class),
             "digest": hashlib.sha256(b"".join(code)).hexdigest(),
+            "origin": [entry_point, SOURCES.digests()],
             "options": declarations.describe_options(self._class),
             "attributes": sorted(declarations.own_attributes(self._class)),
         }, {}
@@ -91,13 +93,13 @@ class ProtocolWorker(RequestHandler):
         instance.check_unchanged()
         return reply, {}
 
-    def _instance(self, options: str) -> _Instance:
+    def _instance(self, options: str) -> ProtocolInstance:
         if options not in self._instances:
-            self._instances[options] = _Instance(self._class, json.loads(options))
+            self._instances[options] = ProtocolInstance(self._class, json.loads(options))
         return self._instances[options]
 
 
-class _Instance:
+class ProtocolInstance:
     """A protocol object with one set of options."""
 
     def __init__(self, cls: type, options: dict[str, Any]) -> None:
@@ -112,7 +114,7 @@ class _Instance:
         if cls._kind == "compressor":
             self.target = compression.Codec(self.protocol)
         if handlers := declarations.handlers_of(cls):
-            self._handlers = Handlers(self.protocol, handlers, self.traits)
+            self.handlers = Handlers(self.protocol, handlers, self.traits)
         classes = [(x.__name__, x) for x in declarations.own_classes(cls)]
         self._watch = ChangeWatch([("self", self.protocol), *classes])
         self.generators = Generators(self._watch.generators, torch.device("cpu"))
@@ -133,5 +135,5 @@ class _Instance:
 
     def _make_argument(self, link: NodeLink, kind: str, fields: dict[str, Any]) -> Any:
         if kind == "role":
-            return role_node.RoleNode(link, self._handlers, **fields)
+            return role_node.RoleNode(link, self.handlers, **fields)
         return _ARGUMENTS[kind](link, **fields)

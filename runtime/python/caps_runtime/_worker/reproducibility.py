@@ -44,7 +44,7 @@ def use_deterministic_kernels(device: torch.device) -> None:
     # The optimizing executor changes a scripted function's rounding after a few calls.
     torch._C._set_graph_executor_optimize(False)
     if device.type != "cpu":
-        os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")
+        torch.backends.cudnn.benchmark = False  # each worker would choose kernels by its timings
         torch.use_deterministic_algorithms(True, warn_only=True)
 
 

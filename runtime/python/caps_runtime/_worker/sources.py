@@ -5,6 +5,7 @@ A copy is loaded under its original path. See runtime/scenario/source_files.hpp 
 
 from __future__ import annotations
 
+import hashlib
 import importlib.util
 import linecache
 import os
@@ -67,6 +68,13 @@ class Sources:
         if (known := self._contents.get(os.path.abspath(path))) is not None:
             return known
         return Path(path).read_bytes() if os.path.isfile(path) else None
+
+    def digest(self, path: str) -> str:
+        return hashlib.sha256(self.content(path) or b"").hexdigest()
+
+    def digests(self) -> dict[str, str]:
+        """Returns those of the files that were loaded from disk, by path."""
+        return {x: self.digest(x) for x in self._contents if x not in self._kept}
 
     def load(self, path: str) -> bytes:
         """Returns the kept copy, or reads and reports the file. Raises OSError."""

@@ -36,6 +36,11 @@ def is_storable(value: Any) -> bool:
     return torch.is_tensor(value) and value.layout == torch.strided and value.dtype in DTYPE_NAMES
 
 
+def aligned(tensor: torch.Tensor) -> torch.Tensor:
+    """Returns the values aligned like a new tensor, because BLAS may round by alignment."""
+    return tensor.clone() if tensor.data_ptr() % 64 else tensor
+
+
 def as_array(tensor: torch.Tensor) -> np.ndarray:
     """Returns a NumPy view of a CPU tensor's bits, valid until the tensor is resized.
 
@@ -103,7 +108,8 @@ class RequestHandler:
 
     def handle(self, request: bytearray) -> list[bytes | memoryview]:
         metadata, tensors = decode(request)
-        fields, tensors = getattr(self, metadata["method"])(
-            tensors, **json.loads(metadata["fields"])
-        )
+        fields, tensors = self.dispatch(metadata["method"], tensors, json.loads(metadata["fields"]))
         return encode({"fields": json.dumps(fields)}, tensors)
+
+    def dispatch(self, method: str, tensors: Tensors, fields: dict[str, Any]) -> Reply:
+        return getattr(self, method)(tensors, **fields)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import mmap
 import os
-from typing import Any
+from collections.abc import Collection, Iterator, Sequence
+from typing import Any, Optional
 
 import numpy as np
 import torch
@@ -14,6 +16,9 @@ from .errors import CorruptModelError, TaskError
 from .inventory import Inventory
 from .objective import describe_value
 from .slots import Slot, total_numel
+
+#: One per parameter, on its device and in the dtype of the vectors; None if it has no gradient.
+Gradients = dict[str, Optional[torch.Tensor]]
 
 
 class SharedVectors:
@@ -25,34 +30,53 @@ class SharedVectors:
         os.ftruncate(memory_fd, sum(sizes) * torch.finfo(dtype).bits // 8)
         memory = torch.frombuffer(mmap.mmap(memory_fd, 0), dtype=dtype)
         self.weights, self.gradient, self.buffers = memory.split(sizes)
-        self._parameters = [
-            _SharedParameter(slot, weights, own_gradient, slot in inventory.aliased)
+        self.parameters = {
+            slot.name: SharedParameter(slot, weights, own_gradient, slot in inventory.aliased)
             for slot, weights, own_gradient in zip(
                 parameters, _views(self.weights, parameters), _views(self.gradient, parameters)
             )
-        ]
+        }
         self._state = list(zip(state, _views(self.buffers, state)))
+        self.state_names = {x.name for x in state}
         self._largest_integer = 2 / torch.finfo(dtype).eps
         self.store()
 
+    def forget(self, written: Collection[str]) -> None:
+        """Notes that the program has written to the "weights" or the "gradient"."""
+        for parameter in self.parameters.values():
+            parameter.forget(written)
+
     def load(self) -> None:
         """Gives the model the shared weights and buffers, and clears its gradients."""
-        for parameter in self._parameters:
+        for parameter in self.parameters.values():
             parameter.load()
-        for slot, view in self._state:
-            slot.assign(view)
+        self.restart([view for _, view in self._state])
+
+    def state(self) -> list[torch.Tensor]:
+        """Returns copies of the model's buffers, on their device, with the precision of a node."""
+        return [_checked_value(slot).to(view.dtype, copy=True) for slot, view in self._state]
+
+    def restart(self, state: Sequence[torch.Tensor], keeps_gradients: bool = False) -> None:
+        """Prepares the model for a batch, with the given buffers."""
+        for parameter in self.parameters.values():
+            if not keeps_gradients:
+                parameter.tensor.grad = None
+            parameter.tensor.requires_grad = True
+        for (slot, _), value in zip(self._state, state):
+            slot.assign(value)
+
+    def absorb(self) -> None:
+        """Keeps what the model's own code has written to its parameters."""
+        for parameter in self.parameters.values():
+            parameter.absorb()
 
     def store(self) -> None:
         """Writes back what the model has changed since `load`."""
-        for parameter in self._parameters:
+        for parameter in self.parameters.values():
+            parameter.absorb()
             parameter.store()
         for slot, view in self._state:
-            if not slot.has_original_shape():
-                raise TaskError(
-                    f"'{slot.name}' became {describe_value(slot.value)}, but a node's state "
-                    f"must keep its shape {list(slot.shape)}"
-                )
-            value = slot.tensor()
+            value = _checked_value(slot)
             view.copy_(value)
             if (
                 not value.is_floating_point()
@@ -63,58 +87,140 @@ class SharedVectors:
                     'model.dtype = "float64" raises the limit from 2^24 to 2^53'
                 )
 
-    def store_gradient(self) -> list[bool]:
-        """Returns for each parameter whether its gradient is missing, and thus stored as zeros."""
-        return [not parameter.store_gradient() for parameter in self._parameters]
+    def take_gradients(self) -> Gradients:
+        """Removes the gradients from the model. Each can be modified on its own."""
+        result, storages = {}, set()
+        for name, parameter in self.parameters.items():
+            gradient, parameter.tensor.grad = parameter.tensor.grad, None
+            if gradient is not None:
+                gradient = gradient.to_dense() if gradient.is_sparse else gradient.detach()
+                gradient = gradient.to(self.gradient.dtype)
+                storage = gradient.data_ptr() - gradient.storage_offset() * gradient.element_size()
+                gradient = gradient.clone() if storage in storages else gradient
+                storages.add(storage)
+            result[name] = gradient
+        return result
+
+    def store_gradients(self, gradients: Gradients) -> None:
+        """A missing gradient is stored as zeros."""
+        for name, gradient in gradients.items():
+            self.parameters[name].store_gradient(gradient)
 
 
-class _SharedParameter:
-    """A view of shared memory, or a copy if its dtype, device, strides or aliases require one."""
+class SharedParameter:
+    """A view of shared memory, or a copy if its dtype, device, strides or aliases require one.
+
+    A copy has a master on its device, in the dtype of the vectors. On the CPU, that is the shared
+    memory itself. Elsewhere, it saves transfers while the shared memory is unchanged.
+    """
 
     def __init__(
         self, slot: Slot, weights: torch.Tensor, gradient: torch.Tensor, is_aliased: bool
     ) -> None:
         self._slot, self._weights, self._gradient = slot, weights, gradient
-        self._address = weights.data_ptr()
-        own = self._parameter = slot.value
+        own = self.tensor = slot.value
+        self._is_rounded = own.dtype != weights.dtype
         self._is_view = (
-            own.is_cpu
-            and (own.dtype, own.stride()) == (weights.dtype, weights.stride())
-            and not is_aliased
+            own.is_cpu and own.stride() == weights.stride() and not (self._is_rounded or is_aliased)
         )
+        self._data = weights if self._is_view else own.data
+        self._address = self._data.data_ptr()
+        #: Whether the master has the values of the shared memory.
+        self._is_synchronized = False
+        #: The last stored gradient, if it is on a device and the program has not replaced it.
+        self._device_gradient: torch.Tensor | None = None
         weights.copy_(own.data)
         self.load()
 
-    def load(self) -> None:
-        own = self._parameter
-        own.grad = None
-        own.requires_grad = True
-        if not self._is_view:
-            self._loaded = self._weights.to(own)
-            own.data.copy_(self._loaded)
-        elif own.data_ptr() != self._address:
-            own.data = self._weights
+    @property
+    def value(self) -> torch.Tensor:
+        """The node's exact values. Call `commit` after changing them in place."""
+        return self._master if self._is_rounded else self._data
 
-    def store(self) -> None:
-        own = self._parameter
+    def commit(self) -> None:
+        self._is_synchronized = False
+        if self._is_rounded:
+            self._data.copy_(self._master)
+
+    def restore(self, earlier: torch.Tensor) -> None:
+        """Undoes the model's own changes of `value`, so that `store` has nothing to transfer."""
+        self.value.copy_(earlier)
+        if self._is_rounded:
+            self.commit()
+
+    def forget(self, written: Collection[str]) -> None:
+        if "weights" in written:
+            self._is_synchronized = False
+        if "gradient" in written:
+            self._device_gradient = None
+
+    def load(self) -> None:
+        if self.tensor.data_ptr() != self._address:
+            self.tensor.data = self._data
+        if self._is_view:
+            return
+        if not self._is_synchronized:
+            self._master, self._is_synchronized = self._weights.to(self._data.device), True
+        self._data.copy_(self._master)
+
+    def absorb(self) -> None:
+        own = self.tensor
         if self._slot.value is not own or own.shape != self._slot.shape:
             raise TaskError(
                 f"the model replaced the parameter '{self._slot.name}'; modify it in place instead"
             )
-        if self._is_view:
-            if own.data_ptr() != self._address:
-                self._weights.copy_(own.data)
-        elif not torch.equal(own, self._loaded):
-            self._weights.copy_(own.data)
+        if own.data_ptr() != self._address:
+            own.data = self._data.copy_(own.data)
+        if self._is_rounded and not torch.equal(self._data, self._master.to(own.dtype)):
+            self._master.copy_(self._data)
+            self._is_synchronized = False
 
-    def store_gradient(self) -> bool:
-        """Returns whether the parameter has a gradient."""
-        gradient = self._parameter.grad
+    def store(self) -> None:
+        if self._is_view or (self._is_synchronized and torch.equal(self.value, self._master)):
+            return
+        self._weights.copy_(self._master.copy_(self.value))
+        self._is_synchronized = True
+
+    def store_gradient(self, gradient: torch.Tensor | None) -> None:
+        self._device_gradient = None if self._data.is_cpu else gradient
         if gradient is None:
             self._gradient.zero_()
         else:
-            self._gradient.copy_(gradient.to_dense() if gradient.is_sparse else gradient)
-        return gradient is not None
+            self._gradient.copy_(gradient)
+
+    def load_gradient(self) -> torch.Tensor:
+        """Returns the shared gradient on the device. The caller may modify it."""
+        kept, self._device_gradient = self._device_gradient, None
+        return self._gradient.to(self._data.device) if kept is None else kept
+
+    def begin_update(self, gradient: torch.Tensor | None) -> None:
+        own, value = self.tensor, self.value
+        self._device_gradient = own.grad = None
+        if self._is_rounded:
+            own.data = value
+        if gradient is not None and gradient.stride() != value.stride():
+            gradient = torch.empty_like(value).copy_(gradient)
+        own.grad = gradient
+
+    def end_update(self) -> None:
+        own = self.tensor
+        own.grad = None
+        if own.data_ptr() != self._address:
+            self.value.copy_(own.data)
+            own.data = self._data
+        self.commit()
+
+
+@contextlib.contextmanager
+def updating(vectors: SharedVectors, gradients: Gradients) -> Iterator[None]:
+    """Gives the named parameters their exact values and gradients, for an optimizer's step."""
+    try:
+        for name, gradient in gradients.items():
+            vectors.parameters[name].begin_update(gradient)
+        yield
+    finally:
+        for name in gradients:
+            vectors.parameters[name].end_update()
 
 
 class ConstantGuard:
@@ -167,6 +273,15 @@ class PrivacyGuard:
         saved = self._model.state_dict()
         shapes = {name: getattr(x, "shape", None) for name, x in saved.items()}
         return shapes | {name: repr(x) for name, x in extra_state(saved).items()}
+
+
+def _checked_value(slot: Slot) -> torch.Tensor:
+    if not slot.has_original_shape():
+        raise TaskError(
+            f"'{slot.name}' became {describe_value(slot.value)}, but a node's state "
+            f"must keep its shape {list(slot.shape)}"
+        )
+    return slot.tensor()
 
 
 def _bits(slot: Slot) -> torch.Tensor:

@@ -10,6 +10,7 @@ import numpy as np
 import torch
 
 from .accumulator import Accumulator
+from .data import to_device
 from .errors import TaskError
 from .objective import Objective, checked_metrics, describe_value, is_accumulator
 
@@ -149,7 +150,7 @@ def _to_host(values: Any) -> np.ndarray | list[Any]:
             f"predictions or targets are {describe_value(values)}, but a function in Task.metrics "
             "needs tensors, arrays or lists; return those from Task.predict"
         )
-    return list(values)
+    return to_device(list(values), torch.device("cpu"))
 
 
 def _concatenate(parts: list[Any]) -> np.ndarray | list[Any]:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import functools
+import json
+import os
 from collections.abc import Callable, Sequence
 from typing import Any
 from warnings import catch_warnings, simplefilter
@@ -13,7 +16,7 @@ import torch
 
 from ..task import Task
 from . import checkpoint, loss_scaling
-from .arena import Arena
+from .arena import Arena, Place
 from .data import (
     UNINDEXED_STREAM,
     PrivateSplit,
@@ -24,32 +27,38 @@ from .data import (
     read_batch,
     to_device,
 )
-from .errors import CorruptModelError, TaskError, format_error
+from .errors import TaskError, format_error
 from .evaluation_trial import EvaluationTrial
+from .functions import FunctionCall
 from .generators import Generators
 from .inventory import take_inventory
 from .loader import Loader
 from .loading import Settings, load_task
+from .loans import BorrowedOptimizer, Loans, Rates
 from .objective import Objective, Scores, foreign_parameters
 from .optimizer_trial import OptimizerTrial
-from .optimizers import OPTIMIZER_FIELDS, Loan, TaskOptimizer
+from .optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from .overlap import OverlapCheck
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .prefetch import Request
 from .reproducibility import digest, seed_generators, use_deterministic_kernels
 from .roles import ParameterUses, autograd_nodes, parameter_roles
 from .streams import StreamSplit
-from .tensors import Reply, RequestHandler, Tensors
+from .tensors import Reply, RequestHandler, Tensors, encode
+from .training import Session, Step, StepResult, Trainer
 from .vectors import ConstantGuard, PrivacyGuard, SharedVectors
 from .whole_set import WholeSetMetrics
+from .wire import Channel
 
 
 class Worker(RequestHandler):
     """Receives `load`, then `describe`, then the other requests in any order."""
 
-    def __init__(self, memory_fd: int) -> None:
-        self._memory_fd = memory_fd
+    def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
+        self._memory_fd, self._channel = memory_fd, channel
         self._arena = Arena(memory_fd)
+        self._loans = Loans(self._arena, self._make_borrower)
+        self._session: Session | None = None
         self._optimizers: dict[str, TaskOptimizer] = {}
         self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
         self._source_code: list[bytes] = []
@@ -62,6 +71,11 @@ class Worker(RequestHandler):
         #: The settings that the task has given to Opacus.
         self._privacy: dict[str, float] | None = None
         self._clipper: PerSampleClipper | None = None
+
+    def dispatch(self, method: str, tensors: Tensors, fields: dict[str, Any]) -> Reply:
+        if written := fields.pop("written", None):
+            self._vectors.forget(written)
+        return super().dispatch(method, tensors, fields)
 
     def load(self, _: Tensors, **fields: Any) -> Reply:
         """Builds the model and the datasets."""
@@ -93,6 +107,13 @@ class Worker(RequestHandler):
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
         self._reset_guard()
+        self._trainer = Trainer(
+            self._objective,
+            self._vectors,
+            self._training_batch,
+            lambda: self._guard.check(),
+            self._uses_float16,
+        )
         optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
         self._check_overlap()
         self._prepare_clipper()
@@ -112,6 +133,7 @@ class Worker(RequestHandler):
             ],
             **self._inventory.describe_policies(),
             has_whole_set_metrics=bool(self._whole_set),
+            is_on_device=self._objective.device.type != "cpu",
             has_custom_step=self._task.step is not None,
             clips_per_sample=self._clipper is not None,
             privacy=self._privacy,
@@ -134,44 +156,98 @@ class Worker(RequestHandler):
     def gradient(
         self,
         _: Tensors,
-        seed: int,
-        split: str,
-        samples: Sequence[int],
+        step: dict[str, Any],
         loan: dict[str, Any] | None = None,
+        rates: dict[str, Any] | None = None,
         clip_norm: float = 0,
-        **origin: Any,
     ) -> Reply:
-        """Updates the shared vectors and returns the means over a batch.
+        """Updates the shared vectors and returns the means over the batches of a `Step`.
 
-        With `clip_norm`, it returns only the sum of the samples' clipped gradients.
+        With `clip_norm`, it returns only the sum of the samples' clipped gradients. A custom step
+        gets a `loan` and `rates`, unless it is a trial.
         """
         self._vectors.load()
         if clip_norm and self._clipper is not None:
-            return self._clipped_sum(seed, samples, clip_norm, origin)
-        batch, count = self._training_batch(seed, split, samples, **origin)
-        if self._task.step is not None:
-            return self._custom_step(batch, count, loan)
-        scores = self._objective.training_scores(batch)
-        missing = self._backward(scores.loss)
-        self._guard.check()
-        self._vectors.store()
-        if count == 0:  # a mean of no terms is 0 / 0
-            self._vectors.gradient.nan_to_num_(0, 0, 0)
-        fields, values = _scores_reply(scores, count, scale=1)
-        return {**fields, "missing": missing}, values
+            return self._clipped_sum(clip_norm, **step["batches"][0])
 
-    def optimizer_step(self, _: Tensors, loan: dict[str, Any], **vectors: Any) -> Reply:
-        """See `TaskOptimizer.step`."""
-        optimizer = self._optimizers[loan["field"]]
-        untrained = self._inventory.state + self._inventory.constants
-        before = {x: x.fingerprint() for x in untrained}
-        fields = optimizer.step(Loan(**loan), self._arena, self._seed_step, **vectors)
-        for slot in [x for x, old in before.items() if x.fingerprint() != old]:
-            raise CorruptModelError(
-                f"Task.{loan['field']} changed '{slot.name}', but may change only the parameters "
-                "that it trains; update that tensor in Task.step"
-            )
-        return fields, {}
+        def optimizers() -> Any:
+            if loan is None:
+                return contextlib.nullcontext(self._optimizers["optimizer"].create())
+            return borrowed.scheduled(Rates(**rates))
+
+        borrowed = loan and self._loans.borrow(loan)[0]
+        if self._task.step is None:
+            result = self._trainer.gradient(Step(**step))
+        else:
+            result = self._trainer.custom_step(Step(**step), optimizers)
+        self._vectors.store()
+        self._vectors.store_gradients(result.gradients)
+        fields, values = result.reply()
+        return {**fields, "state": loan and self._loans.give_back()[0]}, values
+
+    def begin_training(
+        self, _: Tensors, loans: Sequence[dict] = (), mu: float = 0, **terms: Place
+    ) -> Reply:
+        """Loads a node's model for `train_step` and `compute`; see `Session`."""
+        self._vectors.load()
+        vectors = {name: self._arena.vector(x) for name, x in terms.items()}
+        self._session = Session(self._trainer, self._loans.borrow(*loans), mu, **vectors)
+        return {}, {}
+
+    def train_step(self, _: Tensors, step: dict, rates: dict | None, is_last: bool) -> Reply:
+        return self._session.step(Step(**step), rates and Rates(**rates), is_last)
+
+    def compute(
+        self,
+        tensors: Tensors,
+        step: dict,
+        rates: dict | None,
+        seed: int,
+        names: Sequence[str] = (),
+        **fields: Any,
+    ) -> Reply:
+        """Runs a function of the protocol, whose arguments are the numbered `tensors`."""
+
+        def seed_all(protocol: Any) -> None:
+            protocol.generators.seed(step["batches"][0]["seed"] if step["batches"] else seed)
+            self._generators.seed(seed)
+
+        call = FunctionCall(
+            self._session, Step(**step), rates and Rates(**rates), self._ask_program
+        )
+        arguments = {name: tensors[str(index)] for index, name in enumerate(names)}
+        return call.run(arguments=arguments, seed=seed_all, **fields)
+
+    def end_training(self, _: Tensors) -> Reply:
+        """Writes the model back, and returns the optimizers' state."""
+        self._session.reload()
+        self._session = None
+        self._vectors.store()
+        return {"states": self._loans.give_back()}, {}
+
+    def optimizer_step(self, _: Tensors, loan: dict, rates: dict, skipped: Sequence[bool]) -> Reply:
+        """Updates the loan's part of the shared weights with that of the shared gradient."""
+        optimizer = self._borrow(loan)
+        own = {name: self._vectors.parameters[name] for name in loan["parameters"]}
+        gradients = {
+            k: None if skip else x.load_gradient() for (k, x), skip in zip(own.items(), skipped)
+        }
+        optimizer.step(gradients, Rates(**rates))
+        for parameter in own.values():
+            parameter.store()
+        return {"state": self._loans.give_back()[0]}, {}
+
+    def read_optimizer_state(self, _: Tensors, loan: dict, name: str) -> Reply:
+        """Writes one kind of state to the shared gradient."""
+        self._vectors.store_gradients(self._borrow(loan).read(name))
+        self._vectors.forget(["gradient"])
+        return {}, {}
+
+    def write_optimizer_state(self, _: Tensors, loan: dict, name: str) -> Reply:
+        """The inverse of `read_optimizer_state`."""
+        values = {x: self._vectors.parameters[x].load_gradient() for x in loan["parameters"]}
+        self._borrow(loan).write(name, values)
+        return {"state": self._loans.give_back()[0]}, {}
 
     def optimizer_schedule(self, _: Tensors, field: str, steps: int) -> Reply:
         """See `TaskOptimizer.schedule`."""
@@ -194,7 +270,8 @@ class Worker(RequestHandler):
                 "that computes derivatives with @torch.enable_grad()"
             ) from None
         self._guard.check()
-        return _scores_reply(scores, count, scale=count)
+        sums = np.array(scores.values(count), np.float64) * count
+        return {"metrics": list(scores.metrics), "count": count}, {"values": sums}
 
     def whole_set_metrics(self, _: Tensors, split: str, batches: Sequence[Sequence[int]]) -> Reply:
         """Returns the metrics over all `batches`, which are seeded as in `evaluate`."""
@@ -248,14 +325,23 @@ class Worker(RequestHandler):
         self._vectors.store()
         return {}, {}
 
-    def _backward(self, loss: torch.Tensor) -> list[bool]:
-        """Returns the result of `SharedVectors.store_gradient`."""
-        if not loss.requires_grad:
-            raise TaskError("the loss has no gradient; is it detached from the model?")
-        if self._uses_float16:
-            return loss_scaling.scaled_backward(loss, self._model, self._vectors)
-        loss.backward()
-        return self._vectors.store_gradient()
+    def _make_borrower(self, field: str) -> BorrowedOptimizer:
+        untrained = self._inventory.state + self._inventory.constants
+        return BorrowedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
+
+    def _borrow(self, loan: dict[str, Any]) -> BorrowedOptimizer:
+        """Loads the parameters of a loan, and its state."""
+        for name in loan["parameters"]:
+            self._vectors.parameters[name].load()
+        self._vectors.restart(())
+        return self._loans.borrow(loan)[0]
+
+    def _ask_program(self, fields: dict[str, Any]) -> None:
+        """Has the program step a built-in optimizer."""
+        self._channel.send(encode({"fields": json.dumps(fields)}, {}))
+        if not self._channel.receive():
+            os._exit(0)  # the program has ended
+        self._vectors.forget(["weights"])
 
     def _load_task(self) -> Task:
         def build() -> Task:
@@ -294,20 +380,20 @@ class Worker(RequestHandler):
         self._warnings += check.add(dict(enumerate(train.parts)), self._shard_warnings)
 
     def _clipped_sum(
-        self, seed: int, samples: Sequence[int], clip_norm: float, origin: dict[str, Any]
+        self, clip_norm: float, seed: int, samples: Sequence[int], **origin: Any
     ) -> Reply:
         """Attaches the sum, which the dtype of the shared gradient would round."""
 
         def read(part: Sequence[int]) -> tuple[Any, float]:
             own_seed = seed if part is samples else digest(seed, part)
-            return self._training_batch(own_seed, "train", part, **origin)
+            return self._training_batch(own_seed, samples=part, **origin)
 
         may_mix = may_mix_samples(self._task, self._splits["train"], samples)
         total = self._clipper.clipped_sum(read, samples, clip_norm, may_mix)
         self._guard.check()
         self._vectors.store()
-        fields, values = _scores_reply(Scores(torch.zeros(())), len(samples), scale=1)
-        return {**fields, "missing": []}, {**values, "clipped_sum": total}
+        fields, values = StepResult([(Scores(torch.zeros(())), len(samples))]).reply()
+        return fields, {**values, "clipped_sum": total}
 
     def _prepare_clipper(self) -> None:
         if is_prepared_by_opacus(self._model):
@@ -333,23 +419,6 @@ class Worker(RequestHandler):
         self._reset_guard()  # the clipper changes settings of layers
         self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
-    def _custom_step(self, batch: Any, count: float, loan: dict[str, Any] | None) -> Reply:
-        """Runs ``Task.step``. The weights stay, and the gradient is the old minus the new ones."""
-        optimizer, vectors, fields = self._optimizers["optimizer"], self._vectors, {}
-        vectors.gradient.copy_(vectors.weights)
-        if loan is None:
-            scores = self._objective.step_scores(batch, optimizer.create().value)
-        else:
-            with optimizer.borrowed(Loan(**loan), self._arena, optimizer.parameters, fields) as own:
-                scores = self._objective.step_scores(batch, own.value)
-        self._guard.check()
-        vectors.store()
-        update = vectors.gradient - vectors.weights
-        vectors.weights.copy_(vectors.gradient)
-        vectors.gradient.copy_(update)
-        means, values = _scores_reply(scores, count, scale=1)
-        return {**fields, **means, "missing": []}, values
-
     def _seed_step(self, seed: int) -> None:
         self._generators.seed(digest(self._settings.seed, seed))
 
@@ -361,8 +430,8 @@ class Worker(RequestHandler):
             self._vectors.weights.copy_(initial)
             self._vectors.load()
 
-        def custom_step(optimizers: Any) -> None:
-            self._objective.step_scores(batch(0), optimizers)
+        def custom_step(optimizers: Any, number: int) -> None:
+            self._objective.step_scores(batch(0), optimizers, number)
 
         self._warnings += optimizer.warnings()
         try:
@@ -469,10 +538,25 @@ class Worker(RequestHandler):
             saved.check_omitted(self._frozen.names)
         if self._uses_float16 and self._task.step is not None:
             self._warnings.append(loss_scaling.UNSCALED_STEP)
+        self._warnings += self._optimizer_warnings()
         # Extra state that the trial could not restore belongs to the worker, not to a node.
         restored = checkpoint.extra_state(self._model.state_dict())
         self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
         self._warnings += checkpoint.checkpoint_warnings(self._model, self._extra_state)
+
+    def _optimizer_warnings(self) -> list[str]:
+        task, device = self._task, self._objective.device
+        if task.step and any(x.value.dtype == torch.bfloat16 for x in self._inventory.parameters):
+            return [
+                "Task.step updates bfloat16 parameters without master weights, so small updates "
+                "round to zero; keep them in float32, and use torch.autocast in the step"
+            ]
+        if task.optimizer is None and device.type != "cpu":
+            return [
+                "[optimizer] steps outside the worker, so weights and gradients leave "
+                f'"{device.type}" in every step; with Task.optimizer, local steps stay there'
+            ]
+        return []
 
     def _trial_pass(self, batch: Any) -> torch.Tensor:
         self._generators.seed(self._settings.seed)
@@ -522,10 +606,3 @@ class Worker(RequestHandler):
 def _lazy_names(model: torch.nn.Module) -> list[str]:
     tensors = [*model.named_parameters(), *model.named_buffers()]
     return [name for name, x in tensors if torch.nn.parameter.is_lazy(x)]
-
-
-def _scores_reply(scores: Scores, count: float, scale: float) -> Reply:
-    """Multiplies the means by `scale`. A mean of no terms is sent as 0 instead of NaN."""
-    values = [x * scale if count else 0 for x in (scores.loss.item(), *scores.metrics.values())]
-    fields = {"metrics": list(scores.metrics), "count": count}
-    return fields, {"values": np.array(values, np.float64)}

@@ -14,6 +14,7 @@ from torch.utils.checkpoint import checkpoint
 from caps_runtime import Task
 from caps_runtime._worker import worker
 from caps_runtime._worker.errors import TaskError
+from conftest import one_batch
 from tasks import half_precision
 
 
@@ -28,7 +29,7 @@ class Step:
                 {}, seed=1, nodes=1, batch_size=8, dtype="float32", autocast=autocast, init_from=""
             )
             self.warnings = own.describe({})[0]["warnings"]
-        self.loss = own.gradient({}, 0, "train", range(8))[1]["values"][0].item()
+        self.loss = own.gradient({}, one_batch(0, range(8)))[1]["values"][1].item()
         self.gradient, self.buffers = own._vectors.gradient, own._vectors.buffers
 
 

@@ -18,6 +18,7 @@ from torch.utils.data import DataLoader, IterableDataset
 from caps_runtime import Task
 from caps_runtime._worker import prefetch, samplers, streams, worker
 from caps_runtime._worker.errors import TaskError
+from conftest import one_batch
 
 SHARED_GENERATOR = torch.Generator()
 
@@ -47,7 +48,7 @@ class Client:
         return [x.tolist() for x in reply["samples"].tensor_split(reply["ends"][:-1])]
 
     def read(self, samples, node=0, seed=0, upcoming=()):
-        self.worker.gradient({}, seed, "train", samples, node=node, upcoming=upcoming)
+        self.worker.gradient({}, one_batch(seed, samples, node=node, upcoming=upcoming))
         batch = self.seen.batch
         return batch.tolist() if torch.is_tensor(batch) else batch
 
@@ -142,7 +143,7 @@ def test_trial_steps_use_the_batch_sampler():
 
     client = Client([torch.ones(1 + i % 2) for i in range(5)], batch_sampler=equal_lengths)
     assert client.epoch(1, range(5)) == [[0, 2, 4], [1, 3]]
-    client.worker.gradient({}, 0, "train", range(4))
+    client.worker.gradient({}, one_batch(0, range(4)))
 
 
 @pytest.mark.parametrize("processes", [0, 2])
@@ -305,9 +306,9 @@ def test_the_advice_for_synthetic_samples_ends_the_warning(train):
 def test_workers_must_build_the_same_private_dataset():
     first, second = (Client(unseeded, 1, {"node_sizes": [20]}, test=[0]).worker for _ in range(2))
     origin = {"node": 0, "data_digest": first.load_node({}, 0)[0]["digest"]}
-    first.gradient({}, 0, "train", [0], **origin)
+    first.gradient({}, one_batch(0, [0], **origin))
     with pytest.raises(TaskError, match="other samples in each worker"):
-        second.gradient({}, 0, "train", [0], **origin)
+        second.gradient({}, one_batch(0, [0], **origin))
 
 
 @pytest.mark.parametrize("declared", [50, 200])

@@ -18,6 +18,7 @@ from torch.testing import assert_close
 from caps_runtime import Task
 from caps_runtime._worker import loading, worker
 from caps_runtime._worker.errors import TaskError
+from conftest import one_batch
 
 STEPS = 8
 TOKENS = torch.tensor([[0, 1], [2, 3], [1, 4], [5, 0]])
@@ -67,33 +68,22 @@ class Node:
         for step in range(STEPS):
             own = self.workers[step % 2]
             own._vectors.weights[:] = self.weights
-            missing = own.gradient({}, 0, "train", [step % 4])[0]["missing"]
+            missing = own.gradient({}, one_batch(0, [step % 4]))[0]["missing"]
             self._step(own, step, missing, rate_factor)
         return self.weights
 
     def _step(self, own, step, missing, rate_factor):
         offset = 1 << 16
-
-        def put(vector):
-            nonlocal offset
-            place, offset = own._arena.concatenate([vector], offset)
-            return place
-
-        weights, gradient = put(self.weights), put(own._vectors.gradient)
         loan = {
             "field": "optimizer",
+            "parameters": [x["name"] for x in self.description["parameters"]],
             "structure": self.structure,
-            "vectors": {name: put(x) for name, x in self.vectors.items()},
-            "free_offset": offset,
-            "position": step,
-            "hyperparameters": self.rows[step],
-            "rate_factor": rate_factor,
+            "vectors": own._arena.store([{k: [x] for k, x in self.vectors.items()}], offset)[0],
+            "offset": offset,
         }
-        names = [x["name"] for x in self.description["parameters"]]
-        state = own.optimizer_step(
-            {}, loan, parameters=names, skipped=missing, weights=weights, gradient=gradient
-        )[0]["state"]
-        self.weights = own._arena.vector(weights).clone()
+        rates = {"position": step, "hyperparameters": self.rows[step], "factor": rate_factor}
+        state = own.optimizer_step({}, loan, rates, missing)[0]["state"]
+        self.weights = own._vectors.weights.clone()
         self.structure = state["structure"]
         self.vectors = {k: own._arena.vector(x).clone() for k, x in state["vectors"].items()}
 
@@ -167,8 +157,18 @@ def test_sparse_adam_next_to_a_dense_optimizer():
     assert_matches_plain_loop(make, model=lambda: Experts(sparse=True))
 
 
-def test_bfloat16_state():
-    assert_matches_plain_loop(adamw, model=lambda: Experts().bfloat16())
+def test_bfloat16_parameters_have_master_weights():
+    model, master = Experts().bfloat16(), Experts().bfloat16().float()
+    optimizer = adamw(master)
+    for step in range(STEPS):
+        model.load_state_dict(master.state_dict())
+        model.zero_grad(set_to_none=True)
+        loss(model, TOKENS[step % 4][None]).backward()
+        for exact, rounded in zip(master.parameters(), model.parameters()):
+            exact.grad = None if rounded.grad is None else rounded.grad.float()
+        optimizer.step()
+    found = node(adamw, model=lambda: Experts().bfloat16()).train()
+    assert_close(found, parameters_to_vector(master.parameters()).detach(), atol=1e-7, rtol=0)
 
 
 @pytest.mark.skipif(torch.__version__ < "2.2", reason="no float16 kernels for the CPU")

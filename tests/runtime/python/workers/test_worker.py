@@ -22,6 +22,7 @@ from torch.utils.data import ConcatDataset, Subset, TensorDataset, default_colla
 from caps_runtime import Task
 from caps_runtime._worker import checkpoint, data, loading, overlap, worker
 from caps_runtime._worker.errors import TaskError
+from conftest import one_batch
 
 GLOBAL_GENERATOR = np.random.default_rng()
 
@@ -43,7 +44,7 @@ class Client:
         self._initial = self.vectors.weights.clone(), self.vectors.buffers.clone()
 
     def step(self, samples=range(4), seed=0):
-        self.reply = self.worker.gradient({}, seed, "train", samples)[0]
+        self.reply = self.worker.gradient({}, one_batch(seed, samples))[0]
         return self.vectors.gradient.clone()
 
     def first_step(self, samples=range(4), seed=0):
@@ -97,6 +98,16 @@ def test_own_generators_are_seeded_for_each_batch(generator, draw):
     assert torch.equal(first, again)
     assert not torch.equal(first, other)
     assert not client.warnings
+
+
+def test_gradients_that_share_memory_accumulate_separately():
+    def summed(model, x):
+        return ((model[0].view(1, 3) + model[1].view(1, 3)) * x).sum()
+
+    rows = Rows()
+    client = Client(Task(nn.ParameterList([torch.zeros(3), torch.ones(3)]), rows, loss=summed))
+    client.worker.gradient({}, {"batches": [one_batch(0, [i])["batches"][0] for i in (0, 1)]})
+    assert_close(client.vectors.gradient, rows.x[:2].mean(0).repeat(2))
 
 
 def test_collate_may_modify_its_samples():
@@ -297,7 +308,7 @@ def test_the_default_loss_counts_labels():
     labels = torch.tensor([[0, 1], [1, -100], [-100, -100], [0, 0]])
     client = Client(Task(nn.Conv1d(3, 2, 1), TensorDataset(torch.randn(4, 3, 2), labels)))
     client.step()
-    assert client.reply["count"] == 5
+    assert client.reply["batches"][0]["count"] == 5
     assert not client.step([2]).any()
 
 

@@ -1,0 +1,227 @@
+#include "actors/node/gradient_job.hpp"
+
+#include "actors/node/serialized_state.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/memory_traffic.hpp"
+#include "models/tensor/state_values.hpp"
+#include "models/training/accumulation.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// A worker that sends only gradients would lose a change of its parameters.
+void require_own_weights(const node_environment& environment) {
+  if (!environment.servers.empty() && environment.protocol->local_steps() == 1
+      && !environment.has_idle_nodes)
+    throw input_error("the forward pass modified the parameters (as Embedding "
+                      "does with max_norm), but the servers would overwrite "
+                      "them; use a decentralized protocol or local steps");
+}
+
+/// Moves the personal parameters' part of the job's gradient [P + Q] out of its
+/// tensors, which get the shared part in `gradient`, [P].
+void split_personal_gradient(gradient_job& job, at::Tensor gradient) {
+  auto& tensors = job.tensors;
+  job.personal_gradient = tensors.gradient.slice(0, gradient.numel()).clone();
+  gradient.copy_(tensors.gradient.slice(0, 0, gradient.numel()));
+  tensors.gradient = std::move(gradient);
+  auto& missing = tensors.missing;
+  auto shared = std::min(std::ssize(missing),
+                         std::ssize(job.environment->layout().entries()));
+  job.personal_missing.assign(missing.begin() + shared, missing.end());
+  missing.erase(missing.begin() + shared, missing.end());
+}
+
+void visit_function(state_visitor& visitor, std::unique_ptr<function_job>& job,
+                    training_state& training) {
+  auto has_function = job != nullptr;
+  visit_value(visitor, "has_function", has_function);
+  if (!has_function)
+    return;
+  if (!job)
+    job = std::make_unique<function_job>(
+      function_job{training.copy_optimizers()});
+  visit_list(visitor, "results", job->result.values, {},
+             [&](const std::string& index, named_tensor& field) {
+               visitor.bytes(index + ".name", field.name);
+               visit_value(visitor, index + ".value", field.value);
+             });
+  visit_value(visitor, "has_stepped", job->result.has_stepped);
+  if (job->result.has_stepped)
+    visit_nested(visitor, "stepped", job->optimizers);
+}
+
+} // namespace
+
+step_request request_for(const node_environment& environment,
+                         const std::vector<mini_batch>& batches, int64_t step) {
+  step_request result{.max_grad_norm = environment.max_grad_norm, .step = step};
+  for (const auto& next : batches)
+    result.batches.push_back({*environment.train, next.samples,
+                              environment.augmentation, next.augmentation_seed,
+                              next.dropout_seed, next.node, next.upcoming});
+  return result;
+}
+
+void gradient_job::bind(training_state& training) {
+  auto& vectors = training.vectors();
+  tensors.weights = vectors.weights().read();
+  if (!function)
+    tensors.gradient = vectors.gradient().target();
+  if (auto custom = training.custom_step())
+    optimizer = custom->lend();
+  buffers_version = vectors.buffers().version();
+  if (vectors.layout().buffer_numel() > 0) {
+    // Copy the buffers: they may be read or averaged during the computation.
+    buffers_before = vectors.buffers().read();
+    tensors.buffers = vectors.all_buffers().clone();
+  }
+}
+
+bool gradient_job::is_bound_to(const parameter_vector& vectors) const {
+  return tensors.weights.is_same(vectors.weights().read())
+         && buffers_version == vectors.buffers().version();
+}
+
+void gradient_job::unbind() {
+  tensors = {};
+  buffers_before = weights_before = personal_gradient = at::Tensor{};
+  optimizer.reset();
+}
+
+void gradient_job::run() {
+  // The step time covers the job, which may run within any node's event.
+  memory_traffic_scope uncounted{nullptr};
+  auto weights = tensors.weights;
+  if (function)
+    run_function();
+  else
+    compute_gradient();
+  if (tensors.weights.is_same(weights))
+    return;
+  if (!function)
+    require_own_weights(*environment);
+  weights_before = std::move(weights);
+}
+
+void gradient_job::run_function() {
+  auto& own = *function;
+  auto call = [&](training_session& session) {
+    own.optimizers.set_rate(own.rate);
+    std::tie(own.result, summary) = session.call(
+      own.function, request_for(*environment, batches, step), own.seed);
+  };
+  environment->model->train(
+    tensors, {.data = batches.empty() ? nullptr : environment->train.get(),
+              .node = own.node,
+              .optimizers = [&] { return own.optimizers.reset(); },
+              .work = call});
+}
+
+void gradient_job::compute_gradient() {
+  auto weights = tensors.weights;
+  at::Tensor shared_gradient;
+  if (const auto& personal = environment->describe_model().personal)
+    shared_gradient
+      = std::exchange(tensors.gradient,
+                      weights.new_empty({weights.numel() + personal->numel()}));
+  if (private_batch) {
+    summary = private_batch->compute(*environment, tensors);
+    if (environment->max_grad_norm > 0)
+      clip_gradient_norm(tensors.gradient, environment->max_grad_norm);
+  } else {
+    auto request = request_for(*environment, batches, step);
+    request.measures_norm = is_inner_step && environment->events != nullptr;
+    request.optimizer = optimizer.get();
+    summary = environment->model->step_gradient(tensors, request);
+  }
+  auto batch_size
+    = private_batch ? summary.samples : std::ssize(batches.front().samples);
+  summary = environment->disclosures.release(std::move(summary), batch_size);
+  if (shared_gradient.defined())
+    split_personal_gradient(*this, std::move(shared_gradient));
+  if (attack)
+    corrupt_gradient(
+      tensors.gradient, *attack,
+      derive_seed(batches.front().dropout_seed, no_node, "attack"));
+}
+
+double gradient_job::count() const {
+  return environment->describe_model().sums_loss ? 1 : summary.weight();
+}
+
+void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
+  auto held = std::exchange(tensors, {});
+  auto before = std::exchange(buffers_before, {});
+  if (held.gradient.defined())
+    target.gradient().commit(std::move(held.gradient));
+  auto start = std::exchange(weights_before, {});
+  if (start.defined() && (updates_buffers || !function)) {
+    // Where the protocol has changed the weights too, both changes count.
+    const auto& now = target.weights().read();
+    target.weights().commit(
+      now.is_same(start)
+        ? std::move(held.weights)
+        : held.weights.where(now.eq(start), held.weights.sub(start).add_(now)));
+  }
+  if (!before.defined() || !updates_buffers)
+    return;
+  if (auto averaged = before.numel(); averaged < held.buffers.numel()) {
+    target.local().commit(held.buffers.slice(0, averaged).clone());
+    held.buffers = held.buffers.slice(0, 0, averaged).clone();
+  }
+  auto& buffers = target.buffers();
+  if (buffers.version() == buffers_version) {
+    buffers.commit(std::move(held.buffers));
+    return;
+  }
+  // The buffers were averaged during the computation, so apply its change.
+  // There is no change from an infinity, such as an initial running minimum.
+  auto merged = held.buffers.sub(before).add_(buffers.read());
+  buffers.writable().copy_(merged.where(before.isfinite(), held.buffers));
+}
+
+void gradient_job::visit_state(state_visitor& visitor,
+                               caf::actor_system& system,
+                               training_state& training) {
+  visit_value(visitor, "gradient", tensors.gradient);
+  if (environment->describe_model().is_dynamic) {
+    visit_value(visitor, "weights_before", weights_before);
+    if (weights_before.defined())
+      visit_value(visitor, "weights", tensors.weights);
+    visit_value(visitor, "missing", tensors.missing);
+  }
+  if (environment->describe_model().has_workers) {
+    visit_value(visitor, "is_inner_step", is_inner_step);
+    visit_value(visitor, "norm", tensors.norm);
+    visit_function(visitor, function, training);
+  }
+  if (environment->describe_model().personal) {
+    visit_value(visitor, "personal_gradient", personal_gradient);
+    visit_value(visitor, "personal_missing", personal_missing);
+  }
+  if (environment->describe_model().has_custom_step) {
+    if (!optimizer)
+      optimizer = environment->optimizer->make(
+        environment->describe_model().layout, environment->options);
+    visit_nested(visitor, "optimizer", *optimizer);
+  }
+  visit_value(visitor, "batch_count", batch_count);
+  if (environment->is_elastic)
+    visit_value(visitor, "modeled_time", modeled_time);
+  visit_value(visitor, "loss", summary.loss);
+  visit_value(visitor, "correct", summary.correct);
+  visit_value(visitor, "samples", summary.samples);
+  visit_value(visitor, "fractional_count", summary.fractional_count);
+  visit_named_values(visitor, "metrics", summary.metrics);
+  visit_serialized(system, visitor, "stamp", origin.stamp);
+  visit_value(visitor, "cause", origin.cause);
+  visit_value(visitor, "sent", origin.sent);
+}
+
+} // namespace caps

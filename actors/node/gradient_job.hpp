@@ -1,0 +1,118 @@
+#pragma once
+
+#include "actors/node/private_gradient.hpp"
+#include "actors/node/training_state.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+class state_visitor;
+
+/// The samples and random seeds of one forward and backward pass.
+struct mini_batch {
+  std::vector<int64_t> samples;
+  uint64_t augmentation_seed = 0;
+  uint64_t dropout_seed = 0;
+  node_id node = no_node;
+  /// The batches after this one, if the dataset prefetches.
+  std::vector<upcoming_batch> upcoming{};
+
+  /// `upcoming` is only a hint, and does not count.
+  bool operator==(const mini_batch& other) const {
+    return samples == other.samples && dropout_seed == other.dropout_seed
+           && augmentation_seed == other.augmentation_seed;
+  }
+};
+
+/// Returns a request that refers to `batches`.
+step_request request_for(const node_environment& environment,
+                         const std::vector<mini_batch>& batches, int64_t step);
+
+/// The part of a `gradient_job` that runs a function of the protocol.
+struct function_job {
+  optimizer_copies optimizers;
+  model_function function{};
+  step_rate rate{};
+  node_id node = no_node;
+  uint64_t seed = 0;
+  function_result result{};
+};
+
+/// The inputs and results of one gradient computation. Shared by the node and
+/// the compute thread.
+struct gradient_job {
+  std::shared_ptr<const node_environment> environment;
+  /// Includes a private copy of the buffers.
+  gradient_tensors tensors;
+  /// The node's averaged buffers and their version when the job started;
+  /// undefined if the model has no buffers.
+  at::Tensor buffers_before;
+  uint64_t buffers_version = 0;
+  /// More than one with gradient accumulation.
+  std::vector<mini_batch> batches;
+  /// Replaces `batches` under DP-SGD.
+  std::optional<private_gradient> private_batch;
+  /// Their number, which a restored job also has.
+  int64_t batch_count = 0;
+  /// What a custom training step advances; see `custom_step_optimizer::lend`.
+  std::unique_ptr<caps::optimizer> optimizer;
+  /// Set at a Byzantine node.
+  std::optional<byzantine_attack> attack;
+  /// Runs in place of the gradient; usually null.
+  std::unique_ptr<function_job> function;
+  /// The steps that the node has counted before.
+  int64_t step = 0;
+  /// Whether further local steps in a worker follow this one. It is then
+  /// recorded without its tensors, wherever it runs.
+  bool is_inner_step = false;
+  /// The parameters at the start, if the model has changed `tensors.weights`.
+  at::Tensor weights_before;
+  /// The part of the results that belongs to the personal parameters, [Q].
+  at::Tensor personal_gradient;
+  tensor_mask personal_missing;
+  gradient_summary summary;
+  /// These two are not restored from snapshots.
+  compute_service::cost cost;
+  backward_pass backward;
+  /// The computation's duration on the virtual clock, without the backlog.
+  compute_model::duration modeled_time{0};
+  /// Origin of the completion event. Only the node accesses this and
+  /// `abandoned`.
+  event_origin origin{.kind = event_kind::gradient_ready};
+  /// The job still runs to completion, but its result is discarded.
+  bool abandoned = false;
+
+  /// Takes the node's current model as the input.
+  void bind(training_state& training);
+
+  /// Whether the node still has the weights and buffers of `bind`.
+  bool is_bound_to(const parameter_vector& vectors) const;
+
+  /// Releases what `bind` took and `run` has computed.
+  void unbind();
+
+  /// Computes, accumulates and clips the gradient, and applies `attack`.
+  void run();
+
+  /// Returns `gradient_ready::count`.
+  double count() const;
+
+  /// Commits the computed gradient to `target` and releases `tensors`.
+  /// @param updates_buffers whether to commit the changes of the buffers, too
+  void commit(parameter_vector& target, bool updates_buffers);
+
+  /// Saves or restores the job as completed.
+  void visit_state(state_visitor& visitor, caf::actor_system& system,
+                   training_state& training);
+
+private:
+  void compute_gradient();
+  void run_function();
+};
+
+} // namespace caps

@@ -1,0 +1,173 @@
+#include "actors/node/local_trainer.hpp"
+
+#include "models/kernels/device/thread_stream.hpp"
+
+#include <c10/util/ScopeExit.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Bounds the memory for the sample indices of a sequence.
+constexpr int64_t sequence_samples_max = 1 << 20;
+
+/// Bound how long a signal or a message waits for the sequences of a process.
+constexpr std::chrono::seconds simulated_sequence_time{20};
+constexpr std::chrono::seconds real_sequence_time{2};
+
+/// Single steps for each discarded one. A protocol that is disturbed all the
+/// time thus computes a quarter more at most.
+constexpr size_t backoff_factor = 4;
+
+} // namespace
+
+local_trainer::~local_trainer() {
+  parts_.training.before_access({});
+  if (sequence_)
+    sequence_->cancel();
+}
+
+void local_trainer::start(bool is_local_step,
+                          compute_service::completion done) {
+  auto& job = *gradients_.in_progress();
+  if (sequence_ && is_local_step) {
+    const auto& next = sequence_->plan()[taken_];
+    is_job_in_sequence_ = next.step == job.step && next.batches == job.batches;
+  }
+  if (is_job_in_sequence_)
+    return sequence_->notify(taken_, std::move(done));
+  job.bind(parts_.training);
+  if (job.is_inner_step && backoff_ == 0) {
+    deferred_ = std::move(done);
+    return;
+  }
+  backoff_ -= std::min<size_t>(backoff_, 1);
+  gradients_.submit(std::move(done));
+}
+
+std::vector<step_sequence::planned_step> local_trainer::plan_steps() {
+  const auto& job = *gradients_.in_progress();
+  const auto& training = parts_.training;
+  if (!parts_.status.is_training() || job.abandoned
+      || !job.is_bound_to(training.vectors()))
+    return {};
+  auto samples = std::ssize(job.batches) * std::ssize(job.batches[0].samples);
+  auto limit = std::min(parts_.protocol->undisturbed_steps(),
+                        sequence_samples_max / samples);
+  int64_t count = 1;
+  while (count < limit && !parts_.reporter.needs_model_after(job.step + count))
+    ++count;
+  if (count == 1)
+    return {};
+  std::vector<step_sequence::planned_step> result{
+    {job.step, job.batches, training.rate_after(0)}};
+  for (auto& batches : gradients_.peek(count - 1)) {
+    auto ahead = std::ssize(result);
+    result.push_back(
+      {job.step + ahead, std::move(batches), training.rate_after(ahead)});
+  }
+  return result;
+}
+
+void local_trainer::end_event() {
+  if (!deferred_)
+    return;
+  auto steps = plan_steps();
+  if (steps.empty())
+    return settle();
+  auto& training = parts_.training;
+  // Nodes that share a thread drift apart by this much on the real clock.
+  auto time_limit
+    = *deferred_
+        ? std::min<step_sequence::duration>(
+            real_sequence_time, parts_.environment->communication.timeout / 5)
+        : simulated_sequence_time;
+  sequence_ = std::make_shared<step_sequence>(
+    parts_.environment, training, std::move(steps),
+    parts_.protocol->correction(), time_limit);
+  sequence_->notify(0, *std::exchange(deferred_, std::nullopt));
+  gradients_.in_progress()->unbind();
+  is_job_in_sequence_ = true;
+  taken_ = 0;
+  training.before_access([this] { end_sequence(); });
+  ticket_ = parts_.environment->compute->pool().submit(
+    on_thread_stream(*parts_.config.device, compute_work::running(sequence_)));
+}
+
+std::optional<step_record> local_trainer::take_record() {
+  if (!is_job_in_sequence_)
+    return std::nullopt;
+  auto& training = parts_.training;
+  auto is_wanted = !gradients_.in_progress()->abandoned
+                   && parts_.protocol->trains_on_gradient()
+                   && sequence_->plan()[taken_].rate == training.rate_after(0);
+  if (is_wanted && !sequence_->record(taken_))
+    parts_.environment->compute->pool().finish(ticket_);
+  auto record = is_wanted ? sequence_->record(taken_) : std::nullopt;
+  if (record) {
+    ++taken_;
+    is_job_in_sequence_ = false;
+    training.note_remote_update(record->missing);
+  }
+  if (!record || sequence_->has_result(taken_))
+    training.catch_up();
+  return record;
+}
+
+void local_trainer::settle() {
+  if (deferred_)
+    gradients_.submit(*std::exchange(deferred_, std::nullopt));
+  parts_.training.catch_up();
+}
+
+void local_trainer::inspect(const std::function<void()>& read) {
+  if (!is_job_in_sequence_) {
+    settle();
+    gradients_.wait();
+    return read();
+  }
+  auto& training = parts_.training;
+  auto& job = *gradients_.in_progress();
+  auto resume = c10::make_scope_exit([&] {
+    job.unbind();
+    training.before_access([this] { end_sequence(); });
+  });
+  training.before_access({});
+  if (taken_ > 0) {
+    parts_.environment->compute->pool().finish(ticket_);
+    sequence_->commit(taken_, training);
+  }
+  job.bind(training);
+  gradients_.submit({});
+  gradients_.wait();
+  read();
+}
+
+void local_trainer::end_sequence() noexcept {
+  auto sequence = std::exchange(sequence_, nullptr);
+  sequence->cancel();
+  parts_.environment->compute->pool().finish(std::exchange(ticket_, nullptr));
+  if (!sequence->has_result(taken_))
+    backoff_ = backoff_factor * sequence->begun();
+  try {
+    if (taken_ > 0)
+      sequence->commit(taken_, parts_.training);
+  } catch (const std::exception& problem) {
+    parts_.training.set_reset(true); // its model is not that of its step
+    parts_.status.fail_in_report(
+      fmt::format("node {} cannot repeat its last {} local steps: {}",
+                  parts_.id(), taken_, message_of(problem)));
+  }
+  if (std::exchange(is_job_in_sequence_, false))
+    parts_.status.guarded([this] {
+      gradients_.in_progress()->bind(parts_.training);
+      gradients_.submit({}); // the sequence has reported the completion
+    });
+}
+
+} // namespace caps

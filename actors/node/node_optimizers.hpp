@@ -1,0 +1,62 @@
+#pragma once
+
+#include "actors/node/node_config.hpp"
+
+#include <memory>
+#include <vector>
+
+namespace caps {
+
+/// Creates the scenario's optimizer for a node's parameters.
+std::unique_ptr<optimizer>
+make_node_optimizer(const node_environment& environment,
+                    const parameter_vector& vectors);
+
+/// Returns null if the model has no personal parameters.
+std::unique_ptr<optimizer>
+make_personal_optimizer(const node_environment& environment,
+                        const parameter_vector& vectors);
+
+/// Makes `to` share the tensors of `from`, which must not step again.
+void move_optimizer_state(optimizer& from, optimizer& to, c10::Device device);
+
+/// Where a step is in the learning rate schedule.
+struct step_rate {
+  double learning_rate = 0;
+  int64_t position = 0;
+
+  bool operator==(const step_rate&) const = default;
+};
+
+/// Copies of a node's optimizers, for a `training_request` on another thread.
+class optimizer_copies {
+public:
+  /// Refers to the state of the node's optimizers, which must not step during
+  /// the request.
+  /// @param own_personal null if it has yet to be created, or is not needed
+  optimizer_copies(const node_environment& environment,
+                   const parameter_vector& vectors, optimizer& own,
+                   optimizer* own_personal);
+
+  /// Implements `training_request::optimizers`.
+  std::vector<optimizer_part> reset();
+
+  void set_rate(const step_rate& rate);
+
+  /// Saves or restores the current state of the copies.
+  void visit_state(state_visitor& visitor);
+
+  optimizer& shared() noexcept { return *shared_; }
+
+  /// Null without personal parameters.
+  optimizer* personal() noexcept { return personal_.get(); }
+
+private:
+  std::unique_ptr<optimizer> shared_;
+  std::unique_ptr<optimizer> personal_;
+  std::vector<optimizer_part> parts_;
+  tensor_file start_;
+  c10::Device device_;
+};
+
+} // namespace caps

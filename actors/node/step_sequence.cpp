@@ -1,0 +1,155 @@
+#include "actors/node/step_sequence.hpp"
+
+#include "models/io/state_archive.hpp"
+#include "models/tensor/memory_traffic.hpp"
+
+#include <ATen/ops/empty_like.h>
+#include <c10/util/ScopeExit.h>
+
+#include <cmath>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+std::atomic<int64_t> existing_sequences = 0;
+std::atomic<int64_t> running_sequences = 0;
+
+} // namespace
+
+step_sequence::step_sequence(
+  std::shared_ptr<const node_environment> environment, training_state& training,
+  std::vector<planned_step> steps, step_correction correction,
+  duration time_limit)
+  : environment_(std::move(environment)), plan_(std::move(steps)),
+    correction_(std::move(correction)), time_limit_(time_limit),
+    start_{training.vectors().weights().read(),
+           training.vectors().all_buffers()},
+    optimizers_(training.copy_optimizers()) {
+  ++existing_sequences;
+}
+
+step_sequence::~step_sequence() {
+  --existing_sequences;
+}
+
+void step_sequence::train(bool is_speculative,
+                          std::function<void(training_session&)> work) {
+  memory_traffic_scope uncounted{nullptr};
+  result_
+    = {start_.weights, at::empty_like(start_.weights), start_.buffers.clone()};
+  environment_->model->train(
+    result_, {.data = environment_->train.get(),
+              .node = plan_.front().batches.front().node,
+              .optimizers = [this] { return optimizers_.reset(); },
+              .work = std::move(work),
+              .correction = correction_,
+              .is_speculative = is_speculative});
+}
+
+step_record step_sequence::take_step(training_session& session, size_t index,
+                                     bool is_last) {
+  const auto& [step, batches, rate] = plan_[index];
+  optimizers_.set_rate(rate);
+  auto request = request_for(*environment_, batches, step);
+  request.measures_norm
+    = environment_->events != nullptr || environment_->is_elastic;
+  auto result = session.step(request, is_last);
+  result.summary = environment_->disclosures.release(
+    std::move(result.summary), std::ssize(batches.front().samples));
+  return result;
+}
+
+std::optional<step_record>
+step_sequence::take_steps(training_session& session) {
+  duration spent{0};
+  for (size_t index = 0; !is_canceled_; ++index) {
+    // A new worker first repeats the steps of the one that was lost.
+    auto is_new = !record(index);
+    auto share
+      = time_limit_ * running_sequences.load() / existing_sequences.load();
+    auto is_last = index + 1 == plan_.size() || (is_new && spent > share);
+    ++begun_;
+    auto taken = take_step(session, index, is_last);
+    spent += taken.time;
+    if (!std::isfinite(taken.summary.loss + taken.norm))
+      break;
+    if (is_last)
+      return taken;
+    std::lock_guard lock{mutex_};
+    if (is_new)
+      records_.push_back(std::move(taken));
+    notify_if_due();
+  }
+  return std::nullopt;
+}
+
+void step_sequence::run() {
+  std::optional<step_record> last;
+  ++running_sequences;
+  try {
+    if (!is_canceled_)
+      train(true,
+            [&](training_session& session) { last = take_steps(session); });
+  } catch (const std::exception&) {
+    last.reset();
+  }
+  --running_sequences;
+  std::lock_guard lock{mutex_};
+  has_ended_ = true;
+  has_result_ = last.has_value();
+  if (last)
+    records_.push_back(std::move(*last));
+  notify_if_due();
+}
+
+void step_sequence::notify(size_t index, compute_service::completion done) {
+  std::lock_guard lock{mutex_};
+  awaited_ = index;
+  done_ = std::move(done);
+  notify_if_due();
+}
+
+void step_sequence::notify_if_due() {
+  auto has_record = awaited_ < records_.size();
+  if (done_ && (has_record || has_ended_))
+    std::exchange(done_,
+                  {})(has_record ? records_[awaited_].time : duration{0});
+}
+
+std::optional<step_record> step_sequence::record(size_t index) const {
+  std::lock_guard lock{mutex_};
+  if (index >= records_.size())
+    return std::nullopt;
+  return records_[index];
+}
+
+bool step_sequence::has_result(size_t count) const {
+  std::lock_guard lock{mutex_};
+  return has_result_ && count == records_.size();
+}
+
+void step_sequence::commit(size_t count, training_state& training) {
+  auto hand_over = [&] {
+    training.take_vectors(std::exchange(result_, {}));
+    training.take_optimizers(optimizers_);
+  };
+  if (has_result(count))
+    return hand_over();
+  state_writer final_state;
+  optimizers_.visit_state(final_state);
+  auto keep_result = c10::make_scope_exit([&, vectors = result_] {
+    result_ = vectors;
+    state_reader reader{final_state.contents(), "the optimizer",
+                        start_.weights.device()};
+    optimizers_.visit_state(reader);
+  });
+  train(false, [&](training_session& session) {
+    for (size_t index = 0; index < count; ++index)
+      take_step(session, index, index + 1 == count);
+  });
+  hand_over();
+}
+
+} // namespace caps

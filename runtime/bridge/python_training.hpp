@@ -1,0 +1,32 @@
+#pragma once
+
+#include "models/training/task.hpp"
+#include "runtime/bridge/worker_pool.hpp"
+
+// The training requests of a Python task; the other end is _worker/training.py.
+
+namespace caps {
+
+/// Implements `task::step_gradient`.
+gradient_summary compute_in_worker(python_worker_pool& pool,
+                                   gradient_tensors& tensors,
+                                   const step_request& request);
+
+/// Implements `task::train`. A task's own optimizers step in the worker, on its
+/// device. Built-in ones step here, in the memory that both processes share.
+void train_in_worker(python_worker_pool& pool, const task_description& model,
+                     gradient_tensors& tensors,
+                     const training_request& request);
+
+/// Reads the loss and the metrics of a `gradient_summary` or `evaluation_sum`,
+/// and advances `values`. These come as a tensor, because JSON has no NaN.
+template <class Scores>
+Scores read_scores(const nlohmann::json& fields, const double*& values) {
+  Scores result;
+  result.loss = *values++;
+  for (const auto& name : fields.at("metrics"))
+    result.metrics[name.get<std::string>()] = *values++;
+  return result;
+}
+
+} // namespace caps
