@@ -55,7 +55,8 @@ caps_pytest_folder(commands
 caps_pytest_folder(costs
   calibrate compute_time field_sizes memory target target_scale time_breakdown)
 caps_pytest_folder(extensions
-  capabilities compressors edge_compression example_protocols launch peer_algorithm
+  capabilities compressors edge_compression example_protocols launch
+  model_functions peer_algorithm
   protocol_model protocols)
 caps_pytest_folder(faults
   availability late_start losses recovery rejoin resume_locks server_faults)
@@ -76,7 +77,7 @@ caps_pytest_folder(training
   data_loading evaluation federated_data gpt gradients loss_scaling metrics
   steps stopping task_optimizers task_semantics tensor_policies)
 caps_pytest_folder(workers
-  data_order fork_server intra_op_threads old_kernel optimizer_state
+  data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
   task_failures worker)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)
