@@ -9,3 +9,22 @@ add_test(NAME device.python_task COMMAND ${CAPS_TEST_PYTHON}
 set_tests_properties(device.python_task PROPERTIES LABELS "device;long")
 caps_test_timeout(device.python_task 600)
 caps_set_test_environment(device.python_task)
+
+# The emulated accelerator needs the PyTorch of environment.yml.
+if(NOT CAPS_SANITIZE)
+  set(python ${CAPS_TEST_PYTHON})
+  if(NOT CAPS_CONDA_PREFIX)
+    set(python bash ${PROJECT_SOURCE_DIR}/tests/runtime/python/with_current_pytorch.sh
+      ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch)
+  endif()
+  add_test(NAME device.python_worker
+    COMMAND ${python} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_python_worker.py)
+  set_tests_properties(device.python_worker PROPERTIES LABELS "device;long"
+    SKIP_RETURN_CODE 77 DEPENDS python.current_pytorch) # both may install it
+  caps_test_timeout(device.python_worker 2400)
+  caps_set_test_environment(device.python_worker)
+  set_property(TEST device.python_worker APPEND PROPERTY ENVIRONMENT_MODIFICATION
+    CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>
+    PYTHONPATH=set:${PROJECT_SOURCE_DIR}/runtime/python)
+  caps_test_without_shortcuts(device.python_worker)
+endif()
