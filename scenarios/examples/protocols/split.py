@@ -1,7 +1,7 @@
 """Split learning: clients run the submodule `front` of a classifier, and the server runs `back`.
 
 With one client per round, this is SplitNN (Gupta and Raskar 2018). With more, it is SplitFed v2
-(Thapa et al. 2022). A client recomputes its activations for the backward pass. It sends no
+(Thapa et al. 2022). A client recomputes its activations for the backward pass. It receives no
 buffers, so the module must have none that change.
 """
 
@@ -50,7 +50,7 @@ class Split(caps.Protocol):
 
     def proceed(self, node, event):
         if (steps := event.kept.get("steps", 0)) == node.local_steps:
-            return node.reply(front_of(node))
+            return node.upload(front_of(node))
         node.compute(self.forward, cost=self.share / 3, then=self.ask, kept={"steps": steps + 1})
 
     def forward(self, local):
