@@ -119,6 +119,7 @@ nav:
           - Results: scenarios/result_rules.md
           - Time and traffic: scenarios/cost_rules.md
           - Built-in protocols: actors/protocols/rules.md
+          - Traffic by method: actors/protocols/traffic.md
           - Your own protocol: actors/protocols/operations.md
           - Failures: actors/membership/rules.md
           - Training recipes: runtime/python/recipe_rules.md

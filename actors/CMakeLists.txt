@@ -66,7 +66,9 @@ caps_sources(actors GROUP federated
 
 caps_sources(actors GROUP collectives
   protocols/groups/ring/bucketed_allreduce.cpp
+  protocols/groups/ring/butterfly_reducer.cpp
   protocols/groups/ring/chunk_codec.cpp
+  protocols/groups/ring/compressed_allreduce.cpp
   protocols/groups/ring/ring_allreduce.cpp
   protocols/groups/ring/ring_group.cpp
   protocols/groups/ring/ring_links.cpp
@@ -83,6 +85,7 @@ caps_sources(actors GROUP collectives
   protocols/presets/round_peer.cpp
   protocols/local_update/slowmo.cpp
   protocols/local_update/noloco.cpp
+  protocols/local_update/streaming_diloco.cpp
   protocols/sparse/demo.cpp
   protocols/presets/sparse_updates.cpp
   protocols/sparse/sparseloco.cpp)
@@ -94,7 +97,6 @@ caps_sources(actors GROUP servers
   protocols/groups/servers/worker_group.cpp
   protocols/local_update/async_diloco.cpp
   protocols/local_update/easgd.cpp
-  protocols/local_update/streaming_diloco.cpp
   protocols/server/async_sgd.cpp
   protocols/server/ringmaster_asgd.cpp
   protocols/server/sync_sgd.cpp

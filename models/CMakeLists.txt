@@ -15,6 +15,7 @@ caps_sources(models GROUP tensor
   tensor/memory.cpp
   tensor/memory_traffic.cpp
   tensor/parameter_layout.cpp
+  tensor/parameter_shards.cpp
   tensor/parameter_vector.cpp
   tensor/random_state.cpp
   tensor/state_values.cpp

@@ -113,18 +113,35 @@ std::vector<node_id> take_ring(std::vector<node_id>& left,
   return ring;
 }
 
-/// Adds the edges of a hierarchical all-reduce, or none if one is partitioned.
-void add_site_edges(const ring_layout& layout, const std::vector<node_id>& ring,
-                    const partition_predicate& partitioned,
-                    std::vector<node_edges>& edges) {
+using directed_edges = std::vector<std::pair<node_id, node_id>>;
+
+/// Returns the edges of a hierarchical all-reduce.
+directed_edges site_edges(const ring_layout& layout,
+                          const std::vector<node_id>& ring) {
   if (layout.sites.empty() || ring.empty() || ring != layout.sorted(ring))
-    return;
-  std::vector<std::pair<node_id, node_id>> needed;
+    return {};
+  directed_edges result;
   auto routes = layout.routes(ring);
   for (size_t i = 0; i < ring.size(); ++i)
     for (const auto& position : {routes[i].in_site, routes[i].across_sites})
       if (position.size > 1)
-        needed.emplace_back(ring[i], position.successor);
+        result.emplace_back(ring[i], position.successor);
+  return result;
+}
+
+directed_edges butterfly_edges(const std::vector<node_id>& ring) {
+  directed_edges result;
+  for (auto from : ring)
+    for (auto to : ring)
+      if (from != to)
+        result.emplace_back(from, to);
+  return result;
+}
+
+/// Adds no edge if one is partitioned.
+void add_all_or_none(const directed_edges& needed,
+                     const partition_predicate& partitioned,
+                     std::vector<node_edges>& edges) {
   for (auto [from, to] : needed)
     if (partitioned(from, to))
       return;
@@ -139,6 +156,7 @@ void add_site_edges(const ring_layout& layout, const std::vector<node_id>& ring,
   }
 }
 
+/// A ring whose full graph is complete is a butterfly, and stays complete.
 std::vector<node_edges> ring_edges(const full_graph& all,
                                    const std::set<node_id>& live_nodes,
                                    const partition_predicate& partitioned) {
@@ -158,7 +176,11 @@ std::vector<node_edges> ring_edges(const full_graph& all,
              {ring[(i + 1) % ring.size()]},
              0.5};
   }
-  add_site_edges(all.layout, ring, partitioned, result);
+  auto is_complete = std::ranges::all_of(
+    all.out, [&](const auto& out) { return out.size() + 1 == all.out.size(); });
+  add_all_or_none(is_complete ? butterfly_edges(ring)
+                              : site_edges(all.layout, ring),
+                  partitioned, result);
   return result;
 }
 

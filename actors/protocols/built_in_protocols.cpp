@@ -132,7 +132,7 @@ registry<protocol_factory> built_in_protocols() {
               "pseudo-gradient on arrival (Liu et al. 2024)",
               async_diloco});
   result.add({"streaming_diloco",
-              "parameter servers: DiLoCo that synchronizes one fragment at a "
+              "DiLoCo that all-reduces one fragment at a "
               "time, overlapped with training (Douillard et al. 2025)",
               streaming_diloco});
   result.add({"easgd",

@@ -24,13 +24,15 @@ registry<stream_compressor_factory> built_in_stream_compressors() {
   registry<stream_compressor_factory> result{"compressor"};
   auto compressors = built_in_compressors();
   for (const auto& entry : compressors.entries()) {
+    auto only_rounds = entry.name == "half" || entry.name == "quantize8"
+                       || entry.name == "quantize4";
     if (entry.name == "none")
       result.add({entry.name, "no compression", [] {
                     return std::make_unique<no_stream_compressor_factory>();
                   }});
     else
-      result.add({entry.name, entry.doc, [make = entry.factory] {
-                    return with_error_feedback(make());
+      result.add({entry.name, entry.doc, [make = entry.factory, only_rounds] {
+                    return with_error_feedback(make(), only_rounds);
                   }});
   }
   result.add(

@@ -93,9 +93,15 @@ private:
 
 class feedback_compressor_factory final : public stream_compressor_factory {
 public:
-  explicit feedback_compressor_factory(
-    std::shared_ptr<compressor_factory> inner)
-    : inner_(std::move(inner)) {}
+  feedback_compressor_factory(std::shared_ptr<compressor_factory> inner,
+                              bool only_rounds)
+    : inner_(std::move(inner)), only_rounds_(only_rounds) {}
+
+  std::optional<rounding_rule> rounding() const {
+    if (!only_rounds_ || options_.ef21)
+      return std::nullopt;
+    return rounding_rule{inner_.get(), options_.error_feedback};
+  }
 
   void describe(option_visitor& visitor) override {
     inner_->describe(visitor);
@@ -134,6 +140,7 @@ public:
 
 private:
   std::shared_ptr<compressor_factory> inner_;
+  bool only_rounds_;
   feedback_options options_;
 };
 
@@ -158,8 +165,16 @@ void error_feedback::visit_state(state_visitor& visitor) {
 }
 
 std::unique_ptr<stream_compressor_factory>
-with_error_feedback(std::shared_ptr<compressor_factory> inner) {
-  return std::make_unique<feedback_compressor_factory>(std::move(inner));
+with_error_feedback(std::shared_ptr<compressor_factory> inner,
+                    bool only_rounds) {
+  return std::make_unique<feedback_compressor_factory>(std::move(inner),
+                                                       only_rounds);
+}
+
+std::optional<rounding_rule>
+rounding_of(const stream_compressor_factory& factory) {
+  auto own = dynamic_cast<const feedback_compressor_factory*>(&factory);
+  return own != nullptr ? own->rounding() : std::nullopt;
 }
 
 } // namespace caps

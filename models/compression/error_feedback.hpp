@@ -40,7 +40,20 @@ private:
 /// gradient is sent as a compressed delta against the sum of all earlier
 /// messages (EF21: Richtarik, Sokolov and Fatkhullin, NeurIPS 2021). The
 /// options of `inner` are exposed too.
+/// @param only_rounds see `rounding_of`
 std::unique_ptr<stream_compressor_factory>
-with_error_feedback(std::shared_ptr<compressor_factory> inner);
+with_error_feedback(std::shared_ptr<compressor_factory> inner,
+                    bool only_rounds = false);
+
+struct rounding_rule {
+  const compressor_factory* quantizer = nullptr;
+  bool error_feedback = true;
+};
+
+/// Returns the parts of a compressor that only rounds each element, so that an
+/// all-reduce can apply it to chunks and their sums. Unset for other
+/// compressors and with EF21. The result refers to `factory`.
+std::optional<rounding_rule>
+rounding_of(const stream_compressor_factory& factory);
 
 } // namespace caps

@@ -1,6 +1,5 @@
 #include "models/compression/powersgd.hpp"
 
-#include "models/compression/low_rank.hpp"
 #include "models/kernels/fused_pass.hpp"
 #include "models/kernels/linear_sum.hpp"
 #include "models/tensor/state_values.hpp"
@@ -60,6 +59,20 @@ void orthonormalize(const at::Tensor& x) {
       row.div_(length);
     else
       row.zero_();
+  }
+}
+
+/// Randomizes zero rows, which power iteration would leave at zero. They
+/// occur initially and after a rank-deficient input.
+void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
+  for (int64_t i = 0; i < x.size(0); ++i) {
+    auto row = x.select(0, i);
+    if (row.any().item().toBool())
+      continue;
+    auto drawn = at::empty({row.numel()}, at::kDouble);
+    std::generate_n(drawn.data_ptr<double>(), drawn.numel(),
+                    [&] { return stream.normal(); });
+    row.copy_(drawn);
   }
 }
 
@@ -146,20 +159,6 @@ private:
             .block = rank_};
   }
 
-  /// Randomizes zero rows, which power iteration would leave at zero. They
-  /// occur initially and after a rank-deficient input.
-  static void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
-    for (int64_t i = 0; i < x.size(0); ++i) {
-      auto row = x.select(0, i);
-      if (row.any().item().toBool())
-        continue;
-      auto drawn = at::empty({row.numel()}, at::kDouble);
-      std::generate_n(drawn.data_ptr<double>(), drawn.numel(),
-                      [&] { return stream.normal(); });
-      row.copy_(drawn);
-    }
-  }
-
   /// Writes both factors to `sent`. `second` is the warm start and receives the
   /// new second factor.
   static void factorize(const matrix_factors& shape, const at::Tensor& matrix,
@@ -208,6 +207,8 @@ public:
     return {.fixed_size = true, .needs_shapes = true};
   }
 
+  int64_t rank() const noexcept { return rank_; }
+
 private:
   int64_t rank_ = 2;
 };
@@ -225,6 +226,102 @@ int64_t powersgd_bytes(const parameter_layout& layout, int64_t rank,
 
 std::unique_ptr<stream_compressor_factory> powersgd() {
   return std::make_unique<powersgd_factory>();
+}
+
+std::optional<int64_t> powersgd_rank(const stream_compressor_factory& factory) {
+  if (auto own = dynamic_cast<const powersgd_factory*>(&factory))
+    return own->rank();
+  return std::nullopt;
+}
+
+// -- over an all-reduce -------------------------------------------------------
+
+at::Tensor power_iteration::segment::in_update(const at::Tensor& update) const {
+  return update.narrow(0, offset, numel()).view({rows, columns});
+}
+
+at::Tensor power_iteration::segment::in_first(const at::Tensor& first) const {
+  if (rank == 0)
+    return first.narrow(0, first_offset, numel()).view({rows, columns});
+  return first.narrow(0, first_offset, rank * rows).view({rank, rows});
+}
+
+at::Tensor power_iteration::segment::in_second(const at::Tensor& second) const {
+  return second.narrow(0, second_offset, rank * columns).view({rank, columns});
+}
+
+power_iteration::power_iteration(const parameter_layout& layout, int64_t rank) {
+  auto [matrices, names] = segments_of(layout, rank);
+  for (size_t i = 0; const auto& matrix : matrices) {
+    segments_.push_back(
+      {matrix, names[i++], numel_, first_numel_, second_numel_});
+    numel_ += matrix.numel();
+    first_numel_
+      += matrix.rank > 0 ? matrix.rank * matrix.rows : matrix.numel();
+    second_numel_ += matrix.rank * matrix.columns;
+  }
+  first_numel_ = std::max<int64_t>(1, first_numel_);
+  second_numel_ = std::max<int64_t>(1, second_numel_);
+}
+
+at::Tensor power_iteration::first_factors(const at::Tensor& update,
+                                          const at::Tensor& second,
+                                          int64_t seed) const {
+  auto m = host_vector(update.contiguous());
+  auto q
+    = second.defined() ? second.cpu().clone() : m.new_zeros({second_numel_});
+  auto p = m.new_zeros({first_numel_});
+  for (const auto& part : segments_) {
+    if (part.rank == 0) {
+      part.in_first(p).copy_(part.in_update(m));
+      continue;
+    }
+    random_stream stream{static_cast<uint64_t>(seed), -1, part.name};
+    fill_empty_rows(part.in_second(q), stream);
+    part.in_first(p).copy_(at::mm(part.in_second(q), part.in_update(m).t()));
+  }
+  return p.to(update.device());
+}
+
+at::Tensor power_iteration::orthonormalized(const at::Tensor& first) const {
+  auto p = first.cpu().clone();
+  for (const auto& part : segments_)
+    if (part.rank > 0)
+      orthonormalize(part.in_first(p));
+  return p.to(first.device());
+}
+
+at::Tensor power_iteration::second_factors(const at::Tensor& update,
+                                           const at::Tensor& first) const {
+  auto m = host_vector(update.contiguous());
+  auto p = first.cpu();
+  auto q = m.new_zeros({second_numel_});
+  for (const auto& part : segments_)
+    if (part.rank > 0)
+      part.in_second(q).copy_(at::mm(part.in_first(p), part.in_update(m)));
+  return q.to(update.device());
+}
+
+at::Tensor power_iteration::product(const at::Tensor& first,
+                                    const at::Tensor& second) const {
+  auto p = first.cpu();
+  auto q = second.cpu();
+  auto m = p.new_empty({numel_});
+  for (const auto& part : segments_)
+    part.in_update(m).copy_(part.rank > 0
+                              ? at::mm(part.in_first(p).t(), part.in_second(q))
+                              : part.in_first(p));
+  return m.to(first.device());
+}
+
+at::Tensor power_iteration::residual(const at::Tensor& update,
+                                     const at::Tensor& first,
+                                     const at::Tensor& second) const {
+  auto result = update.sub(product(first, second));
+  for (const auto& part : segments_)
+    if (part.rank == 0)
+      part.in_update(result).zero_();
+  return result;
 }
 
 } // namespace caps

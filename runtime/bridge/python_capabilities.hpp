@@ -38,7 +38,7 @@ public:
                     Factory::needs_shared_parameters());
   }
 
-  std::vector<field_size> field_sizes() const final {
+  std::vector<field_size> field_sizes() const override {
     return class_.field_sizes();
   }
 

@@ -237,7 +237,14 @@ public:
   }
 
   std::map<std::string, int64_t> fixed_options() const override {
-    return options_.allreduce.fixed_options(local_steps());
+    return options_.fixed_options(local_steps());
+  }
+
+  std::vector<field_size> field_sizes() const override {
+    auto result = options_.field_sizes();
+    for (auto& size : python_peer_factory::field_sizes())
+      result.push_back(std::move(size));
+    return result;
   }
 
   used_settings uses(const exchange_plan&) const override {

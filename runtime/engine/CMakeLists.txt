@@ -19,7 +19,7 @@ caps_sources(engine GROUP planning
   planning/network_plan.cpp
   planning/node_data.cpp
   planning/optimizer_plan.cpp
-  planning/parameter_shards.cpp
+  planning/paper_traffic.cpp
   planning/plan.cpp
   planning/privacy_ledgers.cpp
   planning/privacy_plan.cpp

@@ -100,6 +100,9 @@ foreach(protocol local_sgd diloco slowmo)
     --set "protocol={name='${protocol}', collective='ring', local_steps=3}")
 endforeach()
 
+caps_conformance_test(butterfly --protocol allreduce_sgd --set protocol.collective=butterfly)
+caps_chaos_test(butterfly allreduce_sgd --set protocol.collective=butterfly)
+
 # Both suites with robust aggregation: protocol, rule and one more setting.
 # Median and trimmed mean converge to the minimizer only on IID data.
 foreach(case "sync_sgd trimmed_mean protocol.trim=1"
@@ -119,7 +122,7 @@ foreach(once "choco_sgd ring 24081 1,3,5" "choco_sgd random_regular 87582 1,2,3,
     "sync_sgd - 96778 1,2" "pdmm_sgd exponential 38974 4,5,6"
     "admm_isvr exponential 47960 3,5" "dsgd exponential 4638 2,3,4,5,6"
     "choco_sgd exponential 23572 1,2,3" "gradient_tracking exponential 60687 2,3,4"
-    "admm_sgd exponential 16940 1,5" "streaming_diloco - 45 2" "sparseloco - 17 1,2"
+    "admm_sgd exponential 16940 1,5" "sparseloco - 17 1,2"
     "async_sgd - 98533 1,3,5" "sync_sgd - 95883 3,4,6" "sync_sgd - 96408 2,3,4,5")
   string(REPLACE " " ";" once "${once}")
   list(GET once 0 protocol)

@@ -56,7 +56,11 @@ public:
   }
 
   std::map<std::string, int64_t> fixed_options() const override {
-    return ring_.allreduce.fixed_options(1);
+    return ring_.fixed_options(1);
+  }
+
+  std::vector<field_size> field_sizes() const override {
+    return ring_.field_sizes();
   }
 
   bool needs_gradients() const override { return true; }

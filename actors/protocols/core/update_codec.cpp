@@ -16,7 +16,7 @@ element_range update_codec::part_of_receiver(node_id to) const {
   auto shard = std::ranges::find(node_.servers(), to, &server_shard::server);
   if (shard != node_.servers().end())
     return shard->part;
-  return {0, node_.parameters().layout().numel()};
+  return part_.value_or(element_range{0, node_.parameters().layout().numel()});
 }
 
 std::vector<element_range>
@@ -76,7 +76,9 @@ named_values update_codec::encode(node_id to, named_values values) {
 }
 
 void update_codec::decode(message& received) {
-  const auto& like = node_.parameters().weights().read();
+  auto like = node_.parameters().weights().read();
+  if (part_)
+    like = like.narrow(0, part_->offset, part_->numel);
   auto& values = received.values;
   const auto& layout = node_.parameters().layout();
   auto missing = missing_in(values, layout);
@@ -107,13 +109,17 @@ void update_codec::restart(node_id peer) {
   sums_.erase(peer);
 }
 
-void update_codec::add_metrics(std::vector<metric_value>& metrics) const {
+compression_stats update_codec::statistics() const {
   compression_stats all;
   for (const auto& [to, fields] : streams_)
     for (const auto& [name, compressor] : fields)
       all += compressor->record();
+  return all;
+}
+
+void update_codec::add_metrics(std::vector<metric_value>& metrics) const {
   if (!streams_.empty())
-    caps::add_metrics(all, metrics);
+    caps::add_metrics(statistics(), metrics);
 }
 
 void update_codec::visit_state(state_visitor& visitor) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,10 @@ public:
   /// Makes compressors that sample elements choose the same ones on all nodes.
   void share_samples() noexcept { shares_samples_ = true; }
 
+  /// Makes all messages, in both directions, cover this range of the
+  /// parameters.
+  void restrict_to(element_range part) noexcept { part_ = part; }
+
   /// Selects the quantity that the following messages carry. Each quantity has
   /// its own errors and sums.
   void select(std::string quantity) { quantity_ = std::move(quantity); }
@@ -49,7 +54,8 @@ public:
 
   void visit_state(state_visitor& visitor) override;
 
-  bool was_used() const noexcept { return !streams_.empty(); }
+  /// Of all streams together.
+  compression_stats statistics() const;
 
   /// Forgets the errors and sums of the messages to and from `peer`.
   void restart(node_id peer);
@@ -69,6 +75,7 @@ private:
   const stream_compressor_factory& factory_;
   std::function<double()> learning_rate_;
   bool shares_samples_ = false;
+  std::optional<element_range> part_;
   std::string quantity_;
   gradient_ready last_batch_;
   std::map<node_id, compressors> streams_;

@@ -1,20 +1,18 @@
 #include "actors/protocols/local_update/streaming_diloco.hpp"
 
-#include "actors/protocols/groups/servers/server_group.hpp"
-#include "actors/protocols/local_update/streaming_diloco_schedule.hpp"
-#include "actors/protocols/presets/server_factory.hpp"
-#include "actors/protocols/presets/synchronous_roles.hpp"
-#include "models/kernels/linear_sum.hpp"
+#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/rules/averaging.hpp"
 
-#include <ATen/ops/empty_like.h>
+#include <ATen/ops/zeros_like.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
+#include <array>
+#include <deque>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -27,201 +25,335 @@ struct streaming_options {
   double mix = 0.5;
 };
 
-/// A worker that keeps training while fragments are in flight.
-class streaming_worker final : public role {
+/// Takes the outer step of one fragment at a time. A built-in optimizer has an
+/// instance for each. A task's has one, which skips the other fragments.
+class fragment_optimizer {
 public:
-  streaming_worker(node_context& node, const parameter_server_options& serving,
-                   const streaming_options& options, fragment_schedule rounds,
-                   double outer_rate)
-    : role(node, "streaming_diloco"), options_(options), rounds_(rounds),
-      servers_(*this, serving, outer_rate), fragments_(node.servers().size()) {
-    on("begin", &streaming_worker::begin);
-    on("trained", &streaming_worker::synchronize);
-    on("received", &streaming_worker::received);
-    state("updates", updates_);
-    for (size_t i = 0; i < fragments_.size(); ++i)
-      state(fmt::format("fragment {}", i), fragments_[i]);
+  /// @param ring learns whether its fragments must consist of whole tensors
+  fragment_optimizer(node_context& node, const outer_optimizer_choice& choice,
+                     ring_options& ring)
+    : layout_(node.parameters().layout_ptr()) {
+    if (auto own = node.make_outer_optimizer(no_default{})) {
+      rules_.push_back(std::move(own));
+      ring.keeps_tensors_whole = true;
+    }
+    fragments_ = ring.fragments_of(*layout_);
+    if (rules_.empty())
+      for (auto [offset, numel] : fragments_)
+        rules_.push_back(choice.make(
+          std::make_shared<parameter_layout>(part_of(*layout_, offset, numel)),
+          node.parameters().weights().read().options()));
   }
 
-  void start() override { servers_.pull("begin"); }
+  double learning_rate() const { return rules_.front()->learning_rate(); }
+
+  /// Updates one fragment of `parameters`, [P], in place.
+  void step(size_t fragment, const at::Tensor& parameters,
+            const at::Tensor& gradient) {
+    auto [offset, numel] = fragments_.at(fragment);
+    if (rules_.size() == fragments_.size()) {
+      auto part = parameters.narrow(0, offset, numel);
+      return rules_[fragment]->step(part, gradient, part);
+    }
+    auto padded = at::zeros_like(parameters);
+    padded.narrow(0, offset, numel).copy_(gradient);
+    tensor_mask others;
+    for (const auto& entry : layout_->entries())
+      others.push_back(entry.offset < offset || entry.offset >= offset + numel);
+    rules_.front()->missing_gradients(std::move(others));
+    rules_.front()->step(parameters, padded, parameters);
+  }
+
+  void visit_state(state_visitor& visitor) {
+    for (size_t i = 0; i < rules_.size(); ++i) {
+      visitor.enter(std::to_string(i));
+      visit_state_except_lr(visitor, *rules_[i]);
+      visitor.leave();
+    }
+  }
 
 private:
-  struct fragment {
-    /// Update count at the next push.
-    int64_t push_at = 0;
-    /// Update count at which to merge the reply; unset if no push is pending.
-    std::optional<int64_t> merge_at;
-    /// The batches since the last push.
-    batch_totals batches;
-
-    void visit_state(state_visitor& visitor) {
-      visit_value(visitor, "push_at", push_at);
-      visit_value(visitor, "merge_at", merge_at);
-      visit_nested(visitor, "batches", batches);
+  struct no_default {
+    std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,
+                                    at::TensorOptions) const {
+      return nullptr;
     }
   };
 
-  void begin() {
-    for (size_t i = 0; i < fragments_.size(); ++i)
-      schedule(i);
-    train_round("trained");
+  std::shared_ptr<const parameter_layout> layout_;
+  std::vector<element_range> fragments_;
+  std::vector<std::unique_ptr<optimizer>> rules_;
+};
+
+/// The synchronization of a fragment, from its pseudo-gradient to its merge.
+struct fragment_transfer {
+  enum class stage : uint8_t { queued, running, averaged };
+
+  size_t fragment = 0;
+  /// It is merged after that many steps.
+  int64_t merge_at = 0;
+  /// This node's, and then the means.
+  at::Tensor delta{};
+  at::Tensor buffers{};
+  stage progress = stage::queued;
+
+  bool is_averaged() const { return progress == stage::averaged; }
+
+  void visit_state(state_visitor& visitor) {
+    visit_value(visitor, "fragment", fragment);
+    visit_value(visitor, "merge_at", merge_at);
+    visit_value(visitor, "delta", delta);
+    visit_value(visitor, "buffers", buffers);
+    visit_value(visitor, "progress", progress);
+  }
+};
+
+class streaming_peer final : public role {
+public:
+  streaming_peer(node_context& node, const streaming_options& options,
+                 ring_options ring, fragment_optimizer outer)
+    : role(node, "streaming_diloco"), options_(options),
+      ring_(*this, std::move(ring)), outer_(std::move(outer)) {
+    on("synchronize", &streaming_peer::synchronize);
+    on("receive_mean", &streaming_peer::receive_mean);
+    state("global", global_);
+    state("outer", outer_);
+    declared_state().add_visited("transfers", [this](state_visitor& visitor) {
+      visit_list(visitor, "queue", transfers_, {},
+                 [&](const std::string& index, fragment_transfer& transfer) {
+                   visit_nested(visitor, index, transfer);
+                 });
+    });
   }
 
-  void observe(const gradient_ready& batch) override {
-    ++updates_;
-    for (auto& each : fragments_)
-      each.batches.add(batch);
+  /// If the ring starts over, the next pseudo-gradients include the lost ones.
+  void start() override {
+    if (!global_.defined())
+      global_ = weights().clone();
+    transfers_.clear();
+    train_round("synchronize");
   }
 
-  /// Until the next push; a single step while a fragment awaits its merge.
+  at::Tensor reported_weights() override { return global_; }
+
+private:
+  /// Returns the number of steps, above `step()`, after which a fragment is
+  /// next synchronized.
+  int64_t next_turn(size_t fragment) const {
+    auto period = options_.local_steps;
+    auto offset = (static_cast<int64_t>(fragment) + 1) * period
+                  / std::ssize(ring_.fragments());
+    auto turn = step() + period - (step() + period - offset) % period;
+    return turn + period > node().steps_total() ? node().steps_total() : turn;
+  }
+
   int64_t steps_left_in_round() const override {
-    auto result = rounds_.total - updates_;
-    for (size_t i = 0; i < fragments_.size(); ++i)
-      if (fragments_[i].merge_at || servers_.shards()[i].is_final())
-        return 1;
-      else
-        result = std::min(result, fragments_[i].push_at - updates_);
-    return result;
+    auto end
+      = transfers_.empty() ? node().steps_total() : transfers_.front().merge_at;
+    for (size_t i = 0; i < ring_.fragments().size(); ++i)
+      end = std::min(end, next_turn(i));
+    return end - step();
   }
 
-  void received(const event& reply) {
-    schedule(static_cast<size_t>(reply.values.count("shard")));
-    if (!is_computing())
-      synchronize();
+  at::Tensor part(const at::Tensor& whole, size_t fragment) const {
+    auto [offset, numel] = ring_.fragments().at(fragment);
+    return whole.narrow(0, offset, numel);
   }
 
-  /// Also advances the update count to the server's version, so that a
-  /// returning worker follows the same schedule as the others.
-  void schedule(size_t i) {
-    if (servers_.shards()[i].is_final())
-      return;
-    auto version = static_cast<int64_t>(servers_.shards()[i].version);
-    updates_ = std::max({updates_, version, step()});
-    fragments_[i].push_at = rounds_.next(i, version);
-  }
-
-  /// Merges and pushes the due fragments, and continues unless one is missing.
-  /// A worker that has fallen behind pushes again at once: it must not block
-  /// while a server waits for it.
   void synchronize() {
-    auto is_blocked = false;
-    for (size_t i = 0; i < fragments_.size(); ++i) {
-      const auto& own = fragments_[i];
-      const auto& shard = servers_.shards()[i];
-      auto must_push = updates_ >= own.push_at && !shard.is_final();
-      auto is_due = [&] { return own.merge_at && updates_ >= *own.merge_at; };
-      if (shard.pending == 0 && own.merge_at && (is_due() || must_push))
-        merge(i);
-      if (shard.pending == 0 && must_push)
-        push(i);
-      is_blocked = is_blocked || is_due();
+    auto steps = step() + 1; // the latest is not counted yet
+    for (size_t i = 0; i < ring_.fragments().size(); ++i) {
+      if (next_turn(i) != steps)
+        continue;
+      transfers_.push_back({i, steps + options_.overlap,
+                            part(global_, i).sub(part(weights(), i))});
+      if (node().averages_buffers())
+        transfers_.back().buffers
+          = node().parameters().buffers().read().clone();
     }
-    if (is_blocked)
-      servers_.begin_waiting();
-    else if (servers_.finish_step())
-      train_round("trained");
+    average_next();
+    merge_and_train();
   }
 
-  void push(size_t i) {
-    const auto& shard = servers_.shards()[i];
-    auto pseudo_gradient = at::empty_like(shard.parameters);
-    difference(shard.parameters,
-               weights().narrow(0, shard.part.offset, shard.part.numel),
-               pseudo_gradient);
-    fragments_[i].merge_at
-      = std::min(updates_ + options_.overlap, rounds_.total);
-    servers_.push_to(i, pseudo_gradient,
-                     std::exchange(fragments_[i].batches, {}), "received");
+  fragment_transfer* first_without_mean() {
+    auto found
+      = std::ranges::find_if_not(transfers_, &fragment_transfer::is_averaged);
+    return found != transfers_.end() ? &*found : nullptr;
   }
 
-  void merge(size_t i) {
-    const auto& shard = servers_.shards()[i];
-    auto own = node().parameters().weights().writable().narrow(
-      0, shard.part.offset, shard.part.numel);
-    average(own, options_.mix, std::array{shard.parameters},
-            std::array{1 - options_.mix}, own);
-    fragments_[i].merge_at.reset();
+  /// The all-reduces run one after the other.
+  void average_next() {
+    auto next = first_without_mean();
+    if (next == nullptr || next->progress != fragment_transfer::stage::queued)
+      return;
+    next->progress = fragment_transfer::stage::running;
+    ring_.average_fragment(next->fragment, std::exchange(next->delta, {}),
+                           next->buffers, "receive_mean");
+  }
+
+  void receive_mean(const event& result) {
+    auto transfer = first_without_mean();
+    if (transfer == nullptr)
+      throw input_error("invalid snapshot: no fragment awaits this mean");
+    transfer->progress = fragment_transfer::stage::averaged;
+    transfer->delta = result["mean"];
+    if (node().averages_buffers())
+      transfer->buffers = result["buffers"];
+    average_next();
+    if (!has_computation())
+      merge_and_train();
+  }
+
+  /// Stops at a fragment that is due but has not arrived.
+  void merge_and_train() {
+    for (; !transfers_.empty(); transfers_.pop_front()) {
+      const auto& transfer = transfers_.front();
+      if (transfer.merge_at > step() + 1 && !node().is_last_step())
+        break;
+      if (!transfer.is_averaged())
+        return;
+      merge(transfer);
+    }
+    train_round("synchronize");
+  }
+
+  void merge(const fragment_transfer& transfer) {
+    auto mix = node().is_last_step() ? 0 : options_.mix;
+    auto blend = [mix](const at::Tensor& own, const at::Tensor& shared) {
+      average(own, mix, std::array{shared}, std::array{1 - mix}, own);
+    };
+    outer_.step(transfer.fragment, global_, transfer.delta);
+    auto& own = node().parameters();
+    blend(part(own.weights().writable(), transfer.fragment),
+          part(global_, transfer.fragment));
+    if (node().averages_buffers())
+      blend(own.buffers().writable(), transfer.buffers);
   }
 
   streaming_options options_;
-  fragment_schedule rounds_;
-  server_group servers_;
-  /// This worker's update count, advanced if it fell behind.
-  int64_t updates_ = 0;
-  /// Indexed like the shards.
-  std::vector<fragment> fragments_;
+  ring_group ring_;
+  fragment_optimizer outer_;
+  /// The outer parameters theta, [P].
+  at::Tensor global_;
+  /// Oldest first.
+  std::deque<fragment_transfer> transfers_;
 };
 
-class streaming_factory final : public server_factory {
+class streaming_factory final : public protocol_factory {
 public:
-  streaming_factory()
-    : server_factory({.servers = 4, .workers_update = true}) {}
-
   void describe(option_visitor& visitor) override {
+    visitor.integer(
+      "fragments", ring_.fragments, {.min = 1, .max = 10'000},
+      "number P of parts of the model, which are synchronized in turn");
     visitor.integer("local_steps", options_.local_steps,
                     {.min = 1, .max = 1'000'000},
-                    "local steps H between two synchronizations of a fragment; "
-                    "each server holds one fragment");
+                    "local steps H between two synchronizations of a fragment");
     visitor.integer("overlap", options_.overlap, at_least(0),
-                    "steps tau that workers take while a fragment is in "
+                    "steps tau that nodes take while a fragment is in "
                     "flight; must be less than local_steps");
     visitor.real("mix", options_.mix, {.min = 0, .max = 1, .max_open = true},
                  "weight alpha of the local parameters when merging a "
                  "fragment; 0 discards the steps taken during the overlap");
+    visitor.integer("servers", servers_, at_least(0),
+                    "must be 0: unlike diloco, it always all-reduces");
+    if (servers_ > 0)
+      visitor.mark_conflicting(
+        "servers",
+        fmt::format("streaming_diloco all-reduces its fragments, as in its "
+                    "paper; set protocol.fragments = {}; remove any "
+                    "compress_pulls, min_workers and server ids in [[host]]",
+                    servers_));
     outer_.describe(visitor);
-    serving.describe(visitor);
+    ring_.allreduce.describe(visitor);
+    ring_.aggregation.describe(visitor);
+    ring_.compression.describe(visitor);
   }
 
-  bool needs_whole_tensors() const override {
-    return serving.needs_whole_tensors() || outer_.needs_whole_tensors();
+  bool forms_ring() const override { return true; }
+
+  ring_requirements ring() const override {
+    return ring_.allreduce.requirements();
+  }
+
+  used_settings uses(const exchange_plan&) const override {
+    return used_on_ring();
+  }
+
+  int64_t local_steps() const override { return options_.local_steps; }
+
+  std::map<std::string, int64_t> fixed_options() const override {
+    auto result = ring_.fixed_options(local_steps());
+    result["fragments"] = ring_.fragments;
+    return result;
+  }
+
+  std::vector<field_size> field_sizes() const override {
+    auto result = on_ring().field_sizes();
+    result.insert(result.end(),
+                  {field_size::proportional("average/receive_mean"),
+                   field_size::proportional("state/transfers.*.delta"),
+                   field_size::fixed("state/transfers.*.buffers")});
+    return result;
   }
 
   std::optional<double> outer_optimizer_vectors() const override {
     return optimizer_vectors_of(outer_);
   }
 
-  int64_t local_steps() const override { return options_.local_steps; }
-
   std::unique_ptr<protocol> make(node_context& node) const override {
-    auto outer = node.make_outer_optimizer(outer_);
-    fragment_schedule rounds{serving.servers, options_.local_steps,
-                             node.steps_total()};
-    if (node.role() == node_role::worker)
-      return std::make_unique<streaming_worker>(node, serving, options_, rounds,
-                                                outer->learning_rate());
-    auto fragment
-      = static_cast<size_t>(node.id() - node.servers().front().server);
-    return make_synchronous_server(
-      node, "streaming_diloco", serving,
-      {std::move(outer),
-       std::bind_front(&fragment_schedule::next, rounds, fragment)});
+    auto ring = on_ring();
+    fragment_optimizer outer{node, outer_, ring};
+    ring.learning_rate = [rate = outer.learning_rate()] { return rate; };
+    return std::make_unique<streaming_peer>(node, options_, std::move(ring),
+                                            std::move(outer));
   }
 
   void check(const node_setting& node) const override {
-    caps::check(serving, node, "streaming_diloco");
     if (node.id != 0)
       return; // The same for all nodes.
     outer_.check();
+    on_ring().check(node);
     if (options_.overlap >= options_.local_steps)
       throw input_error(fmt::format("streaming_diloco: overlap is {}, but must "
                                     "be less than local_steps = {}",
                                     options_.overlap, options_.local_steps));
   }
 
+  round_cost cost(const node_setting& node) const override {
+    auto result = ring_.cost(node, local_steps());
+    result.messages *= static_cast<double>(ring_.fragments);
+    result.buffers.value() *= static_cast<double>(ring_.fragments);
+    return result;
+  }
+
   memory_cost memory(const node_setting& node) const override {
-    auto result
-      = parameter_server_memory(serving, node, optimizer_vectors_of(outer_));
-    if (node.role
-        == node_role::worker) // it keeps the pseudo-gradients it pushed
-      ++result.resident;
+    auto result = ring_.memory(node);
+    // Parameters, gradient and outer parameters.
+    auto own = 3 + optimizer_vectors_of(outer_);
+    result.resident += own;
+    result.stored += own;
     return result;
   }
 
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 
+  std::optional<compressor_traits> compression_traits() const override {
+    return ring_.compression.traits();
+  }
+
 private:
+  ring_options on_ring() const {
+    auto result = ring_;
+    result.keeps_tensors_whole = outer_.needs_whole_tensors();
+    return result;
+  }
+
   streaming_options options_;
+  /// The paper accumulates its 4-bit values in full precision, whereas a ring
+  /// would round each partial sum.
+  ring_options ring_{.allreduce = {.collective = "butterfly"}, .fragments = 4};
+  int64_t servers_ = 0;
   outer_optimizer_choice outer_{
     {.learning_rate = 0.7, .momentum = 0.9, .nesterov = true}};
 };

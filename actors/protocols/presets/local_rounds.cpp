@@ -26,13 +26,7 @@ public:
     describe_local_steps(visitor, rounds_.local_steps);
     visitor.boolean("final_sync", rounds_.final_sync,
                     "peers also synchronize after an incomplete last round");
-    visitor.choice("collective", collective_, {"neighbors", "ring"},
-                   "how peers average: with their neighbors in [topology], or "
-                   "all together with a ring all-reduce");
-    allreduce_.describe(visitor);
-    if (!forms_ring())
-      for (auto name : {"ring_order", "allreduce", "allreduce_dtype"})
-        visitor.mark_conflicting(name, "it needs collective = \"ring\"");
+    allreduce_.describe(visitor, true);
     if (rounds_.follows_inner_rate) {
       shared_.aggregation.describe(visitor);
       shared_.compression.describe(visitor);
@@ -56,13 +50,19 @@ public:
 
   int64_t local_steps() const override { return rounds_.local_steps; }
 
-  bool forms_ring() const override { return collective_ == "ring"; }
+  bool forms_ring() const override {
+    return allreduce_.collective != "neighbors";
+  }
 
   ring_requirements ring() const override { return allreduce_.requirements(); }
 
   std::map<std::string, int64_t> fixed_options() const override {
-    return forms_ring() ? allreduce_.fixed_options(local_steps())
+    return forms_ring() ? on_ring().fixed_options(local_steps())
                         : protocol_factory::fixed_options();
+  }
+
+  std::vector<field_size> field_sizes() const override {
+    return forms_ring() ? on_ring().field_sizes() : std::vector<field_size>{};
   }
 
   server_requirements servers() const override { return shared_.demand(); }
@@ -201,8 +201,7 @@ private:
   std::string_view name_;
   std::unique_ptr<outer_options> outer_;
   round_options rounds_;
-  std::string collective_ = "neighbors";
-  allreduce_options allreduce_;
+  allreduce_options allreduce_{.collective = "neighbors"};
   double consensus_step_size_ = 0;
   /// Zero servers selects peers, which use its compression and aggregation.
   parameter_server_options shared_{

@@ -67,16 +67,16 @@ void sparse_ring_factory::describe(option_visitor& visitor) {
                     : "coefficients sent per chunk");
   visitor.real("error_decay", updates_.error_decay, between(0, 1),
                "factor of the part that has not been sent, per exchange");
-  describe_ring_order(visitor, order_);
+  updates_.route.describe_edges(visitor);
   updates_.aggregation.describe(visitor);
 }
 
 std::map<std::string, int64_t> sparse_ring_factory::fixed_options() const {
   const auto& format = updates_.compression;
-  return {{"local_steps", local_steps()},
-          {"chunk", format.chunk},
-          {"top_k", format.top_k},
-          {"bits", format.bits}};
+  auto result = updates_.route.fixed_options(local_steps());
+  result.insert(
+    {{"chunk", format.chunk}, {"top_k", format.top_k}, {"bits", format.bits}});
+  return result;
 }
 
 used_settings sparse_ring_factory::uses(const exchange_plan&) const {

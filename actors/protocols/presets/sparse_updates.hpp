@@ -2,6 +2,7 @@
 
 #include "actors/node/protocol.hpp"
 #include "actors/protocols/core/continuation.hpp"
+#include "actors/protocols/groups/ring/ring_options.hpp"
 #include "models/compression/chunked_top_k.hpp"
 #include "models/rules/aggregation.hpp"
 #include "models/tensor/parameter_vector.hpp"
@@ -16,6 +17,8 @@ struct sparse_update_options {
   /// Factor of the error in each round.
   double error_decay = 1;
   aggregation_rule aggregation{};
+  /// Only the options of `describe_edges`.
+  allreduce_options route{};
 };
 
 /// The messages of DeMo and SparseLoCo: chunked top-k with error feedback. The
@@ -48,7 +51,7 @@ class sparse_ring_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
   bool forms_ring() const final { return true; }
-  ring_requirements ring() const final { return {order_ == "latency"}; }
+  ring_requirements ring() const final { return updates_.route.requirements(); }
   std::map<std::string, int64_t> fixed_options() const final;
   used_settings uses(const exchange_plan&) const final;
   round_cost cost(const node_setting& node) const final;
@@ -61,9 +64,6 @@ protected:
     : updates_(std::move(defaults)) {}
 
   sparse_update_options updates_;
-
-private:
-  std::string order_ = "id";
 };
 
 } // namespace caps

@@ -10,7 +10,8 @@ namespace {
 class demo_peer final : public role {
 public:
   demo_peer(node_context& node, const sparse_update_options& options)
-    : role(node, "demo"), ring_(*this, {.aggregation = options.aggregation}),
+    : role(node, "demo"), ring_(*this, {.aggregation = options.aggregation,
+                                        .allreduce = options.route}),
       momentum_(node.parameters(), options) {
     on("share", &demo_peer::share);
     on("update", &demo_peer::update);

@@ -13,7 +13,8 @@ public:
   sparseloco_peer(node_context& node, const sparse_update_options& options,
                   int64_t local_steps, double outer_lr)
     : role(node, "sparseloco"), local_steps_(local_steps), outer_lr_(outer_lr),
-      ring_(*this, {.aggregation = options.aggregation}),
+      ring_(*this,
+            {.aggregation = options.aggregation, .allreduce = options.route}),
       updates_(node.parameters(), options) {
     on("synchronize", &sparseloco_peer::synchronize);
     on("outer_step", &sparseloco_peer::outer_step);

@@ -1,6 +1,7 @@
 #include "runtime/engine/planning/communication_setup.hpp"
 
 #include "actors/protocols/groups/clients/hierarchy.hpp"
+#include "actors/protocols/groups/ring/ring_options.hpp"
 #include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -36,6 +37,13 @@ graph complete_graph(int64_t nodes) {
   return built_in_topologies().at("full").factory()->make(nodes, unused);
 }
 
+/// Directed like a ring, so that an [[edge]] means the same in both.
+graph butterfly_graph(int64_t nodes) {
+  auto result = complete_graph(nodes);
+  result.directed = true;
+  return result;
+}
+
 /// Returns the tree of clients, site aggregators and the server.
 graph connect_sites(const hierarchy& tree) {
   if (tree.sites > tree.clients)
@@ -59,6 +67,9 @@ graph build_topology(const scenario& scenario, const ring_layout& ring,
     return locations.locate("protocol.servers", [&] {
       return connect_servers(scenario.nodes, servers);
     });
+  if (forms_butterfly(*scenario.protocol.factory()))
+    return locations.locate("protocol.collective",
+                            [&] { return butterfly_graph(scenario.nodes); });
   if (scenario.protocol.factory()->forms_ring())
     return ring_graph(ring, scenario.nodes);
   if (scenario.protocol.factory()->program())

@@ -117,6 +117,15 @@ changed_protocol(const scenario& original, const run_plan& plan,
       throw input_error(fmt::format("protocol.{}: cannot change during a run "
                                     "of {}, whose messages depend on it",
                                     key, original.protocol.name()));
+  // No moment is known at which all nodes have merged the same fragments.
+  if (before.contains("fragments"))
+    for (const auto& setting : settings)
+      if (is_protocol_key(setting) && !setting.starts_with("protocol.mix")
+          && !setting.starts_with("protocol.overlap"))
+        throw input_error(fmt::format(
+          "{}: cannot change during a run of {}, whose replicas would differ; "
+          "only protocol.mix and protocol.overlap can",
+          setting, original.protocol.name()));
   return own;
 }
 

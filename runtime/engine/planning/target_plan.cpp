@@ -4,9 +4,10 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "models/compression/selection.hpp"
+#include "models/tensor/parameter_shards.hpp"
 #include "models/training/timing_task.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
-#include "runtime/engine/planning/parameter_shards.hpp"
+#include "runtime/engine/planning/paper_traffic.hpp"
 #include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -47,20 +48,16 @@ pair_shards(const run_plan& plan, const target_model& target,
   return result;
 }
 
-/// The chunks of an all-reduce differ by one element, which is projected too.
-void warn_of_coarse_chunks(run_plan& plan) {
-  constexpr int64_t chunk_numel_min = 50;
+/// The buckets of an all-reduce differ by one element, which is projected too.
+void warn_of_coarse_buckets(run_plan& plan) {
+  constexpr int64_t bucket_numel_min = 50;
   auto numel = plan.model->layout().numel();
-  auto nodes = plan.scenario.nodes;
-  const auto& protocol = *plan.training.protocol;
-  auto buckets = std::max<int64_t>(1, protocol.fixed_options()["buckets"]);
-  auto chunks = nodes * buckets;
-  if (protocol.forms_ring() && numel % chunks != 0
-      && numel < chunk_numel_min * chunks)
+  auto buckets = plan.training.protocol->fixed_options()["buckets"];
+  if (buckets > 1 && numel % buckets != 0 && numel < bucket_numel_min * buckets)
     plan.warn_of_scenario(fmt::format(
-      "a ring of {} nodes cannot divide the proxy's {} parameters evenly, so "
+      "{} buckets cannot divide the proxy's {} parameters evenly, so "
       "projected times may be too long; use a proxy with at least {}",
-      nodes, numel, chunk_numel_min * chunks));
+      buckets, numel, bucket_numel_min * buckets));
 }
 
 /// A sparsifier rounds its number of elements, which is projected too.
@@ -72,6 +69,8 @@ void warn_of_coarse_ratio(run_plan& plan) {
   const auto& servers = plan.training.servers;
   auto numel
     = servers.empty() ? plan.model->layout().numel() : servers[0].part.numel;
+  numel /= std::max<int64_t>(
+    1, plan.training.protocol->fixed_options()["fragments"]);
   auto count = count_for_ratio(ratio, numel);
   auto deviation = std::abs(
     static_cast<double>(count) / (ratio * static_cast<double>(numel)) - 1);
@@ -84,22 +83,10 @@ void warn_of_coarse_ratio(run_plan& plan) {
 
 /// The target stands for the proxy's shared parameters, and for nothing else.
 void warn_of_other_tensors(run_plan& plan) {
-  constexpr double buffer_share_max = 0.02;
-  const auto& layout = plan.model->layout();
   if (plan.model->describe().personal)
     plan.warn_of_scenario(
       "target: personal tensors do not shrink the projected messages; describe "
       "only the shared tensors in [target], and set compute.flops");
-  auto share = static_cast<double>(layout.averaged_numel())
-               / static_cast<double>(layout.numel());
-  if (share > buffer_share_max
-      && protocol_key<std::string>(plan.scenario, "allreduce_dtype", "full")
-           != "full")
-    plan.warn_of_scenario(fmt::format(
-      "target: the proxy's buffers make the chunks of a rounded all-reduce "
-      "uneven, which adds up to {:.0f} % to its projected time; use a proxy "
-      "with fewer buffers",
-      100 * share));
 }
 
 } // namespace
@@ -168,9 +155,10 @@ void plan_target(run_plan& plan, bool whole_tensors,
     plan.training.target = std::move(target);
   });
   plan.training.is_timing_only = x.target.timing_only;
-  warn_of_coarse_chunks(plan);
+  warn_of_coarse_buckets(plan);
   warn_of_coarse_ratio(plan);
   warn_of_other_tensors(plan);
+  warn_of_traffic_unlike_paper(plan, locations);
   if (!compression.fixed_size)
     plan.warn_of_scenario("target: the compressor is assumed to send the same "
                           "fraction of the target as of the proxy");

@@ -122,8 +122,7 @@ METHODS = [
         "streaming DiLoCo",
         {"lr": rate(0.004), "steps": period(32), "outer_momentum": momentum(0.6)},
         lambda steps, outer_momentum: [
-            'protocol={name="streaming_diloco", compressor="quantize4", compress_pulls=true}',
-            *SHARDS,
+            'protocol={name="streaming_diloco", fragments=8, compressor="quantize4"}',
             *rounds(steps),
             f"protocol.overlap={steps // 4}",
             f"protocol.outer_momentum={outer_momentum}",

@@ -443,8 +443,6 @@ TEST_CASE("no key of a parameter server run is silently ignored",
                   "{name=\"async_sgd\", min_workers=1}",
                   "{name=\"diloco\", servers=1, local_steps=2, min_workers=1}",
                   "{name=\"async_diloco\", local_steps=2}",
-                  "{name=\"streaming_diloco\", local_steps=2, servers=1, "
-                  "min_workers=1}",
                   "{name=\"easgd\", local_steps=2}",
                   "{name=\"ringmaster_asgd\", delay_threshold=2}"})) {
     check_keys({{fmt::format("protocol={}", protocol), "topology.kind=ring",
@@ -469,6 +467,7 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
     {"admm_isvr", {"protocol.piw=1"}},
     {"local_sgd", {"protocol.local_steps=2"}},
     {"diloco", {"protocol.local_steps=2"}},
+    {"streaming_diloco", {"protocol.local_steps=2"}},
     {"sparseloco", {"protocol.local_steps=2"}},
     {"noloco",
      {"protocol.local_steps=2", "communication.kind=random_matching"}},
@@ -476,9 +475,8 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
   for (const auto& name :
        matrix_cases(7, built_in_components().protocols->names())) {
     if (name == "dsgd" || name == "sync_sgd" || name == "async_sgd"
-        || name == "async_diloco" || name == "streaming_diloco"
-        || name == "easgd" || name == "ringmaster_asgd"
-        || name == "allreduce_sgd")
+        || name == "async_diloco" || name == "easgd"
+        || name == "ringmaster_asgd" || name == "allreduce_sgd")
       continue;
     if (name == "torch_distributed" || name == "flower")
       continue; // these need a program to launch
@@ -492,9 +490,10 @@ TEST_CASE("no protocol silently ignores a key", "[every_key]") {
                    "link.message_loss=0"};
     if (auto x = more.find(name); x != more.end())
       settings.insert(settings.end(), x->second.begin(), x->second.end());
-    // These three retransmit, so max_missed matters only for a dead node.
+    // These retransmit, so max_missed matters only for a dead node.
     auto tables = own_tables;
-    if (name == "demo" || name == "sparseloco" || name == "noloco")
+    if (name == "demo" || name == "sparseloco" || name == "noloco"
+        || name == "streaming_diloco")
       tables.erase("communication");
     check_keys(
       {settings, tables, {{"edge", "from = 0, to = 1, message_loss = 0.1"}}});

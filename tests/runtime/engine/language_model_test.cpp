@@ -1,9 +1,9 @@
 #include "tests/support/catch.hpp"
 
 #include "models/io/weights.hpp"
+#include "models/tensor/parameter_shards.hpp"
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
-#include "runtime/engine/planning/parameter_shards.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
@@ -45,11 +45,11 @@ TEST_CASE_METHOD(text_fixture,
                  "gpt with muon is reproducible and resumes from snapshots",
                  "[language_model]") {
   std::string protocol = GENERATE("diloco", "streaming_diloco");
-  std::vector<std::string> settings{"protocol.name=" + protocol,
-                                    "protocol.local_steps=2",
-                                    "protocol.servers=2"};
+  std::vector<std::string> settings{
+    "protocol.name=" + protocol, "protocol.local_steps=2",
+    protocol == "diloco" ? "protocol.servers=2" : "protocol.fragments=2"};
   auto original = train("one.caps", settings);
-  REQUIRE(original.weights.contains(2));
+  REQUIRE(original.weights.contains(protocol == "diloco" ? 2 : 0));
   CHECK(train("two.caps", settings, 2).weights == original.weights);
   test::check_replays(original);
   auto forked = test::fork(original, folder / "fork.caps",

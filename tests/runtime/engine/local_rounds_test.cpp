@@ -169,12 +169,12 @@ TEST_CASE("a dropped fragment is resent promptly", "[local_rounds]") {
   auto seed = GENERATE(range(1, 7));
   INFO(seed);
   auto x
-    = run({"protocol={name=\"streaming_diloco\", servers=4, "
+    = run({"protocol={name=\"streaming_diloco\", fragments=4, "
            "local_steps=10, overlap=5}",
            "nodes.count=4", "data.groups=4", "training.epochs=100",
            "link.message_loss=0.05", "link.latency=1ms",
            "communication.timeout=adaptive", fmt::format("seed={}", seed)});
-  CHECK(x.weights.size() == 1);
+  CHECK(x.weights.size() == 4);
 }
 
 TEST_CASE("local SGD with rounds of one update is D-SGD", "[local_rounds]") {

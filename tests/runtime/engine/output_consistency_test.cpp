@@ -282,7 +282,7 @@ const std::vector<subject> subjects{
   {"ad_psgd", false, {}},
   {"easgd", true, {"protocol.local_steps=4"}},
   {"async_diloco", true, {"protocol.local_steps=4"}},
-  {"streaming_diloco",
+  {"diloco",
    true,
    {"protocol.servers=2", "protocol.local_steps=2", "protocol.min_workers=1"}},
   {"sync_sgd", true, {"protocol.min_workers=1"}},

@@ -105,22 +105,12 @@ TEST_CASE("Streaming DiLoCo fragments follow their golden trajectories",
   auto steps = x.center.size() - 1;
   auto plan = caps::test::plan_of(x, static_cast<int64_t>(steps));
   auto all = caps::test::trajectory_of(plan);
-  size_t checked = 0;
-  for (const auto& server : plan.training.servers) {
-    auto part = [&](const vector& theta) {
-      auto first = theta.begin() + server.part.offset;
-      return vector(first, first + server.part.numel);
-    };
-    for (size_t k = 1; k <= steps; ++k) {
-      auto expected = part(x.center[k]);
-      // A server counts the updates of a round only when it receives them.
-      if (expected == part(x.center[k - 1]))
-        continue;
-      INFO("server " << server.server << " after " << k << " steps");
-      auto whole = all.at(k - 1).at(x.nodes);
-      REQUIRE(relative_error(part(whole), expected) <= 1e-9);
-      ++checked;
-    }
+  // Nodes take an outer step when they merge its fragment.
+  auto overlap = static_cast<size_t>(x.hyper.overlap);
+  for (auto k = overlap; k <= steps; ++k) {
+    INFO("after " << k << " steps");
+    const auto& expected = x.center[k < steps ? k - overlap : k];
+    for (size_t node = 0; node < x.nodes; ++node)
+      REQUIRE(relative_error(all.at(k - 1).at(node), expected) <= 1e-9);
   }
-  CHECK(checked == 21);
 }

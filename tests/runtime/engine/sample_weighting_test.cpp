@@ -89,9 +89,7 @@ TEST_CASE("synchronous servers weight workers by samples",
                list{"protocol={name='sync_sgd', servers=2}",
                     "training.batch_size=7", "training.epochs=50"},
                list{"protocol={name='local_sgd', servers=1, local_steps=1}"},
-               list{"protocol={name='diloco', servers=1, local_steps=1}"},
-               list{"protocol={name='streaming_diloco', servers=1, "
-                    "local_steps=1, overlap=0, mix=0}"});
+               list{"protocol={name='diloco', servers=1, local_steps=1}"});
   CAPTURE(settings);
   class_prior_problem problem;
   CHECK_THAT(problem.solve(settings), close_to(by_samples, 1e-3));

@@ -64,7 +64,7 @@ std::vector<list> all_protocols() {
     {"noloco", rounds + list{"communication.kind=random_matching"}},
     {"easgd", rounds},
     {"async_diloco", rounds},
-    {"streaming_diloco", rounds + list{"protocol.servers=2"}}};
+    {"streaming_diloco", rounds + list{"protocol.fragments=2"}}};
   std::vector<list> result{
     rounds + list{"protocol.name=diloco", "protocol.servers=2"}};
   auto known = built_in_protocols();

@@ -53,7 +53,8 @@ endfunction()
 caps_pytest_folder(commands
   bootstrap client download install new_protocol python_commands)
 caps_pytest_folder(costs
-  calibrate compute_time field_sizes memory target target_scale time_breakdown)
+  calibrate compute_time field_sizes memory target target_scale time_breakdown
+  traffic)
 caps_pytest_folder(extensions
   capabilities compressors edge_compression example_protocols launch
   model_functions peer_algorithm
@@ -63,8 +64,8 @@ caps_pytest_folder(faults
 caps_pytest_folder(generated
   generated)
 caps_pytest_folder(methods
-  allreduce allreduce_variants dsgd feature_table federated low_communication
-  per_tensor primal_dual ringmaster robust)
+  allreduce allreduce_variants collectives dsgd feature_table federated
+  low_communication per_tensor primal_dual ringmaster robust)
 caps_pytest_folder(networks
   edge_list network real_network transport)
 caps_pytest_folder(recordings

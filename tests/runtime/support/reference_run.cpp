@@ -124,7 +124,7 @@ std::string options_of(const reference& x, const std::string& protocol) {
     return fmt::format("local_steps = {}\nmoving_rate = {}\n", h.local_steps,
                        h.moving_rate);
   if (protocol == "streaming_diloco")
-    return fmt::format("servers = {}\nlocal_steps = {}\noverlap = {}\n"
+    return fmt::format("fragments = {}\nlocal_steps = {}\noverlap = {}\n"
                        "mix = {}\n{}",
                        h.fragments, h.local_steps, h.overlap, h.mix,
                        outer_of(h));

@@ -9,21 +9,23 @@ namespace caps {
 bucketed_allreduce::bucketed_allreduce(role& owner, ring_links& links,
                                        const ring_roster& roster,
                                        const ring_options& options,
-                                       ring_reducer::callbacks listener)
-  : owner_(owner), options_(options), on_mean_(std::move(listener.on_mean)),
-    reducer_(owner, links, roster, options,
-             {std::move(listener.on_sum),
-              std::bind_front(&bucketed_allreduce::finish_bucket, this),
-              std::move(listener.term_growth)}) {
+                                       chunk_codec& codec,
+                                       allreduce_callbacks listener)
+  : owner_(owner), roster_(roster), options_(options),
+    on_mean_(std::move(listener.on_mean)),
+    ring_(owner, links, roster, codec,
+          {listener.on_sum,
+           std::bind_front(&bucketed_allreduce::finish_bucket, this)}),
+    butterfly_(owner, links, codec,
+               {listener.on_sum,
+                std::bind_front(&bucketed_allreduce::finish_bucket, this)}) {
   if (options.allreduce.buckets == 1)
     return; // it starts at once, so nothing is kept between events
   owner.on("ring.bucket", [this] { start_next_bucket(); });
   owner.declared_state().add_visited(
     "ring_buckets",
     [this](auto& visitor) {
-      visit_value(visitor, "term", term_);
-      visit_value(visitor, "missing", missing_);
-      visit_value(visitor, "abstains", abstains_);
+      visit_nested(visitor, "term", term_);
       visit_value(visitor, "means", means_);
       visit_value(visitor, "backward_end", backward_end_);
       visit_value(visitor, "backward_time", backward_time_);
@@ -41,31 +43,28 @@ void bucketed_allreduce::overlap_backward_pass() {
   timer_ = owner_.after({}, "ring.bucket");
 }
 
-void bucketed_allreduce::start(at::Tensor term, tensor_mask missing,
-                               bool abstains) {
+void bucketed_allreduce::start(allreduce_term term) {
   owner_.cancel(timer_);
   backward_end_.reset();
   term_ = std::move(term);
-  missing_ = std::move(missing);
-  abstains_ = abstains;
-  if (!reducer_.is_running())
+  if (!ring_.is_running() && !butterfly_.is_running())
     start_next_bucket();
 }
 
 void bucketed_allreduce::reset() {
   owner_.cancel(std::exchange(timer_, 0));
   backward_end_.reset();
-  term_.reset();
+  term_ = {};
   means_.clear();
-  reducer_.reset();
+  ring_.reset();
+  butterfly_.reset();
 }
 
-int64_t bucketed_allreduce::appended_numel() const {
-  auto& node = owner_.node();
-  return (options_.weights_by_count ? 1 : 0)
-         + (node.averages_buffers()
-              ? node.parameters().layout().averaged_numel()
-              : 0);
+void bucketed_allreduce::reduce(allreduce_term bucket) {
+  if (roster_.is_complete_graph())
+    butterfly_.start(std::move(bucket));
+  else
+    ring_.start(std::move(bucket));
 }
 
 at::Tensor bucketed_allreduce::next_bucket_of(const at::Tensor& whole) const {
@@ -76,16 +75,18 @@ at::Tensor bucketed_allreduce::next_bucket_of(const at::Tensor& whole) const {
 }
 
 void bucketed_allreduce::start_next_bucket() {
-  if (!term_.defined())
+  if (!term_.values.defined())
     return start_early_bucket();
-  auto numel = term_.numel() - appended_numel();
-  auto bucket = next_bucket_of(term_.slice(0, 0, numel));
+  auto numel = term_.proper_numel();
+  auto bucket = next_bucket_of(term_.values.slice(0, 0, numel));
   if (std::ssize(means_) + 1 < options_.allreduce.buckets)
-    return reducer_.start(bucket, bucket.numel(), {}, abstains_);
-  auto term = std::exchange(term_, {});
-  reducer_.start(means_.empty() ? term
-                                : at::cat({bucket, term.slice(0, numel)}),
-                 bucket.numel(), std::exchange(missing_, {}), abstains_);
+    return reduce(
+      {.values = bucket, .growth = term_.growth, .abstains = term_.abstains});
+  auto last = term_;
+  term_.values.reset();
+  if (!means_.empty())
+    last.values = at::cat({bucket, last.values.slice(0, numel)});
+  reduce(std::move(last));
 }
 
 void bucketed_allreduce::start_early_bucket() {
@@ -106,7 +107,9 @@ void bucketed_allreduce::start_early_bucket() {
     bucket = bucket.mul(gradient->count);
   // The node deals with divergence when the computation is complete.
   if (bucket.isfinite().all().item<bool>())
-    reducer_.start(bucket, bucket.numel(), {}, false);
+    reduce({.values = bucket,
+            .growth
+            = owner_.node().growth_of_average({}, gradient->values.numel())});
 }
 
 void bucketed_allreduce::finish_bucket(at::Tensor mean, tensor_mask missing) {
@@ -115,7 +118,7 @@ void bucketed_allreduce::finish_bucket(at::Tensor mean, tensor_mask missing) {
     return start_next_bucket();
   }
   if (!means_.empty()) {
-    auto numel = mean.numel() - appended_numel();
+    auto numel = mean.numel() - term_.appended;
     std::vector parts{mean.slice(0, 0, numel)};
     parts.insert(parts.end(), means_.rbegin(), means_.rend());
     parts.push_back(mean.slice(0, numel));

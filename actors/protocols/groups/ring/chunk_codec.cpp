@@ -1,5 +1,9 @@
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
 
+#include "actors/protocols/core/compressed_payload.hpp"
+#include "actors/protocols/core/group_sizes.hpp"
+#include "models/compression/error_feedback.hpp"
+#include "models/compression/parts.hpp"
 #include "models/compression/quantize8.hpp"
 #include "models/compression/value_format.hpp"
 #include "models/tensor/memory_traffic.hpp"
@@ -10,6 +14,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace caps {
 
@@ -26,7 +31,7 @@ at::Tensor decode_chunk_field(const named_values& values, std::string_view name,
   }
   if (!dense->is_floating_point() || dense->dim() != 1
       || dense->numel() != numel)
-    throw error(fmt::format("the predecessor's chunk is {}, but {} is needed",
+    throw error(fmt::format("another node's chunk is {}, but {} is needed",
                             describe_tensor(*dense),
                             describe_shape(like.scalar_type(), {numel})));
   return dense->to(like.scalar_type());
@@ -41,41 +46,161 @@ double float16_scale(const at::Tensor& values) {
   return std::ldexp(1.0, std::clamp(14 - std::ilogb(largest), -100, 100));
 }
 
+/// Returns how many elements of `range` precede `end`.
+int64_t numel_before(int64_t end, element_range range) {
+  return std::max<int64_t>(0, std::min(end - range.offset, range.numel));
+}
+
 } // namespace
 
-named_values encode_chunk(const at::Tensor& chunk, std::string_view dtype,
-                          int64_t rounded) {
+void allreduce_term::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "values", values);
+  visit_value(visitor, "appended", appended);
+  visit_value(visitor, "growth", growth);
+  visit_value(visitor, "missing", missing);
+  visit_value(visitor, "abstains", abstains);
+  visit_value(visitor, "is_compressed", is_compressed);
+}
+
+chunk_codec::chunk_codec(role& owner, const ring_options& options)
+  : owner_(owner), options_(options) {
+  owner.declare_message("ring_chunk");
+  if (auto rule = rounding_of(options.compression.factory())) {
+    quantizer_ = rule->quantizer->make();
+    keeps_error_ = rule->error_feedback;
+  }
+  owner.declared_state().add_visited(
+    "ring_chunks", std::bind_front(&chunk_codec::visit_state, this),
+    never_copied);
+}
+
+void chunk_codec::begin(const allreduce_term& term) {
+  like_ = term.values.new_empty({0});
+  proper_numel_ = term.proper_numel();
+  appended_ = term.appended;
+  growth_ = term.growth;
+  is_compressed_ = term.is_compressed;
+  error_ = quantizes() && keeps_error_ ? like_.new_zeros({proper_numel_})
+                                       : at::Tensor{};
+}
+
+at::Tensor chunk_codec::take_error() {
+  return std::exchange(error_, {});
+}
+
+// -- values -------------------------------------------------------------------
+
+bool chunk_codec::rounds(const chunk_place& place) const {
+  return place.may_round && (quantizes() || options_.allreduce.rounds());
+}
+
+int64_t chunk_codec::rounded_in(const chunk_place& place) const {
+  return rounds(place) ? numel_before(proper_numel_, place.range) : 0;
+}
+
+void chunk_codec::set_rounded(named_values& values, const char* field,
+                              const at::Tensor& chunk,
+                              random_stream& stream) const {
+  const auto& dtype = options_.allreduce.dtype;
+  if (quantizes()) {
+    values.set_compressed(field, quantizer_->compress(chunk, stream));
+  } else if (dtype == "int8") {
+    static const auto to_nearest = quantize8()->make();
+    values.set_compressed(field, to_nearest->compress(chunk, stream));
+  } else if (dtype == "float16") {
+    auto scale = float16_scale(chunk);
+    values.set({field, to_half(host_vector(chunk.mul(scale)))});
+    values.set({"scale", scale});
+  } else {
+    values.set({field, chunk.to(at::kBFloat16)});
+  }
+}
+
+named_values chunk_codec::encode(const at::Tensor& chunk,
+                                 const chunk_place& place, int64_t divisor) {
   named_values result;
-  if (rounded < chunk.numel())
+  auto rounded = rounded_in(place);
+  if (chunk.numel() > 0 && options_.compression.factory().only_skips_ranges())
+    result.set_compressed("sum", omit_zero_runs(chunk));
+  else if (rounded < chunk.numel())
     result.set({"sum", chunk.slice(0, rounded)});
   if (rounded == 0)
     return result;
-  auto head = chunk.slice(0, 0, rounded);
-  count_passes(1, head);
-  if (dtype == "int8") {
-    static const auto quantizer = quantize8()->make();
-    random_stream unused{0}; // it rounds to nearest
-    result.set_compressed("rounded", quantizer->compress(head, unused));
-  } else if (dtype == "float16") {
-    auto scale = float16_scale(head);
-    result.set({"rounded", to_half(host_vector(head.mul(scale)))});
-    result.set({"scale", scale});
-  } else {
-    result.set({"rounded", head.to(at::kBFloat16)});
-  }
+  auto head = chunk.slice(0, 0, rounded).contiguous();
+  count_passes(error_.defined() ? 3 : 1, head);
+  set_rounded(result, "rounded", head, owner_.node().stream());
+  if (error_.defined())
+    error_.narrow(0, place.range.offset, rounded)
+      .add_(head.sub(decode_chunk_field(result, "rounded", rounded, like_)),
+            divisor);
   return result;
 }
 
-at::Tensor decode_chunk(const named_values& values, int64_t numel,
-                        int64_t rounded, const at::Tensor& like) {
-  auto exact = decode_chunk_field(values, "sum", numel - rounded, like);
+at::Tensor chunk_codec::decode(const named_values& values,
+                               const chunk_place& place) const {
+  auto rounded = rounded_in(place);
+  auto exact
+    = decode_chunk_field(values, "sum", place.range.numel - rounded, like_);
   if (rounded == 0)
     return exact;
-  auto head = decode_chunk_field(values, "rounded", rounded, like);
+  auto head = decode_chunk_field(values, "rounded", rounded, like_);
   if (values.contains("scale"))
     head = head.div(values.scalar("scale"));
   count_passes(1, head);
-  return at::cat({head.to(like.device()), exact});
+  return at::cat({head.to(like_.device()), exact});
+}
+
+// -- sizes --------------------------------------------------------------------
+
+named_values chunk_codec::for_sending(named_values values,
+                                      const chunk_place& place) {
+  values.erase("padding");
+  for (const auto& [name, payload] : values.compressed_fields())
+    bytes_saved_ += payload.numel * like_.element_size()
+                    - static_cast<int64_t>(size_bytes(to_unchecked(payload)));
+  if (growth_)
+    project(values, place);
+  return values;
+}
+
+int64_t chunk_codec::proper_target_numel() const {
+  if (!growth_ || *growth_ == no_growth)
+    return proper_numel_;
+  return std::llround(*growth_ * static_cast<double>(proper_numel_));
+}
+
+void chunk_codec::project(named_values& values,
+                          const chunk_place& place) const {
+  set_growth(values, "rounded", no_growth);
+  set_growth(values, "sum", no_growth);
+  if (growth_ == no_growth)
+    return;
+  auto is_rounded = rounds(place);
+  auto actual = is_rounded ? rounded_in(place) : place.range.numel;
+  auto projected = static_cast<double>(
+    is_rounded ? numel_before(proper_target_numel(), place.in_target)
+               : place.in_target.numel);
+  if (actual > 0) {
+    set_growth(values, is_rounded ? "rounded" : "sum",
+               projected / static_cast<double>(actual));
+  } else if (projected > 0) { // only a field with elements can grow
+    random_stream unused{0};
+    if (is_rounded)
+      set_rounded(values, "padding", like_.new_zeros({1}), unused);
+    else
+      values.set({"padding", like_.new_zeros({1})});
+    set_growth(values, "padding", projected);
+  }
+}
+
+void chunk_codec::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "like", like_);
+  visit_value(visitor, "numel", proper_numel_);
+  visit_value(visitor, "appended", appended_);
+  visit_value(visitor, "growth", growth_);
+  visit_value(visitor, "is_compressed", is_compressed_);
+  visit_value(visitor, "error", error_);
+  visit_value(visitor, "bytes_saved", bytes_saved_);
 }
 
 } // namespace caps

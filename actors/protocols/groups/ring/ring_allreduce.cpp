@@ -37,10 +37,11 @@ at::Tensor ring_allreduce::take_result() {
   return std::exchange(result_, {});
 }
 
-element_range ring_allreduce::range_of(int64_t hop) const {
+element_range ring_allreduce::range_in(int64_t numel, int64_t hops) const {
+  auto hop = hop_ + hops;
   auto index = (position_.rank + 2 * position_.size - hop) % position_.size;
   auto begin_of
-    = [this](int64_t i) { return numel_ * std::min(i, chunks_) / chunks_; };
+    = [&](int64_t i) { return numel * std::min(i, chunks_) / chunks_; };
   return {begin_of(index), begin_of(index + 1) - begin_of(index)};
 }
 

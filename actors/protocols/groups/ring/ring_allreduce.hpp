@@ -39,8 +39,11 @@ public:
   }
 
   /// The elements of the latest chunk, and of the predecessor's next one.
-  element_range latest_range() const { return range_of(hop_); }
-  element_range expected_range() const { return range_of(hop_ + 1); }
+  element_range latest_range() const { return range_in(numel_, 0); }
+  element_range expected_range() const { return range_in(numel_, 1); }
+
+  /// The chunk that follows the latest by `hops`, in a vector of any length.
+  element_range range_in(int64_t numel, int64_t hops) const;
 
   /// Takes the predecessor's next chunk and returns the next one to send,
   /// unless `has_sum` or `is_complete`.
@@ -57,9 +60,6 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
-  /// Returns the chunk that this node sends in hop `hop`, which is the one that
-  /// it receives in the hop before.
-  element_range range_of(int64_t hop) const;
   at::Tensor latest_chunk_of(const at::Tensor& whole) const;
 
   /// Defined during the reduce-scatter and the all-gather, respectively.

@@ -2,6 +2,7 @@
 
 #include "actors/protocols/core/buffer_fields.hpp"
 #include "actors/protocols/core/compressed_payload.hpp"
+#include "actors/protocols/core/compression_metrics.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"
@@ -9,7 +10,6 @@
 
 #include <ATen/ops/cat.h>
 #include <ATen/ops/empty_like.h>
-#include <ATen/ops/zeros_like.h>
 
 #include <fmt/format.h>
 
@@ -19,16 +19,22 @@
 namespace caps {
 
 ring_group::ring_group(role& owner, ring_options options)
-  : owner_(owner), options_(std::move(options)), links_(owner),
-    replica_(owner, links_, operation_,
-             {std::bind_front(&ring_group::apply, this), [this] { launch(); }}),
-    allreduce_(owner, links_, replica_.roster(), options_,
+  : owner_(owner), options_(std::move(options)),
+    fragments_(options_.fragments_of(owner.node().parameters().layout())),
+    links_(owner), replica_(owner, links_, operation_,
+                            {std::bind_front(&ring_group::apply, this),
+                             [this] {
+                               warn_of_route();
+                               launch();
+                             }}),
+    allreduce_(owner, links_, replica_.roster(), options_, fragments_,
                {[this] { replica_.release_result(); },
-                std::bind_front(&ring_group::finish_allreduce, this),
-                [this] { return term_growth(); }}) {
+                std::bind_front(&ring_group::finish_allreduce, this)}) {
   owner.attach(*this);
   owner.declare_message("ring_values");
   owner.on("ring.values", std::bind_front(&ring_group::receive_values, this));
+  owner.on("ring.all_values",
+           std::bind_front(&ring_group::receive_all_values, this));
   auto visit_own = [this](state_visitor& visitor) {
     visit_value(visitor, "pending", operation_);
     visit_value(visitor, "is_launched", is_launched_);
@@ -47,13 +53,21 @@ ring_group::ring_group(role& owner, ring_options options)
     owner.state("ring_count", own_count_);
   if (options_.compression.none())
     return;
-  codec_.emplace(owner.node(), options_.compression.factory(),
-                 options_.learning_rate);
-  // Nodes that sample the same elements tend to skip the same blocks.
-  if (options_.sends_sums())
-    codec_->share_samples();
-  owner.state("ring_codec", *codec_, never_copied);
+  owner.state("ring_has_compressed", has_compressed_, never_copied);
+  if (options_.compresses_sums())
+    return;
+  for (auto fragment : fragments_) {
+    auto& compression = codecs_.emplace_back(
+      owner.node(), options_.compression.factory(), options_.learning_rate);
+    compression.restrict_to(fragment);
+    // Nodes that sample the same elements tend to skip the same blocks.
+    if (options_.sends_sums())
+      compression.share_samples();
+    owner.state(fmt::format("ring_codec_{}", codecs_.size() - 1), compression,
+                never_copied);
+  }
   owner.state("ring_bytes_saved", bytes_saved_, never_copied);
+  owner.state("ring_has_warned", has_warned_, never_copied);
 }
 
 // -- operations ---------------------------------------------------------------
@@ -62,80 +76,113 @@ void ring_group::average(at::Tensor own, continuation then) {
   if (own.dim() != 1)
     throw error(fmt::format("cannot average {}; a flat vector is needed",
                             describe_tensor(own)));
-  message term{.values = {{ring_term_field, own}}};
   const auto& layout = owner_.node().parameters().layout();
+  auto is_whole = own.numel() == layout.numel();
+  ring_operation next{.own = {{ring_term_field, own}}, .then = std::move(then)};
+  next.is_compressed = !options_.compression.none() && is_whole
+                       && fragments_.size() == 1
+                       && own.dtype() == owner_.weights().dtype();
   // Codecs and clipping zero these tensors, so the protocol must not have added
   // anything to them.
-  auto is_zeroed = options_.needs_updates() && own.numel() == layout.numel();
-  set_missing(term.values, is_zeroed ? zeros_among(own_missing_, layout, own)
-                                     : own_missing_);
-  // With EF21, a message is valid only in one view; see `launch`.
-  if (compresses(own)) {
-    auto& compression
-      = codec_of({.handler = collective_id::hash(then.handler)});
-    if (!options_.compression.factory().sums_gradients())
-      term.values = compression.encode(no_node, std::move(term.values));
-    if (options_.sends_sums())
-      compression.decode(term);
-  }
-  if (options_.weights_by_count && options_.sends_sums())
-    term.values.set(
-      {ring_term_field, at::cat({term[ring_term_field].mul(own_count_),
-                                 own.new_full({1}, own_count_)})});
-  else if (options_.weights_by_count)
-    term.values.set({count_field, own_count_});
-  begin(collective_id::type::average, std::move(term.values), std::move(then));
+  set_missing(next.own, options_.needs_updates() && is_whole
+                          ? zeros_among(own_missing_, layout, own)
+                          : own_missing_);
+  begin_average(std::move(next), own_buffers());
+}
+
+void ring_group::average_fragment(size_t fragment, at::Tensor own,
+                                  const at::Tensor& buffers,
+                                  continuation then) {
+  if (own.dim() != 1 || own.numel() != fragments_.at(fragment).numel)
+    throw error(fmt::format(
+      "cannot average {} as fragment {}, which has {} elements",
+      describe_tensor(own), fragment, fragments_.at(fragment).numel));
+  begin_average({.own = {{ring_term_field, std::move(own)}},
+                 .then = std::move(then),
+                 .fragment = static_cast<int64_t>(fragment),
+                 .is_compressed = !options_.compression.none()},
+                buffers);
 }
 
 void ring_group::all_gather(named_values own, continuation then) {
   set_missing(own, own_missing_);
-  begin(collective_id::type::all_gather, std::move(own), std::move(then));
+  collective_id id{collective_id::type::all_gather,
+                   collective_id::hash(then.handler)};
+  begin({id, std::move(own), std::move(then)}, own_buffers());
 }
 
-bool ring_group::compresses(const at::Tensor& term) const {
-  return codec_ && term.numel() == owner_.weights().numel()
-         && term.dtype() == owner_.weights().dtype();
-}
-
-update_codec& ring_group::codec_of(const collective_id& operation) {
-  codec_->select(std::to_string(operation.handler));
-  return *codec_;
+update_codec& ring_group::codec_of(const ring_operation& operation) {
+  auto& result
+    = codecs_.at(static_cast<size_t>(operation.fragment.value_or(0)));
+  result.select(std::to_string(operation.id.handler));
+  return result;
 }
 
 /// Also the name by which `field_sizes` declares the vector.
-std::string ring_group::center_name(const collective_id& operation) const {
-  return "average/" + operation.handler_in(owner_);
+std::string ring_group::center_name(const ring_operation& operation) const {
+  return "average/" + operation.quantity(owner_);
 }
 
 bool ring_group::is_all_reduce(collective_id::type use) const {
   return use == collective_id::type::average && options_.sends_sums();
 }
 
-void ring_group::begin(collective_id::type use, named_values own,
-                       continuation then) {
+at::Tensor ring_group::own_buffers() const {
+  auto& node = owner_.node();
+  return node.averages_buffers() ? node.parameters().buffers().read()
+                                 : at::Tensor{};
+}
+
+void ring_group::begin_average(ring_operation next, const at::Tensor& buffers) {
+  next.id
+    = {collective_id::type::average, collective_id::hash(next.then.handler)};
+  next.numel = next.own[ring_term_field].numel();
+  has_compressed_ = has_compressed_ || next.is_compressed;
+  // With EF21, a message is valid only in one view; see `launch`.
+  if (next.is_compressed && !codecs_.empty()
+      && !options_.compression.factory().sums_gradients()) {
+    message term{.values = codec_of(next).encode(no_node, std::move(next.own))};
+    if (options_.sends_sums())
+      codec_of(next).decode(term);
+    next.own = std::move(term.values);
+  }
+  if (options_.weights_by_count && options_.sends_sums()) {
+    auto weighted = next.own[ring_term_field].mul(own_count_);
+    next.own.set({ring_term_field, weighted});
+    next.append(weighted.new_full({1}, own_count_));
+  } else if (options_.weights_by_count) {
+    next.own.set({count_field, own_count_});
+  }
+  begin(std::move(next), buffers);
+}
+
+void ring_group::begin(ring_operation next, const at::Tensor& buffers) {
   if (operation_ && operation_->is_barrier())
     return; // training has ended
   if (operation_)
     throw error("cannot start an operation on the ring before the pending one "
                 "has completed");
-  if (auto& node = owner_.node(); node.averages_buffers()) {
-    const auto& buffers = node.parameters().buffers().read();
-    if (is_all_reduce(use))
-      own.set({ring_term_field, at::cat({own[ring_term_field], buffers})});
+  if (owner_.node().averages_buffers()) {
+    if (is_all_reduce(next.id.use))
+      next.append(buffers);
     else
-      own.set({buffers_field, buffers});
+      next.own.set({buffers_field, buffers});
   }
-  ring_operation next{.id = {use, collective_id::hash(then.handler)},
-                      .own = std::move(own),
-                      .then = owner_.bind(std::move(then))};
-  if (auto term = next.own.find(ring_term_field))
-    next.numel = term->numel();
+  next.then = owner_.bind(std::move(next.then));
   if (!owner_.has_computation())
     next.step = owner_.step();
-  if (!overlaps_)
+  if (!overlaps_ && !next.fragment)
     next.id.step = next.step;
   operation_ = std::move(next);
   launch();
+}
+
+void ring_group::warn_of_route() {
+  const auto& roster = replica_.roster();
+  if (options_.allreduce.is_butterfly() && roster.size() > 2
+      && roster.rank() == 0 && !roster.is_complete_graph())
+    owner_.node().note("a link of the butterfly is cut, so the nodes use a "
+                       "ring until it returns");
 }
 
 void ring_group::launch() {
@@ -148,19 +195,15 @@ void ring_group::launch() {
   if (owner_.is_finished())
     return;
   const auto& own = operation_->own;
-  auto abstains = operation_->abstains();
   missing_ = missing_in(own, owner_.node().parameters().layout());
   if (is_all_reduce(operation_->id.use))
-    allreduce_.start(abstains
-                       ? own[ring_term_field].new_zeros({operation_->numel})
-                       : own[ring_term_field],
-                     missing_, abstains);
-  else if (abstains)
-    pass_on({{abstentions_field, 1.0}});
-  else if (auto term = own.find(ring_term_field); term && compresses(*term))
-    pass_on(codec_of(operation_->id).encode(no_node, own));
+    allreduce_.start(*operation_);
+  else if (operation_->abstains())
+    start_gathering({{abstentions_field, 1.0}});
+  else if (operation_->is_compressed && own.find(ring_term_field) != nullptr)
+    start_gathering(codec_of(*operation_).encode(no_node, own));
   else
-    pass_on(own);
+    start_gathering(own);
 }
 
 void ring_group::complete(ring_result result) {
@@ -182,25 +225,30 @@ void ring_group::complete(ring_result result) {
 }
 
 void ring_group::apply(ring_result result) {
-  auto then = std::move(operation_->then);
-  operation_.reset();
-  if (owner_.has_computation())
-    begin_overlap();
+  auto done = std::exchange(operation_, std::nullopt).value();
+  allreduce_.commit(done);
+  done.own = {}; // it may refer to an old version of the parameters
   auto& node = owner_.node();
-  if (node.averages_buffers())
-    node.parameters().buffers().writable().copy_(result.buffers);
-  node.optimizer().missing_gradients(std::move(result.missing));
   event argument{{}, std::move(result.members)};
+  if (!done.fragment) {
+    if (owner_.has_computation())
+      begin_overlap();
+    if (node.averages_buffers())
+      node.parameters().buffers().writable().copy_(result.buffers);
+    node.optimizer().missing_gradients(std::move(result.missing));
+  } else if (node.averages_buffers()) {
+    argument.values.set({"buffers", result.buffers.clone()});
+  }
   for (auto& member : argument.received) {
     member.step = owner_.step();
     member.version = static_cast<uint64_t>(owner_.step());
   }
   if (result.mean.defined()) {
     if (options_.aggregation.needs_center())
-      centers_.set({center_name(result.id), result.mean.clone()});
+      centers_.set({center_name(done), result.mean.clone()});
     argument.values.set({"mean", std::move(result.mean)});
   }
-  owner_.resume(std::move(then), std::move(argument));
+  owner_.resume(std::move(done.then), std::move(argument));
 }
 
 void ring_group::begin_overlap() {
@@ -209,17 +257,6 @@ void ring_group::begin_overlap() {
     node.note("the ring averages the model's buffers while training continues, "
               "so their values depend on the network's timing; to avoid that, "
               "make them local in [model.tensors]");
-}
-
-std::optional<double> ring_group::term_growth() const {
-  auto numel = owner_.weights().numel();
-  if (!operation_)
-    return owner_.node().growth_of_average({}, numel);
-  if (operation_->own.find(ring_term_field) != nullptr) // not yet compressed
-    numel = operation_->numel
-            - (options_.sends_sums() ? allreduce_.appended_numel() : 0);
-  return owner_.node().growth_of_average(operation_->id.handler_in(owner_),
-                                         numel);
 }
 
 // -- all-reduce ---------------------------------------------------------------
@@ -242,15 +279,57 @@ void ring_group::finish_allreduce(at::Tensor mean, tensor_mask missing) {
 
 // -- all-gather ---------------------------------------------------------------
 
+/// Prepares the values of any node for one message.
+named_values ring_group::for_gathering(named_values values) {
+  if (!values.contains(ring_term_field) || replica_.roster().size() == 1)
+    return values;
+  auto numel = operation_.value().numel;
+  for (const auto& [name, payload] : values.compressed_fields()) {
+    auto bytes = numel * owner_.weights().element_size();
+    auto sent = static_cast<int64_t>(size_bytes(to_unchecked(payload)));
+    bytes_saved_ += bytes - sent;
+    warn_of_gathering(sent, bytes);
+  }
+  set_growth(
+    values, ring_term_field,
+    owner_.node().growth_of_average(operation_->quantity(owner_), numel));
+  return values;
+}
+
+void ring_group::warn_of_gathering(int64_t compressed_bytes, int64_t bytes) {
+  const auto& roster = replica_.roster();
+  auto ratio = static_cast<double>(compressed_bytes * roster.size())
+               / static_cast<double>(2 * bytes);
+  if (ratio > 1 && options_.aggregation.is_mean() && roster.rank() == 0
+      && !std::exchange(has_warned_, true))
+    owner_.node().note(
+      fmt::format("protocol.compressor: its messages cannot be summed, so {} "
+                  "nodes gather them, which in step {} sends {:.2f} times the "
+                  "bytes of an uncompressed all-reduce; compress more, or use "
+                  "half, quantize8, quantize4 or powersgd without ef21",
+                  roster.size(), owner_.step(), ratio));
+}
+
+void ring_group::start_gathering(named_values own) {
+  if (!replica_.roster().is_complete_graph())
+    return pass_on(std::move(own));
+  gathered_ = {own};
+  links_.exchange_with_all("ring_values", "ring.all_values",
+                           [&](node_id) { return for_gathering(own); });
+}
+
+void ring_group::receive_all_values(const event& result) {
+  for (const auto& member : replica_.roster().members)
+    if (auto theirs
+        = std::ranges::find(result.received, member.id, &message::from);
+        theirs != result.received.end())
+      gathered_.push_back(theirs->values);
+  finish_gathering();
+}
+
 void ring_group::pass_on(named_values values) {
-  for (const auto& [name, payload] : values.compressed_fields())
-    if (name == ring_term_field && replica_.roster().size() > 1)
-      bytes_saved_ += static_cast<int64_t>(owner_.weights().nbytes())
-                      - static_cast<int64_t>(size_bytes(to_unchecked(payload)));
   gathered_.push_back(values);
-  if (values.contains(ring_term_field))
-    set_growth(values, ring_term_field, term_growth());
-  links_.send("ring_values", std::move(values));
+  links_.send("ring_values", for_gathering(std::move(values)));
   links_.receive("ring_values", "ring.values");
 }
 
@@ -306,15 +385,15 @@ at::Tensor ring_group::average_buffers(std::vector<message>& members) {
 at::Tensor ring_group::aggregate(std::vector<message> members) {
   const auto& rule = options_.aggregation;
   auto plain = operation_->own.find(ring_term_field);
-  auto result = plain != nullptr ? plain->new_zeros({operation_->numel})
-                                 : at::zeros_like(owner_.weights());
+  auto result = (plain != nullptr ? *plain : owner_.weights())
+                  .new_zeros({operation_->numel});
   std::vector<at::Tensor> terms;
   double total = 0;
   for (auto& member : members) {
     auto weight = options_.weights_by_count ? count_in(member.values) : 1;
     total += weight;
-    if (codec_)
-      codec_of(operation_->id).decode(member);
+    if (operation_->is_compressed)
+      codec_of(*operation_).decode(member);
     require_like(member[ring_term_field], result, "the term of another node");
     if (rule.is_mean()) // needs only one decoded term at a time
       result.add_(member[ring_term_field], weight);
@@ -324,7 +403,7 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
   }
   if (rule.is_mean())
     return result.div_(total > 0 ? total : 1);
-  auto center = centers_.find(center_name(operation_->id));
+  auto center = centers_.find(center_name(*operation_));
   rule.aggregate(terms, std::vector(terms.size(), 1 / total),
                  center && center->sizes() == result.sizes() ? *center : result,
                  result);
@@ -342,9 +421,10 @@ void ring_group::enter_view(const edge_changes&) {
   gathered_.clear();
   allreduce_.reset();
   // Not all nodes may have decoded the same messages.
-  if (codec_ && options_.compression.factory().sums_gradients())
-    for (auto id = no_node; id < owner_.node().nodes(); ++id)
-      codec_->restart(id);
+  if (options_.compression.factory().sums_gradients())
+    for (auto& compression : codecs_)
+      for (auto id = no_node; id < owner_.node().nodes(); ++id)
+        compression.restart(id);
   replica_.enter_ring();
 }
 
@@ -356,10 +436,10 @@ void ring_group::begin_gradient() {
 void ring_group::observe(const gradient_ready& batch) {
   own_missing_ = owner_.node().optimizer_settings().missing_gradients();
   own_count_ = batch.count;
-  if (operation_)
+  if (operation_ && !operation_->fragment)
     begin_overlap();
-  if (codec_)
-    codec_->observe(batch);
+  for (auto& compression : codecs_)
+    compression.observe(batch);
 }
 
 bool ring_group::delays_last_step() {
@@ -374,10 +454,13 @@ bool ring_group::delays_last_step() {
 }
 
 void ring_group::add_metrics(std::vector<metric_value>& metrics) {
-  if (!codec_)
+  if (!has_compressed_)
     return;
-  codec_->add_metrics(metrics);
-  // The codec knows only this node's own terms.
+  compression_stats all;
+  for (const auto& compression : codecs_)
+    all += compression.statistics();
+  caps::add_metrics(all, metrics);
+  // The codecs know only this node's own terms.
   for (auto& metric : metrics)
     if (metric.name == "bytes_saved")
       metric.value

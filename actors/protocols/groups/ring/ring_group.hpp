@@ -2,10 +2,11 @@
 
 #include "actors/protocols/core/collective.hpp"
 #include "actors/protocols/core/update_codec.hpp"
-#include "actors/protocols/groups/ring/bucketed_allreduce.hpp"
+#include "actors/protocols/groups/ring/compressed_allreduce.hpp"
 #include "actors/protocols/groups/ring/ring_replica.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -13,7 +14,8 @@ namespace caps {
 
 /// All nodes in a directed ring. Every node gets the same bits from each
 /// operation, so the nodes can keep identical replicas. The protocol's factory
-/// must return true from `forms_ring`, and `used_on_ring` from `uses`.
+/// must return true from `forms_ring`, and `used_on_ring` from `uses`. Its
+/// `ring`, `fixed_options` and `field_sizes` come from the `ring_options`.
 ///
 ///     void start() override { gradient("reduce"); }
 ///     void reduce() { ring_.average(last_gradient(), "update"); }
@@ -25,6 +27,9 @@ namespace caps {
 /// All nodes must start the same operations in the same order, or the run
 /// fails. Their steps must be equal too, unless operations overlap
 /// computations.
+///
+/// With `collective = "butterfly"`, the nodes send the data of their operations
+/// directly to each other, unless a link between two of them is cut.
 ///
 /// Each operation also tells the optimizer which tensors have no gradient on
 /// any node, as DDP does with `find_unused_parameters`.
@@ -52,8 +57,21 @@ public:
   /// @throws error if an operation is pending
   void average(at::Tensor own, continuation then) override;
 
-  /// The fields and their lengths may differ between nodes. Takes n - 1 hops,
-  /// each with the values of one node.
+  /// See `ring_options::fragments_of`.
+  const std::vector<element_range>& fragments() const noexcept {
+    return fragments_;
+  }
+
+  /// Averages an update of one of the `fragments`. It touches neither the model
+  /// nor the optimizer, so training may continue without depending on timing.
+  /// @param buffers replaces the model's, if these are averaged; their mean is
+  ///   the field "buffers" of the result
+  /// @throws error if an operation is pending, or `own` has another length
+  void average_fragment(size_t fragment, at::Tensor own,
+                        const at::Tensor& buffers, continuation then);
+
+  /// The fields and their lengths may differ between nodes. Each node sends
+  /// n - 1 messages, each with the values of one node.
   /// @throws error if an operation is pending
   void all_gather(named_values own, continuation then) override;
 
@@ -78,15 +96,17 @@ public:
 
   /// Whether the node has a compressor, but has compressed nothing.
   bool is_codec_unused() const noexcept {
-    return codec_ && !codec_->was_used();
+    return !options_.compression.none() && !has_compressed_;
   }
 
 private:
-  bool compresses(const at::Tensor& term) const;
-  update_codec& codec_of(const collective_id& operation);
-  std::string center_name(const collective_id& operation) const;
+  update_codec& codec_of(const ring_operation& operation);
+  std::string center_name(const ring_operation& operation) const;
   bool is_all_reduce(collective_id::type use) const;
-  void begin(collective_id::type use, named_values own, continuation then);
+  at::Tensor own_buffers() const;
+  void begin_average(ring_operation next, const at::Tensor& buffers);
+  void begin(ring_operation next, const at::Tensor& buffers);
+  void warn_of_route();
   /// Sends the first message of the pending operation, if the ring is ready.
   void launch();
   void complete(ring_result result);
@@ -95,9 +115,10 @@ private:
   /// Records that an operation overlaps a computation.
   void begin_overlap();
   void finish_allreduce(at::Tensor mean, tensor_mask missing);
-  /// `node_context::growth_of_average` for the pending average, or else for the
-  /// gradient whose buckets have started.
-  std::optional<double> term_growth() const;
+  named_values for_gathering(named_values values);
+  void warn_of_gathering(int64_t compressed_bytes, int64_t bytes);
+  void start_gathering(named_values own);
+  void receive_all_values(const event& result);
   void pass_on(named_values values);
   void receive_values(const event& result);
   void finish_gathering();
@@ -106,7 +127,11 @@ private:
 
   role& owner_;
   ring_options options_;
-  std::optional<update_codec> codec_;
+  std::vector<element_range> fragments_;
+  /// One for each fragment, if terms are compressed before the operation.
+  std::deque<update_codec> codecs_;
+  bool has_compressed_ = false;
+  bool has_warned_ = false;
   ring_links links_;
   std::optional<ring_operation> operation_;
   ring_replica replica_;
@@ -120,10 +145,10 @@ private:
   tensor_mask missing_;
   /// Whether `operation_` has begun in this view.
   bool is_launched_ = false;
-  bucketed_allreduce allreduce_;
+  compressed_allreduce allreduce_;
   /// In the order of the roster.
   std::vector<named_values> gathered_;
-  /// Each handler's previous aggregate, if the rule needs it.
+  /// Each quantity's previous aggregate, if the rule needs it.
   named_values centers_;
   bool has_passed_barrier_ = false;
   /// By compression, in the terms that this node has sent or forwarded.

@@ -9,6 +9,7 @@ namespace caps {
 ring_links::ring_links(role& owner) : owner_(owner) {
   owner.state("ring_sent", sent_, never_copied);
   owner.state("ring_received", received_, never_copied);
+  owner.state("ring_exchanges", exchanges_with_all_, never_copied);
   owner.state("ring_wait", wait_, never_copied);
   owner.state("ring_operation_id", operation_, never_copied);
 }
@@ -45,6 +46,7 @@ void ring_links::reset() {
   cancel_receive();
   sent_.clear();
   received_.clear();
+  exchanges_with_all_ = 0;
   operation_ = {};
 }
 
@@ -88,6 +90,18 @@ void ring_links::receive(node_id from, std::string kind, continuation then) {
     senders.push_back(from);
   wait_ = owner_.collect(senders, std::move(kind),
                          first_round() + received_[from]++, std::move(then),
+                         {.required = true, .persistent = true});
+}
+
+void ring_links::exchange_with_all(
+  const std::string& kind, continuation then,
+  const std::function<named_values(node_id)>& values_for) {
+  auto round = first_round() + exchanges_with_all_++;
+  const auto& others = owner_.node().out_neighbors();
+  for (auto to : others)
+    owner_.post({to}, kind, round, values_for(to), false,
+                {.tag = operation_.tag()});
+  wait_ = owner_.collect(others, kind, round, std::move(then),
                          {.required = true, .persistent = true});
 }
 

@@ -4,6 +4,7 @@
 #include "actors/protocols/core/role.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -21,7 +22,7 @@ public:
   bool is_cut_off() const { return owner_.node().self_weight() == 0; }
 
   /// The neighbors in the ring of all nodes; `no_node` if this node is alone. A
-  /// hierarchical all-reduce has further edges.
+  /// hierarchical all-reduce and a butterfly have further edges.
   node_id predecessor() const;
   node_id successor() const;
 
@@ -54,6 +55,12 @@ public:
     receive(predecessor(), std::move(kind), std::move(then));
   }
 
+  /// Sends `values_for(id)` to each neighbor, and continues with one message of
+  /// each, by ascending id. In a view, a kind uses either this or `send`.
+  void
+  exchange_with_all(const std::string& kind, continuation then,
+                    const std::function<named_values(node_id)>& values_for);
+
 private:
   /// Returns the number of positions from one node forward to another.
   int64_t distance(node_id from, node_id to) const;
@@ -63,6 +70,7 @@ private:
   /// Numbers of posts in this view, by neighbor.
   std::map<int64_t, int64_t> sent_;
   std::map<int64_t, int64_t> received_;
+  int64_t exchanges_with_all_ = 0;
   wait_id wait_ = 0;
   /// Between two operations, it has only the number of the next.
   collective_id operation_;

@@ -1,8 +1,21 @@
 #include "actors/protocols/groups/ring/ring_operation.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "actors/protocols/groups/ring/ring_options.hpp"
+
+#include <ATen/ops/cat.h>
 
 namespace caps {
+
+void ring_operation::append(const at::Tensor& values) {
+  own.set({ring_term_field, at::cat({own[ring_term_field], values})});
+  numel += values.numel();
+  appended += values.numel();
+}
+
+std::string ring_operation::quantity(const role& owner) const {
+  return fragment ? fragment_quantity(*fragment) : id.handler_in(owner);
+}
 
 ring_operation ring_operation::for_other_node() const {
   auto copy = *this;
@@ -19,6 +32,9 @@ void ring_operation::visit_state(state_visitor& visitor) {
   visit_nested(visitor, "own", own);
   visit_nested(visitor, "then", then);
   visit_value(visitor, "numel", numel);
+  visit_value(visitor, "appended", appended);
+  visit_value(visitor, "fragment", fragment);
+  visit_value(visitor, "is_compressed", is_compressed);
   visit_value(visitor, "step", step);
 }
 

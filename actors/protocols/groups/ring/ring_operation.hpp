@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace caps {
@@ -22,8 +23,14 @@ struct ring_operation {
   /// This node's contribution.
   named_values own{};
   continuation then{};
-  /// The length of an uncompressed term.
+  /// The length of an uncompressed term, and how many of these elements are the
+  /// count and the buffers that an all-reduce appends.
   int64_t numel = 0;
+  int64_t appended = 0;
+  /// Set by `ring_group::average_fragment`.
+  std::optional<int64_t> fragment{};
+  /// Whether `protocol.compressor` applies to the term.
+  bool is_compressed = false;
   /// The step in which it began, unless it did so during a computation.
   std::optional<int64_t> step{};
 
@@ -31,6 +38,13 @@ struct ring_operation {
 
   /// Whether another node started it, so that this one has no contribution.
   bool abstains() const { return own.contains(abstentions_field); }
+
+  /// Appends `values`, of shape [K], to the term.
+  void append(const at::Tensor& values);
+
+  /// Names what is averaged: the fragment, or else the continuation's handler.
+  /// Each quantity has its own compression error and `field_size`.
+  std::string quantity(const role& owner) const;
 
   /// Returns a copy that `abstains`. Its term keeps only the dtype.
   ring_operation for_other_node() const;

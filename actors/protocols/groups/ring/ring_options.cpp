@@ -1,6 +1,9 @@
 #include "actors/protocols/groups/ring/ring_options.hpp"
 
+#include "models/compression/error_feedback.hpp"
+#include "models/compression/powersgd.hpp"
 #include "models/compression/stream_size.hpp"
+#include "models/tensor/parameter_shards.hpp"
 
 #include <fmt/format.h>
 
@@ -28,20 +31,38 @@ allreduce_route planned_route(const node_setting& node) {
 
 } // namespace
 
-void describe_ring_order(option_visitor& visitor, std::string& order) {
+void allreduce_options::describe_edges(option_visitor& visitor,
+                                       bool offers_neighbors) {
+  std::vector<std::string_view> names{"ring", "butterfly"};
+  if (offers_neighbors)
+    names.insert(names.begin(), "neighbors");
+  visitor.choice(
+    "collective", collective, names,
+    fmt::format(
+      "how peers combine their vectors: {}around a ring of all nodes, or with "
+      "direct messages between all nodes, as in hivemind",
+      offers_neighbors ? "with their neighbors in [topology], " : ""));
   visitor.choice("ring_order", order, {"id", "latency"},
                  "order of the nodes in the ring: by id, or host by host and "
                  "site by site along a short tour of network.matrix");
+  if (collective != "ring")
+    visitor.mark_conflicting("ring_order", "it needs collective = \"ring\"");
 }
 
-void allreduce_options::describe(option_visitor& visitor) {
-  describe_ring_order(visitor, order);
+void allreduce_options::describe(option_visitor& visitor,
+                                 bool offers_neighbors) {
+  describe_edges(visitor, offers_neighbors);
   visitor.choice("allreduce", algorithm, {"flat", "hierarchical"},
                  "one ring of all nodes, or a reduce-scatter in each [[site]], "
                  "an all-reduce across sites and an all-gather in each site");
   visitor.choice("allreduce_dtype", dtype, allreduce_dtypes,
                  "precision of the partial sums that the all-reduce sends; if "
                  "it is hierarchical, only of those between sites");
+  if (collective != "ring")
+    visitor.mark_conflicting("allreduce", "it needs collective = \"ring\"");
+  if (collective == "neighbors")
+    visitor.mark_conflicting("allreduce_dtype",
+                             "it needs collective = \"ring\" or \"butterfly\"");
 }
 
 ring_requirements allreduce_options::requirements() const {
@@ -51,14 +72,78 @@ ring_requirements allreduce_options::requirements() const {
 std::map<std::string, int64_t>
 allreduce_options::fixed_options(int64_t local_steps) const {
   return {{"local_steps", local_steps},
+          {"collective", is_butterfly() ? 1 : 0},
           {"buckets", buckets},
           {"allreduce_dtype", std::ranges::find(allreduce_dtypes, dtype)
                                 - allreduce_dtypes.begin()}};
 }
 
+bool forms_butterfly(const protocol_factory& protocol) {
+  return protocol.forms_ring() && protocol.fixed_options()["collective"] == 1;
+}
+
+std::string fragment_quantity(int64_t fragment) {
+  return fmt::format("@fragment {}", fragment);
+}
+
+std::string factors_quantity(int number, int64_t fragment) {
+  return fmt::format("@factors {} of fragment {}", number, fragment);
+}
+
+std::vector<element_range>
+ring_options::fragments_of(const parameter_layout& layout) const {
+  auto ends = shard_boundaries(layout, fragments,
+                               keeps_tensors_whole
+                                 || compression.factory().needs_whole_tensors(),
+                               "fragments");
+  std::vector<element_range> result;
+  for (size_t i = 1; i < ends.size(); ++i)
+    result.push_back({ends[i - 1], ends[i] - ends[i - 1]});
+  return result;
+}
+
+bool ring_options::compresses_sums() const {
+  return aggregation.is_mean()
+         && (rounding_of(compression.factory())
+             || powersgd_rank(compression.factory()));
+}
+
 bool ring_options::sends_sums() const {
   return aggregation.is_mean()
-         && (compression.none() || compression.factory().only_skips_ranges());
+         && (compression.none() || compression.factory().only_skips_ranges()
+             || compresses_sums());
+}
+
+std::map<std::string, int64_t>
+ring_options::fixed_options(int64_t local_steps) const {
+  auto result = allreduce.fixed_options(local_steps);
+  if (auto rank = powersgd_rank(compression.factory()))
+    result.insert({{"compressor", 1}, {"rank", *rank}});
+  return result;
+}
+
+std::vector<field_size> ring_options::field_sizes() const {
+  std::vector<field_size> result;
+  auto rank = powersgd_rank(compression.factory());
+  for (int64_t i = 0; i < fragments; ++i) {
+    auto declare = [&](const std::string& quantity, auto numel_of_part) {
+      auto elements = [*this, i, numel_of_part](const parameter_layout& model) {
+        auto part = fragments_of(model).at(static_cast<size_t>(i));
+        return numel_of_part(part_of(model, part.offset, part.numel));
+      };
+      result.push_back({"average/" + quantity, elements, false});
+    };
+    declare(fragment_quantity(i), std::mem_fn(&parameter_layout::numel));
+    if (!rank)
+      continue;
+    declare(factors_quantity(1, i), [rank](const parameter_layout& part) {
+      return power_iteration{part, *rank}.first_numel();
+    });
+    declare(factors_quantity(2, i), [rank](const parameter_layout& part) {
+      return power_iteration{part, *rank}.second_numel();
+    });
+  }
+  return result;
 }
 
 round_cost ring_options::cost(const node_setting& node, int64_t steps) const {
@@ -70,9 +155,11 @@ round_cost ring_options::cost(const node_setting& node, int64_t steps) const {
   auto sites = static_cast<double>(route.across_sites.size);
   auto inside = 2 * (in_site - 1) / in_site;
   auto across = 2 * (sites - 1) / sites / static_cast<double>(route.slices);
+  auto allreduces
+    = powersgd_rank(compression.factory()) ? 2 : allreduce.buckets;
   return {.steps = steps,
           .messages
-          = 2 * (in_site + sites - 2) * static_cast<double>(allreduce.buckets),
+          = 2 * (in_site + sites - 2) * static_cast<double>(allreduces),
           .vectors = inside + across,
           .buffers = inside + across};
 }
@@ -85,6 +172,8 @@ memory_cost ring_options::memory(const node_setting& node) const {
   if (allreduce.buckets > 1) // their means, before they are concatenated
     kept += 1;
   auto ratio = allreduce.dtype == "int8" ? 0.25 : allreduce.rounds() ? 0.5 : 1;
+  if (compresses_sums())
+    ratio = stream.message;
   if (sends_sums())
     return {kept + 1 / nodes, kept, allreduce.algorithm == "flat" ? ratio : 1};
   if (aggregation.needs_center())
@@ -98,6 +187,8 @@ memory_cost ring_options::memory(const node_setting& node) const {
 
 void ring_options::check(const node_setting& node) const {
   compression.factory().check();
+  if (node.layout != nullptr)
+    fragments_of(*node.layout);
   aggregation.check(node.nodes, "the ring");
   if (weights_by_count)
     aggregation.check_weighting_by_count();

@@ -8,25 +8,31 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace caps {
 
-/// Declares the option `ring_order`, "id" or "latency".
-void describe_ring_order(option_visitor& visitor, std::string& order);
-
 /// The order of a ring and the algorithm of its all-reduce.
 struct allreduce_options {
+  /// "ring", or "butterfly"; see `butterfly_reducer`.
+  std::string collective = "ring";
   std::string order = "id";
   /// "flat", or "hierarchical"; see `allreduce_route`.
   std::string algorithm = "flat";
-  /// "full", or the dtype of `encode_chunk`.
+  /// "full", "bfloat16", "float16" (with one scale) or "int8" (`quantize8`).
   std::string dtype = "full";
   /// With more than 1, the protocol must pass each gradient to
   /// `ring_group::average` unchanged; see `bucketed_allreduce`.
   int64_t buckets = 1;
 
-  /// Options: ring_order, allreduce, allreduce_dtype.
-  void describe(option_visitor& visitor);
+  /// Options: collective, ring_order, allreduce, allreduce_dtype.
+  /// @param offers_neighbors whether `collective` may also be "neighbors"
+  void describe(option_visitor& visitor, bool offers_neighbors = false);
+
+  /// Only the first two of these, for a protocol that never reduces.
+  void describe_edges(option_visitor& visitor, bool offers_neighbors = false);
+
+  bool is_butterfly() const { return collective == "butterfly"; }
 
   bool rounds() const { return dtype != "full"; }
 
@@ -36,6 +42,14 @@ struct allreduce_options {
   /// For `protocol_factory::fixed_options`.
   std::map<std::string, int64_t> fixed_options(int64_t local_steps) const;
 };
+
+/// Whether a protocol's `allreduce_options::fixed_options` select a butterfly.
+bool forms_butterfly(const protocol_factory& protocol);
+
+/// The names of a fragment, and of its first or second factors under PowerSGD,
+/// in `node_context::growth_of_average`.
+std::string fragment_quantity(int64_t fragment);
+std::string factors_quantity(int number, int64_t fragment);
 
 /// How `ring_group::average` combines the vectors of the nodes, its terms.
 struct ring_options {
@@ -51,6 +65,17 @@ struct ring_options {
   /// Limit on the L2 norm of the result; 0 for none.
   double max_norm = 0;
   allreduce_options allreduce{};
+  /// The number of parts for `ring_group::average_fragment`, and whether they
+  /// must end at tensor boundaries even if the compressor ignores tensors.
+  int64_t fragments = 1;
+  bool keeps_tensors_whole = false;
+
+  /// Splits the parameters into consecutive fragments of about equal size.
+  /// @throws input_error if there are too few parameters or tensors
+  std::vector<element_range> fragments_of(const parameter_layout& layout) const;
+
+  /// Whether the all-reduce applies the compressor; see `compressed_allreduce`.
+  bool compresses_sums() const;
 
   /// Whether `average` is an all-reduce, which sends partial sums. Otherwise
   /// it gathers all terms and combines them in id order.
@@ -62,6 +87,10 @@ struct ring_options {
     return !compression.none() || aggregation.needs_center()
            || allreduce.rounds();
   }
+
+  /// For the functions of `protocol_factory` with these names.
+  std::map<std::string, int64_t> fixed_options(int64_t local_steps) const;
+  std::vector<field_size> field_sizes() const;
 
   /// Returns the cost of one `average` every `steps` steps.
   round_cost cost(const node_setting& node, int64_t steps) const;

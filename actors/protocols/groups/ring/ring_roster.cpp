@@ -65,6 +65,12 @@ int64_t ring_roster::lowest_id() const {
   return members.at(static_cast<size_t>(rank())).id;
 }
 
+bool ring_roster::is_complete_graph() const {
+  return size() > 2
+         && std::ranges::count(members, size() - 1, &ring_member::edges)
+              == size();
+}
+
 const ring_member& ring_roster::source() const {
   return *std::ranges::max_element(members, {}, [](const ring_member& x) {
     return std::tuple{x.is_in_phase(), x.version.terms, -x.id};

@@ -36,7 +36,7 @@ struct ring_member {
   /// See `ring_operation::abstains`.
   bool abstained = false;
   /// Number of out-neighbors. More than 1 at any member means that the view has
-  /// the edges of a hierarchical all-reduce.
+  /// the edges of a hierarchical all-reduce or of a butterfly.
   int64_t edges = 1;
 
   bool is_in_phase() const { return stage != activity::out_of_phase; }
@@ -60,6 +60,10 @@ struct ring_roster {
   int64_t rank() const;
 
   int64_t lowest_id() const;
+
+  /// Whether all members have edges with each other, as a butterfly needs.
+  /// False for two, whose ring does the same.
+  bool is_complete_graph() const;
 
   const ring_member& successor() const { return members.back(); }
 

@@ -192,8 +192,8 @@ NUMEL = SIDE * SIDE + SIDE
     "protocol, message_bytes",
     [
         ("name='dsgd'", 2 * NUMEL),
-        ("name='allreduce_sgd', compressor='powersgd', rank=4", 2 * (4 * 2 * SIDE + SIDE)),
-        ("name='allreduce_sgd', compressor='quantize4', block=64", NUMEL / 2 + 4 * NUMEL / 64),
+        ("name='dsgd', compressor='powersgd', rank=4", 2 * (4 * 2 * SIDE + SIDE)),
+        ("name='allreduce_sgd', compressor='sign', block=64", NUMEL / 8 + 4 * NUMEL / 64),
         # Chunks are 50 x 50, with indices of 12 bits.
         ("name='demo', top_k=8", SIDE * SIDE / 2500 * 8 * (2 + 1.5) + SIDE / 50 * 8 * (2 + 0.75)),
     ],

@@ -157,10 +157,10 @@ def test_a_private_round_has_one_sample_and_no_sites(sandbox):
 
 
 @pytest.mark.matrix(2)
-@pytest.mark.parametrize("protocol", ["choco_sgd", "allreduce_sgd"])
+@pytest.mark.parametrize("protocol", ["'choco_sgd'", "'allreduce_sgd', aggregation='median'"])
 def test_the_compressor_of_a_plugin_equals_the_built_in(sandbox, protocol):
     for name in ("half", "own_half"):
-        setting = f"protocol={{name='{protocol}', compressor='{name}'}}"
+        setting = f"protocol={{name={protocol}, compressor='{name}'}}"
         sandbox.train("protocols", setting, flags=[PLUGIN], out=name)
     assert_same_weights(sandbox, "own_half", "half")
 

@@ -118,12 +118,13 @@ def test_sites_that_relay_give_the_weights_of_fedavg(sandbox):
 
 
 def test_single_shards_give_the_weights_of_streaming_diloco(sandbox):
-    # With PowerSGD, the built-in also keeps each tensor in one shard.
-    common = "model.dtype=float64", "protocol={servers=2, compressor='powersgd'}", *JITTER
-    built_in = "protocol.name=streaming_diloco", "protocol.local_steps=4"
-    sandbox.train("protocols", *built_in, *common, out="built_in")
-    sandbox.train("protocols", role("Streaming"), *common)
-    assert_same_weights(sandbox, "out", "built_in", tolerance=1e-12, nodes=[4])
+    # A compressor that needs whole tensors gives both the same fragments. This rank loses nothing.
+    common = "model.dtype=float64", "protocol={compressor='powersgd', rank=1024}", *JITTER
+    built_in = "protocol.name=streaming_diloco", "protocol.local_steps=4", "protocol.fragments=2"
+    sandbox.train("protocols", *common, *built_in, out="built_in")
+    sandbox.train("protocols", role("Streaming"), *common, "protocol.servers=2")
+    for name, expected in sandbox.weights("built_in").items():
+        assert_allclose(sandbox.weights("out", 4)[name], expected, atol=1e-12)
 
 
 def test_each_neighbor_gets_its_own_values(sandbox):

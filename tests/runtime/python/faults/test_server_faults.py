@@ -23,7 +23,6 @@ def server_weights(sandbox, out):
         "name='sync_sgd', servers=2, compressor='top_k', compress_pulls=true",
         "name='local_sgd', servers=1, local_steps=3",
         "name='diloco', servers=2, local_steps=3",
-        "name='streaming_diloco', servers=3, local_steps=3",
     ],
 )
 @pytest.mark.matrix(3)
@@ -60,11 +59,11 @@ def test_round_may_take_longer_than_the_timeout(sandbox):
     assert server_weights(sandbox, "out") == server_weights(sandbox, "patient")
 
 
-def test_streaming_diloco_drops_only_the_crashed_worker(sandbox):
+def test_each_server_drops_only_the_crashed_worker(sandbox):
     sandbox.train(
         "tiny",
         *SHORT,
-        "protocol={name='streaming_diloco', min_workers=1}",
+        "protocol={name='diloco', servers=4, min_workers=1}",
         "fault=[{kind='crash', node=1, at='15ms'}]",
     )
     assert summary(sandbox)["status"] == "degraded"

@@ -24,7 +24,7 @@ SETTINGS = {
     "pdmm_isvr": ["communication.kind='round'", "communication.steps=4"],
     "dsgd": ["protocol.mix='fresh'"],
     "fedbuff": ["protocol.buffer_size=3"],
-    "streaming_diloco": ["protocol.servers=2"],
+    "streaming_diloco": ["protocol.fragments=2"],
     "noloco": ["topology.kind='full'", "communication.kind='random_matching'"],
     "diloco, ring": ["protocol.collective='ring'"],
     "diloco, servers": ["protocol.servers=2"],

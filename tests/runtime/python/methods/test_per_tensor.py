@@ -60,8 +60,8 @@ def test_powersgd_sends_factors_to_several_servers(box):
 @pytest.mark.parametrize(
     ("protocol", "message"),
     [
-        ("name='streaming_diloco', servers=7, compressor='powersgd'", "at most 6 servers"),
-        ("name='streaming_diloco', servers=7, outer='lars'", "at most 6 servers"),
+        ("name='streaming_diloco', fragments=7, compressor='powersgd'", "at most 6 fragments"),
+        ("name='streaming_diloco', fragments=7, outer='lars'", "at most 6 fragments"),
         ("name='async_diloco', servers=7, outer='lars'", "at most 6 servers"),
         ("name='async_sgd', servers=7, compressor='caps'", "at most 6 servers"),
         ("name='sync_sgd', servers=2, aggregation='centered_clipping'", "set servers = 1"),

@@ -161,7 +161,7 @@ class Everything(caps.Protocol):
 
 
 class Streaming(SyncSgd):
-    """The built-in streaming_diloco, without faults."""
+    """The built-in streaming_diloco, with a server per fragment and without faults."""
 
     workers_update = True
     steps_per_round = caps.option(4, "steps between two pushes of a fragment", min=2, max=100)

@@ -253,8 +253,8 @@ def test_an_outer_optimizer_replaces_the_built_in_one(sandbox, protocol):
     if "slowmo" in protocol:
         own = ["slow_lr=0.05", "slow_momentum=0.9"]
     common = [protocol, "training.epochs=40"]
-    if "streaming" in protocol:  # the task's optimizer would move the fragments' boundaries
-        common.append("protocol.servers=1")
+    if "streaming" in protocol:  # whole tensors, as the task's optimizer needs, without any loss
+        common += ["protocol.fragments=2", "protocol.compressor=powersgd", "protocol.rank=1024"]
     train(sandbox, *common, *(f"protocol.{x}" for x in own), out="built_in")
     train(sandbox, *common, "task.options.outer_optimizer=momentum")
     expected = final_weights(sandbox, "built_in")

@@ -1,0 +1,173 @@
+#include "actors/protocols/groups/ring/compressed_allreduce.hpp"
+
+#include "actors/protocols/core/gradient_fields.hpp"
+#include "models/tensor/memory_traffic.hpp"
+
+#include <ATen/ops/cat.h>
+
+#include <utility>
+
+namespace caps {
+
+compressed_allreduce::compressed_allreduce(
+  role& owner, ring_links& links, const ring_roster& roster,
+  const ring_options& options, const std::vector<element_range>& fragments,
+  allreduce_callbacks listener)
+  : owner_(owner), roster_(roster), on_mean_(std::move(listener.on_mean)),
+    chunks_(owner, options),
+    buckets_(owner, links, roster, options, chunks_,
+             {std::move(listener.on_sum),
+              std::bind_front(&compressed_allreduce::receive_mean, this)}) {
+  if (!options.compresses_sums())
+    return;
+  owner.state("ring_errors", errors_, never_copied);
+  auto rank = powersgd_rank(options.compression.factory());
+  if (!rank)
+    return;
+  for (auto [offset, numel] : fragments)
+    iterations_.emplace_back(
+      part_of(owner.node().parameters().layout(), offset, numel), *rank);
+  auto visit_own = [this](state_visitor& visitor) {
+    auto is_pending = pending_.has_value();
+    visit_value(visitor, "is_pending", is_pending);
+    if (is_pending)
+      visit_nested(visitor, "pending",
+                   pending_ ? *pending_ : pending_.emplace(factorization{}));
+    visit_nested(visitor, "warm_starts", warm_starts_);
+    visit_value(visitor, "iterations", iterations_in_view_);
+    visit_value(visitor, "error", factor_error_);
+    visit_value(visitor, "bytes_saved", saved_by_factors_);
+  };
+  owner.declared_state().add_visited("ring_powersgd", visit_own, never_copied);
+}
+
+void compressed_allreduce::start(const ring_operation& operation) {
+  auto& node = owner_.node();
+  const auto& own = operation.own[ring_term_field];
+  allreduce_term term{
+    .values = operation.abstains() ? own.new_zeros({operation.numel}) : own,
+    .appended = operation.appended,
+    .missing = missing_in(operation.own, node.parameters().layout()),
+    .abstains = operation.abstains(),
+    .is_compressed = operation.is_compressed};
+  if (auto unsent = error_to_send(operation); unsent.defined()) {
+    term.values = term.values.clone();
+    term.values.slice(0, 0, term.proper_numel()).add_(unsent);
+  }
+  auto quantity = operation.quantity(owner_);
+  if (term.is_compressed && !iterations_.empty()) {
+    pending_ = factorization{quantity, operation.fragment.value_or(0),
+                             std::move(term)};
+    return reduce_first_factors();
+  }
+  term.growth = node.growth_of_average(quantity, term.proper_numel());
+  buckets_.start(std::move(term));
+}
+
+void compressed_allreduce::receive_mean(at::Tensor mean, tensor_mask missing) {
+  if (!pending_)
+    on_mean_(std::move(mean), std::move(missing));
+  else if (!pending_->first.defined())
+    reduce_second_factors(mean);
+  else
+    on_mean_(multiply_factors(mean), std::move(missing));
+}
+
+void compressed_allreduce::reset() {
+  buckets_.reset();
+  pending_.reset();
+  warm_starts_ = {};
+  iterations_in_view_ = 0;
+}
+
+// -- error feedback -----------------------------------------------------------
+
+/// The error of a tensor without a gradient waits for its next gradient.
+at::Tensor
+compressed_allreduce::error_to_send(const ring_operation& operation) const {
+  if (errors_.empty() || !operation.is_compressed || operation.abstains())
+    return {};
+  auto kept = errors_.find(operation.quantity(owner_));
+  if (kept == nullptr)
+    return {};
+  if (!operation.own.contains(missing_field))
+    return *kept;
+  const auto& layout = owner_.node().parameters().layout();
+  auto result = kept->clone();
+  zero_tensors(missing_in(operation.own, layout), layout, result);
+  return result;
+}
+
+void compressed_allreduce::commit(const ring_operation& operation) {
+  auto fresh = iterations_.empty() ? chunks_.take_error()
+                                   : std::exchange(factor_error_, {});
+  // A node that was cut off may get a result without having taken part.
+  if (!fresh.defined() || !operation.is_compressed || operation.abstains()
+      || fresh.numel() != operation.numel - operation.appended)
+    return;
+  auto quantity = operation.quantity(owner_);
+  if (errors_.contains(quantity) && operation.own.contains(missing_field))
+    fresh = fresh.add(errors_[quantity].sub(error_to_send(operation)));
+  errors_.set({quantity, std::move(fresh)});
+}
+
+// -- PowerSGD -----------------------------------------------------------------
+
+const power_iteration& compressed_allreduce::iteration() const {
+  return iterations_.at(static_cast<size_t>(pending_->fragment));
+}
+
+allreduce_term compressed_allreduce::term_of_factors(int number,
+                                                     at::Tensor factors) const {
+  auto growth = owner_.node().growth_of_average(
+    factors_quantity(number, pending_->fragment), factors.numel());
+  return {.values = std::move(factors),
+          .growth = growth,
+          .abstains = pending_->term.abstains};
+}
+
+void compressed_allreduce::reduce_first_factors() {
+  const auto& term = pending_->term;
+  auto update = term.values.slice(0, 0, term.proper_numel());
+  count_passes(1, update);
+  auto previous = warm_starts_.find(pending_->quantity);
+  buckets_.start(term_of_factors(
+    1, iteration().first_factors(update, previous ? *previous : at::Tensor{},
+                                 iterations_in_view_++)));
+}
+
+void compressed_allreduce::reduce_second_factors(const at::Tensor& first_mean) {
+  const auto& term = pending_->term;
+  auto update = term.values.slice(0, 0, term.proper_numel());
+  count_passes(2, update);
+  pending_->first = iteration().orthonormalized(first_mean);
+  auto second = iteration().second_factors(update, pending_->first);
+  factor_error_ = iteration().residual(update, pending_->first, second);
+  auto next = term_of_factors(2, second);
+  next.values = at::cat({second, term.values.slice(0, term.proper_numel())});
+  next.appended = term.appended;
+  next.missing = term.missing;
+  buckets_.start(std::move(next));
+}
+
+at::Tensor
+compressed_allreduce::multiply_factors(const at::Tensor& second_mean) {
+  auto second = second_mean.slice(0, 0, iteration().second_numel());
+  auto mean = iteration().product(pending_->first, second);
+  count_passes(1, mean);
+  auto saved = mean.numel() - pending_->first.numel() - second.numel();
+  auto nodes = roster_.size();
+  saved_by_factors_ += saved * mean.element_size() * 2 * (nodes - 1) / nodes;
+  warm_starts_.set({pending_->quantity, second});
+  pending_.reset();
+  return at::cat({mean, second_mean.slice(0, second.numel())});
+}
+
+void compressed_allreduce::factorization::visit_state(state_visitor& visitor) {
+  visitor.bytes("quantity", quantity);
+  visit_value(visitor, "fragment", fragment);
+  visit_nested(visitor, "term", term);
+  visit_value(visitor, "first", first);
+}
+
+} // namespace caps

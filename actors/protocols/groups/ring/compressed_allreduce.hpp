@@ -1,0 +1,83 @@
+#pragma once
+
+#include "actors/protocols/groups/ring/bucketed_allreduce.hpp"
+#include "actors/protocols/groups/ring/ring_operation.hpp"
+#include "models/compression/powersgd.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// All-reduces the term of a `ring_operation`, under the compressors that work
+/// on sums. A quantizer rounds each chunk that is sent. PowerSGD takes two
+/// all-reduces; see `power_iteration`. Other terms pass through unchanged.
+///
+/// Each node adds the error that it has caused to its next term of the same
+/// quantity. An operation may be repeated, so only `commit` changes the errors.
+class compressed_allreduce {
+public:
+  /// @param owner, links, roster, options must outlive this object
+  /// @param fragments see `ring_options::fragments_of`
+  compressed_allreduce(role& owner, ring_links& links,
+                       const ring_roster& roster, const ring_options& options,
+                       const std::vector<element_range>& fragments,
+                       allreduce_callbacks listener);
+
+  /// See `bucketed_allreduce`.
+  void overlap_backward_pass() { buckets_.overlap_backward_pass(); }
+
+  /// @pre the roster is complete
+  void start(const ring_operation& operation);
+
+  /// Keeps the error of `operation`, whose result is being applied.
+  void commit(const ring_operation& operation);
+
+  /// Abandons the all-reduce, along with `ring_links::reset`. PowerSGD also
+  /// forgets its warm start, which not all nodes of a new view may have.
+  void reset();
+
+  int64_t bytes_saved() const noexcept {
+    return chunks_.bytes_saved() + saved_by_factors_;
+  }
+
+private:
+  /// PowerSGD's pending iteration.
+  struct factorization {
+    std::string quantity{};
+    int64_t fragment = 0;
+    allreduce_term term{};
+    /// Orthonormal; undefined during the first all-reduce.
+    at::Tensor first{};
+
+    void visit_state(state_visitor& visitor);
+  };
+
+  at::Tensor error_to_send(const ring_operation& operation) const;
+  const power_iteration& iteration() const;
+  allreduce_term term_of_factors(int number, at::Tensor factors) const;
+  void reduce_first_factors();
+  void reduce_second_factors(const at::Tensor& first_mean);
+  at::Tensor multiply_factors(const at::Tensor& second_mean);
+  void receive_mean(at::Tensor mean, tensor_mask missing);
+
+  role& owner_;
+  const ring_roster& roster_;
+  std::function<void(at::Tensor, tensor_mask)> on_mean_;
+  chunk_codec chunks_;
+  bucketed_allreduce buckets_;
+  /// By `ring_operation::quantity`.
+  named_values errors_;
+  /// The rest is for PowerSGD. One for each fragment.
+  std::vector<power_iteration> iterations_;
+  std::optional<factorization> pending_;
+  /// The latest second factors, by quantity.
+  named_values warm_starts_;
+  int64_t iterations_in_view_ = 0;
+  /// Of the latest iteration, until `commit`.
+  at::Tensor factor_error_;
+  int64_t saved_by_factors_ = 0;
+};
+
+} // namespace caps

@@ -1,0 +1,56 @@
+#include "models/tensor/parameter_shards.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace caps {
+
+namespace {
+
+void align_to_tensors(std::vector<int64_t>& boundaries,
+                      const parameter_layout& layout, std::string_view key) {
+  std::vector<int64_t> starts;
+  for (const auto& x : layout.entries())
+    if (x.numel > 0)
+      starts.push_back(x.offset);
+  auto shards = std::ssize(boundaries) - 1;
+  if (shards > std::ssize(starts))
+    throw input_error(
+      fmt::format("protocol.{1}: an optimizer or compressor needs whole "
+                  "tensors, so this model allows at most {0} {1}",
+                  starts.size(), key));
+  auto start = starts.begin();
+  for (int64_t i = 1; i < shards; ++i) {
+    auto& boundary = boundaries[static_cast<size_t>(i)];
+    auto later_shards = shards - 1 - i; // each needs a tensor
+    start = std::ranges::min_element(
+      start + 1, starts.end() - later_shards, {},
+      [&](int64_t x) { return std::abs(x - boundary); });
+    boundary = *start;
+  }
+}
+
+} // namespace
+
+std::vector<int64_t> shard_boundaries(const parameter_layout& layout,
+                                      int64_t shards, bool whole_tensors,
+                                      std::string_view key) {
+  if (shards == 1) // also without shared parameters
+    return {0, layout.numel()};
+  if (shards > layout.numel())
+    throw input_error(
+      fmt::format("protocol.{2}: cannot shard {0} parameters across {1} {2}",
+                  layout.numel(), shards, key));
+  std::vector<int64_t> result;
+  for (int64_t i = 0; i <= shards; ++i)
+    result.push_back(layout.numel() * i / shards);
+  if (whole_tensors)
+    align_to_tensors(result, layout, key);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,33 @@
+#include "runtime/engine/planning/paper_traffic.hpp"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+namespace caps {
+
+void warn_of_traffic_unlike_paper(run_plan& plan, const source_map& locations) {
+  const auto& name = plan.scenario.protocol.name();
+  auto warn = [&](std::string_view difference) {
+    plan.warn_of_scenario(fmt::format("target: {} {}", name, difference));
+  };
+  auto has_default_group = plan.training.servers.empty()
+                           && !plan.training.protocol->forms_ring()
+                           && !locations.is_set("protocol.collective");
+  if (has_default_group
+      && (name == "local_sgd" || name == "diloco" || name == "slowmo"))
+    warn("sends the model to each neighbor, whereas its paper averages over "
+         "all nodes; set protocol.collective to \"ring\" or \"butterfly\" for "
+         "an all-reduce, or to \"neighbors\" to confirm");
+  else if (name == "sparta")
+    warn("sends its sample to each neighbor, whereas its authors all-reduce "
+         "it, which costs about as much as two neighbors");
+  else if (name == "demo")
+    warn("is charged 12 bits per index of a 64 x 64 chunk, whereas its "
+         "authors' code sends 64");
+  else if (name == "sparseloco")
+    warn("is charged 12 bits per index of a 64 x 64 chunk, whereas its paper "
+         "compresses the indices further");
+}
+
+} // namespace caps

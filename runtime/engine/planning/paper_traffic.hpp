@@ -1,0 +1,11 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+namespace caps {
+
+/// Warns if the traffic that a run projects for a built-in protocol differs
+/// from that of its paper; see actors/protocols/traffic.md.
+void warn_of_traffic_unlike_paper(run_plan& plan, const source_map& locations);
+
+} // namespace caps
