@@ -1,5 +1,6 @@
 #include "actors/coordination/coordinator.hpp"
 
+#include "actors/coordination/livelock_detector.hpp"
 #include "messages/error_code.hpp"
 #include "models/tensor/state.hpp"
 #include "models/tensor/state_values.hpp"
@@ -203,6 +204,16 @@ void fail_if_server(coordinator_pointer self, const node_failed& crash) {
   stop(self);
 }
 
+void fail_in_livelock(coordinator_pointer self, int64_t views) {
+  if (auto& end = self->state.end; end.code == exit_code::success)
+    end = {exit_code::lost,
+           fmt::format("training has made no progress in {} membership "
+                       "changes: nodes fail faster than they recover; lower "
+                       "the rate of [[fault]], or see log.txt for the failures",
+                       views)};
+  stop(self);
+}
+
 /// Starts the nodes, or lets restored nodes continue.
 void start_nodes(coordinator_pointer self) {
   auto& st = self->state;
@@ -249,12 +260,20 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
     for (const auto& node : config.nodes)
       st.running.insert(node.id);
   st.gate.begin(config.nodes.size());
+  auto livelock = std::make_shared<livelock_detector>(std::ssize(config.nodes));
   st.config = std::move(config);
   return {
     [self](start_training) { start_nodes(self); },
-    [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },
-    [self](const progress& progress) {
+    [self, livelock](const node_view& view) {
+      self->state.gate.change_view(view.live_nodes);
+      if (livelock->record_view())
+        fail_in_livelock(self, livelock->limit());
+    },
+    [self, livelock](const progress& progress) {
       const auto& all = self->state.config;
+      // A client counts its steps even if no round ever ends.
+      if (!all.has_idle_nodes || is_server(self->state, progress.stamp.source))
+        livelock->record_step(progress.stamp.source, progress.stamp.step);
       all.observer->notify(
         step_progress{progress.stamp.source, progress.stamp.step});
       // This is the only record of a worker's step count if it restarts.

@@ -896,12 +896,17 @@ node_view membership_state::view_of(node_id id,
 
 /// Returns the members that may still send. Asynchronous decentralized runs
 /// exclude finished nodes, which may finish long before others; in synchronous
-/// runs their last messages are still in flight.
+/// runs their last messages are still in flight. A server knows which workers
+/// have finished, unless it has restarted: it would then wait for them.
 std::set<node_id> membership_state::active_senders() const {
   auto result = live_nodes();
-  if (!config.synchronous && config.servers.empty())
+  auto has_restarted = [this](node_id id) { return joined_in.contains(id); };
+  if (config.servers.empty()
+        ? !config.synchronous
+        : std::ranges::any_of(config.servers, has_restarted))
     std::erase_if(result, [this](node_id id) {
-      return nodes[static_cast<size_t>(id)] == member_status::finished;
+      return nodes[static_cast<size_t>(id)] == member_status::finished
+             && !config.servers.contains(id);
     });
   return result;
 }

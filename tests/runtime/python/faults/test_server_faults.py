@@ -90,3 +90,18 @@ def test_restarted_server_gets_new_streams_of_deltas(sandbox, protocol):
     for name, expected in sandbox.weights("plain", SERVER).items():
         assert sandbox.weights("out", SERVER)[name].allclose(expected, atol=1e-5)
     sandbox.command("replay", "out/run.caps", "--verify")
+
+
+def restarts(rate):
+    return f"fault=[{{kind='restart', nodes=[{SERVER}], duration='5ms', rate='1 per {rate}'}}]"
+
+
+def test_restarted_server_does_not_wait_for_finished_workers(sandbox):
+    straggler = "node=[{id=0, slowdown=10.0}]"
+    sandbox.train("tiny", *SHORT, "protocol.name=async_sgd", straggler, restarts("200ms"))
+    assert summary(sandbox)["virtual_seconds"] < 10  # communication.timeout
+
+
+def test_run_fails_if_its_server_never_has_time_to_recover(sandbox):
+    settings = ["protocol.name=sync_sgd", "link.latency=1s", restarts("20ms")]
+    assert "training has made no progress" in sandbox.train("tiny", *SHORT, *settings, code=5)
