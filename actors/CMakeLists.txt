@@ -12,6 +12,7 @@ caps_sources(actors GROUP core
   protocols/core/continuation.cpp
   protocols/core/declared_state.cpp
   protocols/core/gradient_fields.cpp
+  protocols/core/handler_scope.cpp
   protocols/core/handler_table.cpp
   protocols/core/in_place_guard.cpp
   protocols/core/message_spec.cpp

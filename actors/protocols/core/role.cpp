@@ -3,6 +3,7 @@
 #include "actors/node/privacy_budget.hpp"
 #include "actors/node/release_policy.hpp"
 #include "actors/protocols/core/attributed.hpp"
+#include "actors/protocols/core/handler_scope.hpp"
 #include "actors/protocols/core/in_place_guard.hpp"
 #include "actors/protocols/core/state_table.hpp"
 #include "models/optim/update.hpp"
@@ -45,6 +46,7 @@ role::role(node_context& node, std::string_view protocol_name)
 template <class F>
 void role::handle_event(F f) {
   constexpr int64_t continuations_max = 10'000'000;
+  handler_scope scope{node_};
   is_in_event_ = true;
   f();
   int64_t continuations = 0;
@@ -64,6 +66,7 @@ void role::handle_event(F f) {
 template <class F>
 void role::for_each_part(std::string_view callback, F f) {
   auto request = std::exchange(current_request_, {});
+  handler_scope scope{node_, callback};
   attributed(protocol_name_, callback, [&] {
     for (auto group : groups_)
       if (!is_finished())
@@ -208,6 +211,7 @@ void role::handle_failure(error_code code, const std::string& text) {
 
 void role::call(const std::string& handler, const event& argument) {
   auto outer_request = std::exchange(current_request_, argument.request);
+  handler_scope scope{node_, handler};
   attributed(protocol_name_, handler, [&] {
     in_place_guard guard;
     guard.watch(node_.parameters().weights(), "weights");
@@ -430,6 +434,7 @@ void role::begin_queued() {
 }
 
 void role::begin_now(computation work) {
+  handler_scope scope{node_}; // the handler has made its change by now
   if (has_uncounted_step_ && !work.options.same_batch
       && work.options.batches > 0)
     finish_step();

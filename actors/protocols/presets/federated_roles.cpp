@@ -1,5 +1,6 @@
 #include "actors/protocols/presets/federated_roles.hpp"
 
+#include "actors/protocols/core/handler_scope.hpp"
 #include "actors/protocols/groups/clients/client_group.hpp"
 #include "actors/protocols/groups/clients/client_model.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
@@ -161,8 +162,10 @@ private:
       staleness_sum_ += uploads_.back().staleness;
       guard_.watch(upload.values);
     }
-    federated_node::call(algorithm_.name(), "aggregate",
-                         [&] { algorithm_.aggregate(*this); });
+    federated_node::call(algorithm_.name(), "aggregate", [&] {
+      handler_scope scope{node(), "aggregate"};
+      algorithm_.aggregate(*this);
+    });
     require_options_used();
     clients_.average_buffers(std::exchange(buffered_, {}));
     uploads_.clear();

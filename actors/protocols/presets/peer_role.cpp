@@ -1,6 +1,7 @@
 #include "actors/protocols/presets/peer_role.hpp"
 
 #include "actors/protocols/core/attributed.hpp"
+#include "actors/protocols/core/handler_scope.hpp"
 
 #include <fmt/format.h>
 
@@ -97,6 +98,7 @@ void peer_role::update(const event& exchanged) {
 
 void peer_role::run(std::string_view name,
                     void (peer_algorithm::*function)(peer_node&) const) {
+  handler_scope scope{node(), name};
   mark_active();
   guard_.watch(peer_.weights_buffer(), "weights");
   guard_.watch(peer_.state());
