@@ -56,15 +56,26 @@ caps_sources(recording GROUP replay
   replay/resimulation.cpp
   replay/run_extension.cpp)
 
-caps_sources(recording GROUP debugger
-  debugger/attribution.cpp
+caps_sources(recording GROUP diagnosis
   debugger/diagnosis/buffer_anomaly.cpp
   debugger/diagnosis/diagnosis.cpp
-  debugger/diagnosis/experiments.cpp
   debugger/diagnosis/finding.cpp
+  debugger/diagnosis/fork_judge.cpp
   debugger/diagnosis/gradient_history.cpp
+  debugger/diagnosis/gradient_verification.cpp
   debugger/diagnosis/incidents.cpp
   debugger/diagnosis/training_causes.cpp
+  debugger/diagnosis/update_causes.cpp)
+
+caps_sources(recording GROUP interventions
+  replay/interventions/plan_edits.cpp
+  replay/interventions/sample_screen.cpp
+  replay/interventions/simulated_forks.cpp
+  replay/interventions/single_model.cpp
+  replay/interventions/weight_watch.cpp)
+
+caps_sources(recording GROUP debugger
+  debugger/attribution.cpp
   debugger/commands/breakpoints.cpp
   debugger/commands/commands.cpp
   debugger/commands/events.cpp

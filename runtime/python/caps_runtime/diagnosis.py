@@ -8,20 +8,22 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Finding:
-    """A cause of divergence or degradation, with the first abnormal event that it led to.
+    """A cause of divergence or degradation, or an observation, with its first abnormal event.
 
     Attributes:
-        cause: "data", "byzantine", "staleness", "learning_rate", "partition", "node_failure", or
-            "unknown" if the evidence points to no single cause.
+        cause: "data", "byzantine", "protocol", "compression", "staleness", "learning_rate",
+            "setting", "partition", "node_failure", or "unknown" for an observation that no fork
+            has shown to be a cause.
         summary: One sentence.
         event: The first abnormal event, as an index of `Run.events`.
         node: Its node, if known.
         step: Its step, counted from 1.
         layer: The parameter whose gradient is largest, wrong or not finite.
+        handler: The protocol's handler that changed the weights abnormally in the event.
         batch: The samples of its batch, as indices into the training set; may be empty.
         samples: Those of them that are at fault.
         message: The columns of the event whose message is at fault or first passed the damage on.
-        evidence: Sentences that support the summary.
+        evidence: Sentences that support the summary, with the result of each fork.
         spread: Sentences on how the damage spread.
         advice: What to do; may be empty.
         command: The shell command that opens the debugger at the event.
@@ -33,6 +35,7 @@ class Finding:
     node: int | None
     step: int | None
     layer: str | None
+    handler: str | None
     batch: list[int]
     samples: list[int]
     message: dict[str, Any] | None

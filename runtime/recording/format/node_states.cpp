@@ -24,4 +24,8 @@ std::unique_ptr<replayed_gradient> node_states::gradient_of(int64_t) {
   throw input_error("batches are not recorded, and need a re-execution");
 }
 
+std::shared_ptr<run_forks> node_states::forks() {
+  throw input_error("forks need a re-execution");
+}
+
 } // namespace caps

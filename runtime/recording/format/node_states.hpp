@@ -12,6 +12,8 @@
 
 namespace caps {
 
+class run_forks;
+
 /// One named tensor of a node's state, such as a parameter or buffer.
 struct state_tensor {
   /// For example "conv1.weight".
@@ -68,6 +70,10 @@ public:
   /// @throws input_error if the implementation does not re-execute the run, or
   ///   the event has no batch
   virtual std::unique_ptr<replayed_gradient> gradient_of(int64_t event);
+
+  /// Returns a simulator of variants of the run, valid as long as this object.
+  /// @throws input_error if the implementation does not re-execute the run
+  virtual std::shared_ptr<run_forks> forks();
 };
 
 } // namespace caps

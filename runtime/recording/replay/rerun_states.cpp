@@ -5,6 +5,7 @@
 #include "models/io/state_archive.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/interventions/simulated_forks.hpp"
 #include "runtime/recording/replay/job_replay.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
@@ -137,6 +138,10 @@ std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
       job == nullptr || job->batches.empty() || job->function)
     throw input_error(fmt::format("event {} has no batch", event));
   return replay_of(*job, node.training().vectors().all_buffers());
+}
+
+std::shared_ptr<run_forks> rerun_states::forks() {
+  return simulate_forks(file_, plan_, options_.threads);
 }
 
 /// Any event may change it, so it is not cached.
@@ -441,6 +446,10 @@ std::unique_ptr<replayed_gradient>
 states_on_demand::gradient_of(int64_t event) {
   return with_states(
     [&](rerun_states& states) { return states.gradient_of(event); });
+}
+
+std::shared_ptr<run_forks> states_on_demand::forks() {
+  return simulate_forks(file_, plan_, threads_);
 }
 
 } // namespace caps

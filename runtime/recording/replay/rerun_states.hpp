@@ -48,6 +48,8 @@ public:
 
   std::unique_ptr<replayed_gradient> gradient_of(int64_t event) override;
 
+  std::shared_ptr<run_forks> forks() override;
+
   /// Returns a node after event `position`, for reading until the next call.
   caps::node& node_at(int64_t node, int64_t position);
 
@@ -155,6 +157,8 @@ public:
                                  int64_t position) override;
 
   std::unique_ptr<replayed_gradient> gradient_of(int64_t event) override;
+
+  std::shared_ptr<run_forks> forks() override;
 
   const run_plan& plan() const noexcept { return plan_; }
 

@@ -19,9 +19,9 @@ namespace caps {
 namespace {
 
 /// Indexed by `cause_kind`.
-constexpr std::array cause_names{"data",          "byzantine", "staleness",
-                                 "learning_rate", "partition", "node_failure",
-                                 "unknown"};
+constexpr std::array cause_names{
+  "data",          "byzantine", "protocol",  "compression",  "staleness",
+  "learning_rate", "setting",   "partition", "node_failure", "unknown"};
 
 /// The text shows only the start of a larger batch.
 constexpr size_t batch_shown_max = 32;
@@ -62,9 +62,6 @@ std::string diagnosis::command(const std::string& name) const {
 
 std::string diagnosis::text() const {
   std::string result;
-  if (findings.size() > 1)
-    result = fmt::format("There is no single cause, but {} findings.\n",
-                         findings.size());
   for (const auto& x : findings)
     result += finding_text(*this, x);
   if (!remark.empty())
@@ -86,6 +83,7 @@ nlohmann::ordered_json diagnosis::json() const {
                    {"node", nullable(x.node)},
                    {"step", nullable(x.step)},
                    {"layer", unless_empty(x.layer)},
+                   {"handler", unless_empty(x.handler)},
                    {"batch", x.batch},
                    {"samples", x.samples},
                    {"message", x.message ? to_json(*x.message) : object()},

@@ -32,7 +32,7 @@ struct diagnosis {
 };
 
 struct diagnosis_options {
-  /// Returns exact states, for examining batches and gradients. It is called at
+  /// Returns exact states, for examining gradients and forking. It is called at
   /// most once, and only if there is an anomaly or the loss has stalled. After
   /// an anomaly, its errors and those of the states become the remark.
   std::function<node_states&()> reexecute;
@@ -41,9 +41,9 @@ struct diagnosis_options {
   bool verifies_outliers = true;
 };
 
-/// Finds the first abnormal events of a run and their causes. It uses what the
-/// nodes computed, sent and logged, and never the scenario's list of faults. A
-/// healthy run costs one pass over its events.
+/// Finds the first abnormal events of a run and their causes. Something is a
+/// cause only if a fork without it is healthy. A healthy run costs one pass
+/// over its events.
 /// @throws data_error if the recording is corrupt
 diagnosis diagnose(recording_file& file, const diagnosis_options& options);
 

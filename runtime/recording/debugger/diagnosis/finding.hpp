@@ -12,23 +12,26 @@ namespace caps {
 
 /// Why a run diverged or degraded.
 enum class cause_kind : uint8_t {
-  /// Samples of one batch give an extreme loss or gradient.
+  /// Training samples with an extreme loss or gradient.
   data,
   /// A node uses gradients that are not those of its batches.
   byzantine,
-  /// Training became unstable while it applied stale updates.
+  /// The user's protocol.
+  protocol,
+  compression,
   staleness,
-  /// The updates themselves made the parameters worse.
   learning_rate,
+  /// Another setting of the scenario.
+  setting,
   /// No messages passed between two groups of nodes.
   partition,
   /// A node crashed, failed or was excluded.
   node_failure,
-  /// The evidence points to no single cause.
+  /// An observation that no fork has shown to be a cause.
   unknown,
 };
 
-/// A cause, with the first abnormal event that it led to.
+/// A cause or an observation, with its first abnormal event.
 struct finding {
   cause_kind cause = cause_kind::unknown;
   /// One sentence.
@@ -39,6 +42,8 @@ struct finding {
   std::optional<int64_t> step{};
   /// Where the gradient is largest, wrong or not finite; empty if unknown.
   std::string layer{};
+  /// The protocol's handler that changed the weights in it, if that is known.
+  std::string handler{};
   /// The event's batch, and those of its samples that are at fault.
   std::vector<int64_t> batch{};
   std::vector<int64_t> samples{};

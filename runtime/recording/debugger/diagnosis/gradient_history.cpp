@@ -59,13 +59,10 @@ batch_result larger_of(const batch_result& x, const batch_result& y) {
 }
 
 std::vector<gradient_record> read_gradients(recording_file& file) {
-  // A node logs a non-finite result instead of recording it.
   std::set<int64_t> rejected;
-  for (query notes{file, "SELECT sequence FROM note WHERE text LIKE '%: its "
-                         "training loss is %' OR text LIKE '%: its gradient is "
-                         "not finite%'"};
-       notes.next();)
-    rejected.insert(notes.integer(0).value_or(0));
+  for (query notes{file, "SELECT sequence, text FROM note"}; notes.next();)
+    if (reports_rejected_gradient(notes.text(1)))
+      rejected.insert(notes.integer(0).value_or(0));
   std::vector<gradient_record> result;
   auto has_norms = false;
   query rows{file,
@@ -93,6 +90,11 @@ std::vector<gradient_record> read_gradients(recording_file& file) {
 
 } // namespace
 
+bool reports_rejected_gradient(std::string_view note) {
+  return note.find(": its training loss is ") != note.npos
+         || note.find(": its gradient is not finite") != note.npos;
+}
+
 double excess_over(const batch_result& x, const batch_result& reference) {
   auto ratio = [](double value, double normal) {
     if (std::isinf(value))
@@ -104,7 +106,10 @@ double excess_over(const batch_result& x, const batch_result& reference) {
 }
 
 gradient_history::gradient_history(recording_file& file)
-  : records_(read_gradients(file)) {
+  : gradient_history(read_gradients(file)) {}
+
+gradient_history::gradient_history(std::vector<gradient_record> records)
+  : records_(std::move(records)) {
   while (initial_ < records_.size()
          && (initial_ == 0 || records_[initial_].cause < records_[0].event))
     ++initial_;

@@ -23,6 +23,9 @@ struct gradient_record : batch_result {
 /// infinity if `x` is not finite, and 0 without any ratio.
 double excess_over(const batch_result& x, const batch_result& reference);
 
+/// Whether a log line stands for a non-finite result, which no event holds.
+bool reports_rejected_gradient(std::string_view note);
+
 /// The median training loss at three points of a run; NaN if it is unknown.
 struct loss_trend {
   /// At the initial parameters.
@@ -44,11 +47,15 @@ struct loss_trend {
 class gradient_history {
 public:
   explicit gradient_history(recording_file& file);
+  explicit gradient_history(std::vector<gradient_record> records);
 
   const std::vector<gradient_record>& records() const { return records_; }
 
   /// The number of records that amounts to about one step of all active nodes.
   size_t block() const { return block_; }
+
+  /// The number of nodes that compute at the same time, at the start.
+  size_t concurrency() const { return initial_; }
 
   const loss_trend& trend() const { return trend_; }
 
@@ -65,8 +72,11 @@ public:
   /// Corrupt samples that occur from the start look like such noise.
   std::optional<size_t> early_spike() const;
 
-  /// Where the median loss began to rise, if it exploded or stayed high.
-  std::optional<size_t> rise() const { return rise_; }
+  /// The spike, or else where the median loss began to rise before it, if that
+  /// loss exploded or stayed high.
+  std::optional<size_t> onset() const {
+    return rise_ && (!spike_ || rise_ < spike_) ? rise_ : spike_;
+  }
 
   /// Returns the largest loss and norm before `position`; for a gradient at the
   /// initial parameters, the median of those.

@@ -173,7 +173,7 @@ std::optional<finding> partition_finding(recording_file& file) {
   finding result{
     .cause = cause_kind::partition,
     .summary = fmt::format(
-      "The cause is a network partition between {}, from {} {}.", cut->text(),
+      "The network was partitioned between {}, from {} {}.", cut->text(),
       time_text(gap.begin()),
       gap.after ? "to " + time_text(gap.after->time) : "to the end"),
     .event = gap.before ? gap.before->sequence : cut->detection.sequence,
@@ -218,8 +218,8 @@ std::optional<finding> failure_finding(recording_file& file) {
     return std::nullopt;
   auto result = finding_of_note(file, notes.front());
   result.cause = cause_kind::node_failure;
-  result.summary = fmt::format("The cause is the failure of node {} at {}.",
-                               *result.node, time_text(notes.front().time));
+  result.summary = fmt::format("Node {} failed at {}.", *result.node,
+                               time_text(notes.front().time));
   std::set<int64_t> later;
   for (const auto& note : notes)
     if (note.node != *result.node)
@@ -243,7 +243,7 @@ std::optional<finding> unexplained_end(recording_file& file) {
   auto notes = notes_where(file, "kind = 'failure' OR node < 0");
   auto result = notes.empty() ? finding{.summary = {}, .event = file.last()}
                               : finding_of_note(file, notes.front());
-  result.summary = "No single cause was found: no recorded loss or gradient is "
+  result.summary = "No cause was found: no recorded loss or gradient is "
                    "abnormal.";
   for (const auto& warning : ended["warnings"])
     if (warning.is_string() && result.evidence.size() < quoted_warnings_max)
@@ -258,9 +258,14 @@ std::optional<finding> unexplained_end(recording_file& file) {
 } // namespace
 
 void add_incidents(recording_file& file, std::vector<finding>& findings) {
-  for (const auto& x : {partition_finding(file), failure_finding(file)})
-    if (x)
-      findings.push_back(*x);
+  auto has_anomaly = !findings.empty();
+  for (auto incident : {partition_finding(file), failure_finding(file)}) {
+    if (!incident)
+      continue;
+    if (has_anomaly) // forks have decided on its cause
+      incident->cause = cause_kind::unknown;
+    findings.push_back(*incident);
+  }
   if (findings.empty())
     if (auto x = unexplained_end(file))
       findings.push_back(*x);

@@ -2,7 +2,8 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/debugger/diagnosis/buffer_anomaly.hpp"
-#include "runtime/recording/debugger/diagnosis/experiments.hpp"
+#include "runtime/recording/debugger/diagnosis/gradient_verification.hpp"
+#include "runtime/recording/debugger/diagnosis/update_causes.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 
 #include <fmt/format.h>
@@ -21,9 +22,6 @@ namespace {
 /// A node is affected once it exceeds all values before the anomaly by this
 /// factor.
 constexpr double affected_factor = 2;
-
-/// Asynchronous training usually tolerates less staleness than this.
-constexpr int64_t harmful_staleness = 4;
 
 /// The causes of an anomaly are sought within this many blocks before it.
 constexpr size_t recent_blocks = 4;
@@ -53,78 +51,187 @@ class training_analysis {
 public:
   explicit training_analysis(recording_file& file)
     : file_(file), history_(file), records_(history_.records()),
-      onset_(history_.spike()) {
-    if (auto rise = history_.rise(); rise && (!onset_ || *rise < *onset_))
-      onset_ = rise;
+      onset_(history_.onset()) {
+    auto end
+      = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+    if (end.is_object() && end["status"].is_string())
+      status_ = end["status"];
   }
 
   void run(const diagnosis_options& options, diagnosis& result) {
+    if (records_.empty())
+      return;
     if (onset_ || options.verifies_outliers || !history_.trend().has_fallen())
       outliers_ = history_.outliers();
     auto buffers = onset_ ? std::nullopt : find_buffer_anomaly(file_);
     // Wrong gradients of a normal size show only as a lack of progress.
     const auto& trend = history_.trend();
     is_stalled_ = options.verifies_outliers && !std::isnan(trend.last)
-                  && (!trend.has_fallen() || trend.has_relapsed());
+                  && (!trend.has_fallen() || trend.has_relapsed()
+                      || status_ == "diverged");
     auto has_anomaly = onset_ || !outliers_.empty() || buffers;
     if (!has_anomaly && !is_stalled_)
       return;
+    if (onset_ && is_harmed())
+      found_ = {abnormal_gradient()};
     try {
-      auto& states = options.reexecute();
-      if (buffers)
-        examine_buffers(states, *buffers, result.findings);
-      experiment(states, result.findings);
+      investigate(options.reexecute(), buffers);
     } catch (const std::exception& e) {
-      if (has_anomaly)
-        result.remark = fmt::format(
-          "The batches and gradients could not be examined: {}", message_of(e));
+      if (has_anomaly || !found_.empty())
+        result.remark
+          = fmt::format("Not all causes were tried: {}", message_of(e));
     }
-    if (onset_ && result.findings.empty()
-        && (is_harmed() || are_parameters_bad()))
-      result.findings.push_back(instability());
+    for (auto& each : found_) {
+      std::ranges::copy(fork_log_, std::back_inserter(each.evidence));
+      result.findings.push_back(std::move(each));
+    }
   }
 
 private:
-  void experiment(node_states& states, std::vector<finding>& found) {
-    if (auto early = onset_ ? history_.early_spike() : std::nullopt;
-        early && early < onset_ && is_harmed())
-      if (auto x = examine_batch(history_, states, *early); x.is_batch_at_fault)
-        found.push_back(corrupt_data(*early, x));
-    if (auto spike = history_.spike();
-        spike && spike != onset_ && found.empty())
-      if (auto x = examine_batch(history_, states, *spike); x.is_batch_at_fault)
-        found.push_back(corrupt_data(*spike, x));
-    if (onset_ && found.empty()) {
-      batch_ = examine_batch(history_, states, *onset_);
-      if (batch_->is_batch_at_fault)
-        found.push_back(corrupt_data(*onset_, *batch_));
-    }
-    auto suspects = outliers_;
-    if ((onset_ || is_stalled_) && found.empty())
-      std::ranges::copy(latest_gradients(onset_.value_or(records_.size() - 1)),
-                        std::back_inserter(suspects));
-    suspects.resize(std::min(suspects.size(), verified_nodes_max));
-    verified_ = verify_gradients(history_, states, std::move(suspects));
-    if (!verified_->nodes.empty())
-      found.push_back(byzantine(*verified_));
+  /// An observation about the inputs of training, and the fork without it.
+  struct suspect {
+    finding observed;
+    cause_kind cause;
+    std::string summary;
+    std::string label;
+    intervention remedy;
+  };
+
+  void investigate(node_states& states,
+                   const std::optional<buffer_anomaly>& buffers) {
+    auto forks = states.forks();
+    if (buffers
+        && (buffer_jump_ = find_buffer_jump(history_, states, *buffers)))
+      onset_ = buffer_jump_->position;
+    auto suspects = examine_gradients(states, *forks);
+    if (suspects.empty() && !onset_ && !is_stalled_)
+      return;
+    if (!suspects.empty())
+      found_.clear();
+    for (const auto& each : suspects)
+      found_.push_back(each.observed);
+    fork_judge judge{*forks, history_, onset_,
+                     buffer_jump_ ? buffer_jump_->limit : 0, fork_log_};
+    auto control = judge.run_control(is_simulated());
+    // Any other remedy might only hide what remains of a suspect.
+    if (!suspects.empty())
+      return test_suspects(judge, *forks, suspects);
+    if (control.jump && (onset_ || is_setback(*control.jump)))
+      found_ = {abnormal_weights(*control.jump)};
+    if (!found_.empty())
+      return test_updates(judge, forks->suspects(), control, found_.front());
+    if (!onset_)
+      return;
+    // Without clear harm, an anomaly that has no cause may be noise.
+    auto mild = abnormal_gradient();
+    test_updates(judge, forks->suspects(), control, mild);
+    if (mild.cause != cause_kind::unknown)
+      found_ = {mild};
   }
 
-  void examine_buffers(node_states& states, const buffer_anomaly& anomaly,
-                       std::vector<finding>& found) {
-    auto jump = find_buffer_jump(history_, states, anomaly);
-    if (!jump)
-      return;
-    auto x = examine_batch(history_, states, jump->position, jump->limit);
-    if (!x.is_batch_at_fault)
-      return;
-    x.layer.clear();
-    auto& result = found.emplace_back(corrupt_data(jump->position, x));
-    result.evidence.front() = fmt::format(
-      "In event #{}, the largest value in the node's buffers, such as batch "
-      "normalization statistics, grew from {:.3g} to {:.3g}.",
-      result.event, jump->before, jump->after);
-    result.spread.emplace_back(
-      "Running statistics affect only the evaluation.");
+  void test_updates(fork_judge& judge, const run_suspects& suspects,
+                    const fork_result& control, finding& result) {
+    if (suspects.has_attacks)
+      return test_attacks(judge, result);
+    find_update_cause(
+      judge, {suspects, control, history_.concurrency(), stalest_message()},
+      result);
+  }
+
+  // -- samples and gradients --------------------------------------------------
+
+  std::vector<suspect> examine_gradients(node_states& states,
+                                         run_forks& forks) {
+    std::vector<suspect> result;
+    auto positions = outliers_;
+    if (onset_ || is_stalled_)
+      std::ranges::copy(latest_gradients(onset_.value_or(records_.size() - 1)),
+                        std::back_inserter(positions));
+    positions.resize(std::min(positions.size(), verified_nodes_max));
+    if (!forks.suspects().has_attacks) // a replay computes what the nodes did
+      positions.clear();
+    try {
+      if (auto samples = onset_ ? find_samples(states, forks) : std::nullopt)
+        result.push_back(*samples);
+      if (auto wrong = verify_gradients(history_, states, positions);
+          !wrong.nodes.empty())
+        result.push_back(byzantine(wrong));
+    } catch (const input_error& e) {
+      fork_log_.push_back(
+        fmt::format("Not tried: single batches ({}).", e.what()));
+    }
+    return result;
+  }
+
+  /// Searches the first abnormal batches, and the largest gradient before them.
+  std::optional<suspect> find_samples(node_states& states, run_forks& forks) {
+    size_t largest = 0;
+    for (size_t i = 0; i < *onset_; ++i)
+      largest = records_[i].norm > records_[largest].norm ? i : largest;
+    for (auto position :
+         std::set{largest, *onset_, history_.spike().value_or(*onset_),
+                  history_.early_spike().value_or(*onset_)}) {
+      auto gradient = states.gradient_of(records_[position].event);
+      auto samples
+        = forks.extreme_samples(records_[position].node, gradient->samples());
+      if (!samples.empty())
+        return corrupt_data(position, *gradient, samples);
+    }
+    return std::nullopt;
+  }
+
+  /// Tries each suspect alone, and then both together.
+  void test_suspects(fork_judge& judge, run_forks& forks,
+                     std::vector<suspect>& suspects) {
+    auto confirm = [&](size_t i) {
+      found_[i].cause = suspects[i].cause;
+      found_[i].summary = suspects[i].summary;
+    };
+    auto helps = [&](const suspect& x) {
+      return judge.is_healthy(x.label, x.remedy, fork_goal::none);
+    };
+    for (size_t i = 0; i < suspects.size(); ++i)
+      if (helps(suspects[i])
+          || (add_further_samples(forks, suspects[i]) && helps(suspects[i])))
+        return confirm(i);
+    auto both = suspects.front();
+    both.label += " and " + suspects.back().label;
+    both.remedy.has_correct_gradients = true;
+    if (suspects.size() > 1 && helps(both)) {
+      confirm(0);
+      confirm(1);
+    } else {
+      fork_log_.emplace_back("Not tried: the settings and the protocol.");
+    }
+  }
+
+  /// Returns whether the training set has more samples like those of `data`.
+  static bool add_further_samples(run_forks& forks, suspect& data) {
+    auto& dropped = data.remedy.dropped_samples;
+    auto known = dropped.size();
+    if (known > 0)
+      dropped.merge(forks.all_extreme_samples());
+    if (dropped.size() == known)
+      return false;
+    data.label
+      = "without "
+        + listed("sample", std::vector(dropped.begin(), dropped.end()));
+    data.summary
+      = fmt::format("The cause is {} extreme training samples, first in the "
+                    "batch of node {} at step {}.",
+                    dropped.size(), *data.observed.node, *data.observed.step);
+    return true;
+  }
+
+  /// For attacks that no recomputed gradient has shown.
+  void test_attacks(fork_judge& judge, finding& result) {
+    if (judge.is_healthy("with correct gradients",
+                         {.has_correct_gradients = true}, fork_goal::none)) {
+      result.cause = cause_kind::byzantine;
+      result.summary = "The cause is the scenario's Byzantine faults.";
+    } else {
+      fork_log_.emplace_back("Not tried: the settings and the protocol.");
+    }
   }
 
   /// Returns the last gradient of each node up to a block after `position`.
@@ -140,103 +247,91 @@ private:
 
   // -- one function for each kind of finding ----------------------------------
 
-  finding corrupt_data(size_t position, const batch_experiment& x) {
-    auto result = finding_at(position, x.layer);
-    result.cause = cause_kind::data;
-    result.batch = x.batch;
-    result.samples = x.samples;
-    auto culprit
-      = x.result_without_samples || x.samples.size() == x.batch.size()
-          ? listed("training sample", x.samples) + " in the batch"
-          : "the batch";
-    result.summary = fmt::format("The cause is {} of node {} at step {}.",
-                                 culprit, *result.node, *result.step);
-    if (x.result_without_samples)
+  suspect corrupt_data(size_t position, const replayed_gradient& gradient,
+                       const std::vector<int64_t>& samples) {
+    auto result = finding_at(position, buffer_jump_ ? "" : gradient.layer());
+    result.batch = gradient.samples();
+    result.samples = samples;
+    auto name = fmt::format("{} in the batch of node {} at step {}",
+                            listed("training sample", samples), *result.node,
+                            *result.step);
+    result.summary = fmt::format(
+      "Observed, but not shown to be the cause: extreme {}.", name);
+    if (buffer_jump_)
+      result.evidence.front() = fmt::format(
+        "In event #{}, the largest value in the node's buffers, such as batch "
+        "normalization statistics, grew from {:.3g} to {:.3g}.",
+        records_[*onset_].event, buffer_jump_->before, buffer_jump_->after);
+    if (auto text = gradient.describe(samples.front()); !text.empty())
       result.evidence.push_back(fmt::format(
-        "Without {}, the batch is normal: {}.", listed("sample", x.samples),
-        result_text(*x.result_without_samples)));
-    else if (x.control)
-      result.evidence.push_back(
-        fmt::format("Another batch is normal at the same parameters: {}.",
-                    result_text(x.control_result)));
-    if (!x.description.empty())
-      result.evidence.push_back(
-        fmt::format("The largest values of sample {} are: {}.",
-                    x.samples.front(), x.description));
+        "The largest values of sample {} are: {}.", samples.front(), text));
     result.advice = "Repair or remove the data.";
     add_first_message(result);
     add_spread(position, result);
-    return result;
+    return {result,
+            cause_kind::data,
+            fmt::format("The cause is {}.", name),
+            "without " + listed("sample", samples),
+            {.dropped_samples = {samples.begin(), samples.end()}}};
   }
 
-  finding byzantine(const verification& x) {
-    auto result = finding_at(x.position, {});
-    result.cause = cause_kind::byzantine;
-    result.layer = x.mismatch.layer;
-    result.summary = fmt::format(
-      "The cause is Byzantine {}: from step {} on, the gradients of node {} "
-      "are not those of its batches.",
-      listed("node", x.nodes), *result.step, *result.node);
+  suspect byzantine(const verification& wrong) {
+    auto result = finding_at(wrong.position, {});
+    result.layer = wrong.mismatch.layer;
+    auto fact = fmt::format(
+      "from step {} on, the gradients of node {} are not those of its batches.",
+      *result.step, *result.node);
+    result.summary = "Observed, but not shown to be the cause: " + fact;
     result.evidence.push_back(fmt::format(
       "Compared with the recomputed gradient, it has {:.3g} times the norm and "
       "cosine similarity {:.2f}; {} differs most.",
-      x.mismatch.norm_ratio, x.mismatch.cosine, result.layer));
+      wrong.mismatch.norm_ratio, wrong.mismatch.cosine, result.layer));
     result.advice
       = "Exclude the node, or choose a robust protocol.aggregation.";
     add_first_message(result);
-    add_spread(x.position, result);
+    add_spread(wrong.position, result);
+    return {result,
+            cause_kind::byzantine,
+            fmt::format("The cause is Byzantine {}: {}",
+                        listed("node", wrong.nodes), fact),
+            "with correct gradients",
+            {.has_correct_gradients = true}};
+  }
+
+  finding abnormal_gradient() const {
+    auto result = finding_at(*onset_, {});
+    result.summary = fmt::format("No cause was confirmed. The gradients became "
+                                 "abnormal on node {} at step {}.",
+                                 *result.node, *result.step);
+    add_spread(*onset_, result);
     return result;
   }
 
-  /// Explains an anomaly that no batch or wrong gradient accounts for.
-  finding instability() {
-    auto is_unverified = !verified_ && !outliers_.empty()
-                         && outliers_.front() <= *onset_
-                         && !is_shared(outliers_.front());
-    auto position = is_unverified ? outliers_.front() : *onset_;
-    auto result = finding_at(position, batch_ ? batch_->layer : "");
-    auto place = fmt::format("node {} at step {}", *result.node, *result.step);
-    add_experiments(result);
-    auto stale = stalest_message();
-    if (stale)
-      result.evidence.push_back(
-        fmt::format("The stalest update before it was {} steps old: {}.",
-                    *stale->staleness, to_text(*stale)));
-    if (is_unverified
-        || (position != history_.rise() && !are_parameters_bad()
-            && !is_shared(position))) {
-      result.summary = fmt::format(
-        "No single cause was found{}. The anomaly began on {} alone.",
-        batch_ ? "" : " without examining the batches", place);
-      result.advice = "Inspect the node's batch, gradient and last messages.";
-      add_first_message(result);
-    } else if (stale && *stale->staleness >= harmful_staleness) {
-      result.cause = cause_kind::staleness;
-      result.message = stale;
-      result.summary = fmt::format(
-        "The cause is staleness: training became unstable on {}, after an "
-        "update from node {} that was {} steps old.",
-        place, stale->source, *stale->staleness);
-      result.advice = "Bound the staleness, or lower optimizer.lr and "
-                      "optimizer.momentum, which amplify it.";
-    } else if (has_exploded()) {
-      result.cause = cause_kind::learning_rate;
-      result.summary = fmt::format(
-        "{} too large, and training became unstable on {}.",
-        batch_ ? "No single batch or node is at fault: the updates are"
-               : "The batches were not examined, but the updates seem",
-        place);
-      result.advice = "Lower optimizer.lr, or add a warm-up or "
-                      "training.max_grad_norm. An outer learning rate or a "
-                      "compressor's error can have the same effect.";
-    } else {
-      result.summary = fmt::format(
-        "No single cause was found. The loss rose gradually, from {} on.",
-        place);
-      result.advice = "Check the learning rate schedule, and sources of noise "
-                      "such as compression.";
-    }
-    add_spread(position, result);
+  /// Points to the jump, unless an abnormal gradient has led to it.
+  finding abnormal_weights(const weight_jump& jump) const {
+    auto result = onset_ ? abnormal_gradient()
+                         : finding{.summary = {}, .event = file_.last()};
+    auto place
+      = fmt::format("{} of node {} at step {}",
+                    jump.handler.empty() ? "the optimizer step"
+                                         : "handler '" + jump.handler + "'",
+                    jump.node, jump.step);
+    result.evidence.push_back(
+      fmt::format("{} the first abnormal change of the weights, in {}: they "
+                  "move by {:.3g}, "
+                  "and their norm goes from {:.3g} to {:.3g}.",
+                  is_simulated() ? fmt::format("Event #{} is", jump.event)
+                                 : "A simulation has",
+                  place, jump.change, jump.norm_before, jump.norm_after));
+    if (auto spike = history_.spike(); spike && *spike < jump.position)
+      return result;
+    std::ranges::reverse(result.evidence);
+    result.summary = fmt::format(
+      "No cause was confirmed. The weights changed abnormally in {}.", place);
+    result.event = is_simulated() ? jump.event : result.event;
+    result.node = jump.node;
+    result.step = jump.step;
+    result.handler = jump.handler;
     return result;
   }
 
@@ -260,51 +355,12 @@ private:
     return result;
   }
 
-  /// Whether a normal batch is abnormal at the parameters of the onset.
-  bool are_parameters_bad() const {
-    return batch_ && batch_->control
-           && excess_over(batch_->control_result, records_[*batch_->control])
-                > affected_factor;
-  }
+  bool is_simulated() const { return file_.meta("clock") != "real"; }
 
-  void add_experiments(finding& to) const {
-    if (batch_ && batch_->control)
-      to.batch = batch_->batch;
-    if (are_parameters_bad()) {
-      const auto& control = records_[*batch_->control];
-      to.evidence.push_back(fmt::format(
-        "The parameters are at fault, not the batch: that of event #{} had "
-        "{}, and now has {}.",
-        control.event, result_text(control),
-        result_text(batch_->control_result)));
-    }
-    if (verified_ && verified_->examined > 1)
-      to.evidence.push_back(fmt::format(
-        "The gradients of {} nodes were recomputed and are correct.",
-        verified_->examined));
-  }
-
-  /// Whether another node was abnormal before it could depend on a gradient.
-  bool is_shared(size_t position) const {
-    auto begin = position - std::min(position, history_.block());
-    auto end = std::min(position + history_.block(), records_.size());
-    auto normal = history_.normal_before(begin);
-    for (auto i = begin; i < end; ++i)
-      if (const auto& x = records_[i];
-          x.node != records_[position].node
-          && x.cause < records_[position].event
-          && excess_over(x, normal) > affected_factor)
-        return true;
-    return false;
-  }
-
-  /// Whether any later value exceeds those before the onset.
-  bool has_exploded() const {
-    auto normal = history_.normal_before(*onset_);
-    return std::any_of(records_.begin() + static_cast<ptrdiff_t>(*onset_),
-                       records_.end(), [&](const gradient_record& x) {
-                         return excess_over(x, normal) > affected_factor;
-                       });
+  /// Whether a jump matters although no gradient is abnormal. The first steps
+  /// of a run that is too short to learn may be large.
+  bool is_setback(const weight_jump& jump) const {
+    return status_ == "diverged" || jump.change > jump.norm_before / 2;
   }
 
   std::optional<event_row> first_event(const std::string& clauses) const {
@@ -314,27 +370,23 @@ private:
     return rows.next() ? std::optional{event_of(rows)} : std::nullopt;
   }
 
-  /// Selects the stale messages before the onset. A server may discard one, so
-  /// only applied ones count there.
-  std::string stale_messages() const {
-    auto begin = *onset_ - std::min(*onset_, recent_blocks * history_.block());
-    return fmt::format(
-      "sequence BETWEEN {} AND {} AND staleness > 0 AND (state IS NOT NULL OR "
-      "destination IN (SELECT id FROM node WHERE role = 'peer'))",
-      records_[begin].event, records_[*onset_].cause);
-  }
-
+  /// Searches before the onset. A server may discard a stale message, so only
+  /// applied ones count there. Synchronous peers may be one step apart.
   std::optional<event_row> stalest_message() const {
-    return first_event(stale_messages() + " ORDER BY staleness DESC, sequence");
+    auto end = onset_.value_or(records_.size() - 1);
+    auto begin = end - std::min(end, recent_blocks * history_.block());
+    return first_event(fmt::format(
+      "sequence BETWEEN {} AND {} AND staleness > 1 AND (state IS NOT NULL OR "
+      "destination IN (SELECT id FROM node WHERE role = 'peer')) ORDER BY "
+      "staleness DESC, sequence",
+      records_[begin].event, records_[end].event));
   }
 
   /// Whether the results suffered. Medians cannot tell, because the losses of a
   /// converged model vary by orders of magnitude between batches.
   bool is_harmed() const {
-    auto end
-      = nlohmann::json::parse(file_.meta("ended").value_or(""), nullptr, false);
     auto normal = history_.normal_before(*onset_);
-    return !end.is_object() || end["status"] != "ok"
+    return status_ != "ok"
            || history_.trend().last > affected_factor * normal.loss
            || excess_over(records_[*onset_], normal) > extreme_factor
            || history_.has_mean_risen();
@@ -406,9 +458,12 @@ private:
   std::optional<size_t> onset_;
   std::vector<size_t> outliers_;
   bool is_stalled_ = false;
-  /// The results of the experiments that ran.
-  std::optional<batch_experiment> batch_;
-  std::optional<verification> verified_;
+  /// How the run ended; empty if it was killed.
+  std::string status_;
+  std::optional<buffer_jump> buffer_jump_;
+  /// What is known so far; the time limit may end the search at any point.
+  std::vector<finding> found_;
+  std::vector<std::string> fork_log_;
 };
 
 } // namespace

@@ -4,8 +4,8 @@
 
 namespace caps {
 
-/// Adds the causes of abnormal losses and gradients to `result`: corrupt data,
-/// Byzantine nodes, staleness or the learning rate.
+/// Adds the first abnormal gradient or change of the weights to `result`, with
+/// its cause if a fork confirms one.
 void add_training_causes(recording_file& file, const diagnosis_options& options,
                          diagnosis& result);
 

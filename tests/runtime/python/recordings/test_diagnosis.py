@@ -145,7 +145,6 @@ def test_partition(blobs, settings):
     "settings",
     [
         ["protocol.name=async_sgd", "nodes.count=16"],
-        ["protocol.name=ad_psgd", "link.latency=80ms", "nodes.count=6", "optimizer.lr=0.8"],
         pytest.param(
             [
                 *PROTOCOLS["federated"],
@@ -157,7 +156,7 @@ def test_partition(blobs, settings):
             marks=pytest.mark.long,
         ),
     ],
-    ids=["server", "peers", "federated"],
+    ids=["server", "federated"],
 )
 def test_stale_updates(blobs, settings):
     train(blobs, *settings)
@@ -186,6 +185,11 @@ def test_without_reexecution_the_event_is_named_but_not_the_cause(blobs):
     assert found.event == only_finding(blobs, "data", trust=True).event
 
 
+def test_staleness_is_no_cause_if_synchronous_training_fails_too(blobs):
+    train(blobs, "protocol.name=ad_psgd", "link.latency=80ms", "nodes.count=6", "optimizer.lr=0.8")
+    only_finding(blobs, "learning_rate")
+
+
 def test_attack_that_keeps_the_norm(blobs):
     attack = "fault=[{kind='byzantine', nodes=[1, 2, 4], at='200ms'}]"
     train(blobs, "nodes.count=5", "protocol.name=sync_sgd", attack)
@@ -199,10 +203,62 @@ def test_evicted_nodes_are_symptoms(blobs):
     only_finding(blobs, "learning_rate")
 
 
+def test_harmless_crash_is_only_an_observation(blobs):
+    train(blobs, "data.path=large.npz", "fault=[{node=1, at='500ms'}]")
+    data, crash = diagnose(blobs).findings
+    assert (data.cause, crash.cause, crash.node) == ("data", "unknown", 1)
+
+
 def test_two_causes(blobs):
-    output = train(blobs, "data.path=large.npz", "fault=[{node=1, at='500ms'}]")
-    assert "no single cause" in output
-    assert [x.cause for x in diagnose(blobs).findings] == ["data", "node_failure"]
+    train(blobs, "data.path=large.npz", byzantine(2, at="0s"))
+    assert {x.cause for x in diagnose(blobs).findings} == {"data", "byzantine"}
+
+
+def test_sample_is_no_cause_if_the_run_fails_without_it(blobs):
+    train(blobs, "data.path=huge.npz", "lr_schedule={warmup=60, warmup_multiplier=1000.0}")
+    only_finding(blobs, "unknown")
+
+
+def test_bug_in_a_handler(blobs):
+    train(blobs, "protocol.python=flawed_protocols.py:Sums")
+    found = only_finding(blobs, "protocol", trust=True)
+    assert (found.handler, found.node, found.step) == ("mix", 1, 21)
+    assert "handler 'mix'" in found.summary
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("protocol", "rate", "cause"),
+    [("Overshoots", 0.2, "protocol"), ("Averages", 30, "learning_rate")],
+)
+def test_protocol_and_rate_are_told_apart(blobs, protocol, rate, cause):
+    optimizer = f"optimizer={{lr={rate}, momentum=0}}"
+    train(blobs, f"protocol.python=flawed_protocols.py:{protocol}", optimizer)
+    only_finding(blobs, cause, trust=True)
+
+
+@pytest.mark.parametrize(
+    ("setting", "cause", "name"),
+    [
+        (
+            "protocol={name='choco_sgd', compressor='random_k', step_size=1.0}",
+            "compression",
+            "random_k",
+        ),
+        ("protocol={name='diloco', local_steps=5, outer_lr=30.0}", "learning_rate", "outer_lr"),
+        ("optimizer.weight_decay=100", "setting", "weight_decay"),
+        ("lr_schedule={warmup=60, warmup_multiplier=1000.0}", "learning_rate", "reaches"),
+    ],
+)
+@pytest.mark.matrix(2)
+def test_harmful_setting(blobs, setting, cause, name):
+    train(blobs, setting)
+    assert name in only_finding(blobs, cause).summary
+
+
+def test_usual_rate_is_not_blamed_for_unscaled_data(blobs):
+    train(blobs, "data.std=[0.01]")
+    assert "may only hide a fault" in only_finding(blobs, "unknown").advice
 
 
 def test_run_without_events_says_how_to_record_them(blobs):

@@ -1,0 +1,41 @@
+#include "runtime/recording/debugger/diagnosis/gradient_verification.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace caps {
+
+verification verify_gradients(const gradient_history& history,
+                              node_states& states,
+                              std::vector<size_t> positions) {
+  const auto& records = history.records();
+  auto verify
+    = [&](size_t i) { return states.gradient_of(records[i].event)->verify(); };
+  std::ranges::sort(positions); // re-execution is fastest forward
+  verification result;
+  std::set<int64_t> examined, wrong;
+  for (auto i : positions) {
+    examined.insert(records[i].node);
+    if (wrong.contains(records[i].node) || !verify(i))
+      continue;
+    result.position = wrong.empty() ? i : result.position;
+    wrong.insert(records[i].node);
+  }
+  result.examined = examined.size();
+  result.nodes.assign(wrong.begin(), wrong.end());
+  for (auto node : wrong) {
+    std::vector<size_t> earlier;
+    for (size_t i = 0; i < result.position; ++i)
+      if (records[i].node == node)
+        earlier.push_back(i);
+    if (!earlier.empty() && verify(earlier.back()))
+      result.position
+        = *std::partition_point(earlier.begin(), earlier.end() - 1,
+                                [&](size_t i) { return !verify(i); });
+  }
+  if (!wrong.empty())
+    result.mismatch = verify(result.position).value_or(gradient_mismatch{});
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "runtime/recording/debugger/diagnosis/gradient_history.hpp"
+#include "runtime/recording/format/node_states.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace caps {
+
+/// The nodes whose gradients are not those of their batches.
+struct verification {
+  /// The number of nodes examined, and those that failed, ascending.
+  size_t examined = 0;
+  std::vector<int64_t> nodes{};
+  /// The first wrong gradient, unless `nodes` is empty.
+  size_t position = 0;
+  gradient_mismatch mismatch{};
+};
+
+/// Recomputes the gradients at `positions`. Assumes that a node with a wrong
+/// gradient stays wrong, and finds its first one by bisection.
+verification verify_gradients(const gradient_history& history,
+                              node_states& states,
+                              std::vector<size_t> positions);
+
+} // namespace caps

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+#include "runtime/recording/debugger/diagnosis/run_forks.hpp"
+
+#include <functional>
+
+// The changes that the forks of a diagnosis make to a copy of the run's plan.
+
+namespace caps {
+
+struct removable_setting : suspect_setting {
+  /// Throws `input_error` if the other settings depend on this one.
+  std::function<void(run_plan&)> remove;
+};
+
+/// Returns the compressor, the real-valued options of the protocol and the
+/// optimizer that differ from their defaults, the faults, and a fork's changes.
+std::vector<removable_setting> removable_settings(const run_plan& plan);
+
+/// Returns the default learning rate of the run's optimizer.
+double default_learning_rate(const run_plan& plan);
+
+/// Multiplies the scheduled learning rate by `factor`, and limits it.
+void change_learning_rate(run_plan& plan, double factor, double limit);
+
+/// Puts other samples in the place of `dropped`, so that the rest of each batch
+/// stays the same. This has no effect on a stream or a task's own sampler.
+void replace_samples(run_plan& plan, const std::set<int64_t>& dropped);
+
+} // namespace caps

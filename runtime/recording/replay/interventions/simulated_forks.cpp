@@ -1,0 +1,196 @@
+#include "runtime/recording/replay/interventions/simulated_forks.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/interventions/plan_edits.hpp"
+#include "runtime/recording/replay/interventions/sample_screen.hpp"
+#include "runtime/recording/replay/interventions/weight_watch.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
+#include "runtime/recording/replay/replay_driver.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+/// Simulates a plan once, and collects what a recording would hold of it.
+class fork_execution final : private event_sink {
+public:
+  fork_execution(const run_plan& plan, const read_guard& guard,
+                 intervention::jump_action jumps, size_t gradients)
+    : plan_(plan), guard_(guard), gradients_(gradients) {
+    if (jumps != intervention::jump_action::ignore)
+      watch_.emplace(plan, jumps == intervention::jump_action::undo);
+  }
+
+  fork_result run(size_t threads) {
+    replay_driver driver{plan_.changes, {.recorder = this}};
+    null_observer no_outputs;
+    auto outcome = run_virtual(
+      plan_, {.threads = threads, .interrupted = &stop_}, {no_outputs},
+      {nullptr, std::bind_front(&replay_driver::attach, &driver)});
+    guard_.check();
+    if (outcome.code != exit_code::interrupted)
+      result_.failure = outcome.text;
+    if (watch_)
+      result_.rate_max = watch_->rate_max();
+    return std::move(result_);
+  }
+
+private:
+  event_ticket begin(const event_begin& event) override {
+    is_rejected_ = false;
+    return {++events_, event.time - virtual_start.count()};
+  }
+
+  void note(node_id, const event_ticket&, bool,
+            const std::string& text) override {
+    is_rejected_ = is_rejected_ || reports_rejected_gradient(text);
+  }
+
+  std::optional<snapshot_frequency> snapshots() const override {
+    return snapshot_frequency{.every = 0, .per_epoch = 4};
+  }
+
+  void end(const event_end& event) override {
+    if (event.snapshot && event.snapshot->reason != snapshot_reason::start
+        && plan_.training.layout().averaged_numel() > 0)
+      result_.buffers = std::max(
+        result_.buffers, largest_magnitude(to_tensor(event.snapshot->buffers)));
+    if (stop_)
+      return;
+    if (watch_ && watch_->first_jump() && !result_.jump) {
+      result_.jump = watch_->first_jump();
+      result_.jump->event = events_;
+      result_.jump->position = result_.gradients.size();
+    }
+    if (event.origin.kind == event_kind::gradient_ready)
+      add_gradient(event);
+    stop_ = result_.gradients.size() >= gradients_ || is_out_of_time();
+  }
+
+  void add_gradient(const event_end& event) {
+    batch_result values{event.loss.value_or(NAN), event.norm.value_or(NAN)};
+    if (is_rejected_ || (event.norm && std::isnan(*event.norm)))
+      values = {HUGE_VAL, HUGE_VAL};
+    else if (values.loss == 0 && values.norm > 0)
+      values.loss = NAN; // not reported
+    result_.gradients.push_back({values, events_, event.origin.cause,
+                                 event.node, event.origin.stamp.step + 1});
+  }
+
+  /// An exception must not pass through the node.
+  bool is_out_of_time() const {
+    try {
+      guard_.check();
+      return false;
+    } catch (const error&) {
+      return true;
+    }
+  }
+
+  const run_plan& plan_;
+  const read_guard& guard_;
+  size_t gradients_;
+  std::optional<weight_watch> watch_;
+  fork_result result_;
+  int64_t events_ = 0;
+  bool is_rejected_ = false;
+  std::atomic<bool> stop_ = false;
+};
+
+class simulated_forks final : public run_forks {
+public:
+  simulated_forks(recording_file& file, const run_plan& plan, size_t threads)
+    : file_(file), plan_(plan), threads_(threads),
+      settings_(removable_settings(plan)) {
+    const auto& model = plan.training.describe_model();
+    suspects_ = {
+      .settings = {settings_.begin(), settings_.end()},
+      .default_rate = default_learning_rate(plan),
+      .has_own_protocol = names_python_protocol(plan.scenario.protocol.name())
+                          || !plan.scenario.plugins.empty(),
+      .has_attacks
+      = std::ranges::any_of(plan.scenario.faults, &node_fault::is_byzantine),
+      .can_drop_protocol = !model.has_custom_step && !model.personal};
+  }
+
+  const run_suspects& suspects() const override { return suspects_; }
+
+  fork_result run(const intervention& change, size_t gradients) override {
+    auto plan = plan_;
+    if (change.dropped_setting)
+      settings_.at(*change.dropped_setting).remove(plan);
+    if (!change.dropped_samples.empty())
+      replace_samples(plan, change.dropped_samples);
+    if (change.has_correct_gradients)
+      for (auto& node : plan.nodes)
+        node.attacks.clear();
+    if (change.rate_factor != 1 || change.rate_max)
+      change_learning_rate(plan, change.rate_factor,
+                           change.rate_max.value_or(HUGE_VAL));
+    if (plan.scenario.clock == "real")
+      adopt_measured_times(file_, plan);
+    plan.result.validation = plan.result.test = {};
+    return fork_execution{plan, file_.guard(), change.jumps, gradients}.run(
+      threads_);
+  }
+
+  fork_result run_without_protocol(size_t group, size_t gradients) override {
+    auto per_step = gradients_per_step();
+    auto steps
+      = std::min(gradients, static_cast<size_t>(plan_.training.steps_total()));
+    return single_model{plan_, file_.guard()}.train(
+      group, std::min(gradients, per_step * steps), per_step);
+  }
+
+  std::vector<int64_t>
+  extreme_samples(int64_t node, const std::vector<int64_t>& samples) override {
+    if (!screen_)
+      screen_.emplace(plan_, file_.guard());
+    return screen_->find(static_cast<node_id>(node), samples);
+  }
+
+  std::set<int64_t> all_extreme_samples() override {
+    std::set<int64_t> result;
+    for (const auto& node : plan_.nodes)
+      if (node.duties.has_data && !plan_.training.train->is_stream(node.id))
+        for (auto sample : extreme_samples(node.id, node.shard))
+          result.insert(sample);
+    return result;
+  }
+
+private:
+  /// A step of a federated run is a round, whose size only the recording tells.
+  size_t gradients_per_step() const {
+    auto nodes = plan_.facts.outline.roles.training_nodes;
+    if (!plan_.facts.rounds)
+      return static_cast<size_t>(nodes);
+    query mean{file_, "SELECT sum(kind = 'gradient_ready') / max(1, max(iif("
+                      "destination = ?, node_step, 0))) FROM event"};
+    mean.bind(nodes).next();
+    return static_cast<size_t>(
+      std::max<int64_t>(1, mean.integer(0).value_or(1)));
+  }
+
+  recording_file& file_;
+  const run_plan& plan_;
+  size_t threads_;
+  std::vector<removable_setting> settings_;
+  run_suspects suspects_;
+  std::optional<sample_screen> screen_;
+};
+
+} // namespace
+
+std::shared_ptr<run_forks>
+simulate_forks(recording_file& file, const run_plan& plan, size_t threads) {
+  plan.facts.require_model("a diagnosis by forks");
+  if (plan.training.privacy != nullptr)
+    throw input_error("[privacy] withholds the results of single batches");
+  return std::make_shared<simulated_forks>(file, plan, threads);
+}
+
+} // namespace caps
