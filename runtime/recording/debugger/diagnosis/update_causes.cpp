@@ -125,7 +125,11 @@ private:
     auto limit = healthy_rate();
     if (!limit)
       return;
-    if (is_rate_unusual() && *limit >= suspects_.default_rate && !is_sudden())
+    // If a usual rate fails too, only an extreme one is clearly at fault.
+    auto highest_usual = usual_rate_factor * suspects_.default_rate;
+    auto is_extreme = rate() >= usual_rate_factor * highest_usual;
+    if (*limit >= (is_extreme ? suspects_.default_rate : highest_usual)
+        && !is_sudden())
       blame(cause_kind::learning_rate,
             fmt::format("the learning rate, which reaches {:.3g}", rate()),
             fmt::format("Keep it at or below {:.3g}.", *limit));
