@@ -39,12 +39,17 @@ fork_judge::fork_judge(run_forks& forks, const gradient_history& history,
                         * history.spike().value_or(history.records().size()),
                       horizon_blocks_min * history.block())) {}
 
+fork_result fork_judge::run(intervention change, size_t gradients) {
+  // Small initial weights make even a good first step look large.
+  change.has_normal_start = onset_ && *onset_ >= 2 * history_.block();
+  return forks_.run(change, gradients);
+}
+
 fork_result fork_judge::run_control(bool is_exact) {
   const auto& records = history_.records();
   auto shared = onset_ ? *onset_ + 1 : records.size();
-  auto control
-    = forks_.run({.jumps = intervention::jump_action::find},
-                 is_exact ? shared + 2 * history_.block() : horizon_);
+  auto control = run({.jumps = intervention::jump_action::find},
+                     is_exact ? shared + 2 * history_.block() : horizon_);
   auto differs
     = std::ranges::mismatch(records, control.gradients, has_same_loss);
   if (is_exact ? differs.in1 < records.begin() + static_cast<ptrdiff_t>(shared)
@@ -56,7 +61,7 @@ fork_result fork_judge::run_control(bool is_exact) {
 bool fork_judge::is_healthy(const std::string& label,
                             const intervention& change, fork_goal goal) {
   try {
-    return judge(label, forks_.run(change, horizon_), goal);
+    return judge(label, run(change, horizon_), goal);
   } catch (const input_error& e) {
     log_.push_back(fmt::format("Not tried: a fork {} ({}).", label, e.what()));
     return false;

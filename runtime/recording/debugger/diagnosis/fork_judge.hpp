@@ -37,6 +37,7 @@ public:
   bool is_healthy_without_protocol(size_t group);
 
 private:
+  fork_result run(intervention change, size_t gradients);
   /// Returns why a fork is not healthy, or an empty string.
   std::string symptom(const fork_result& fork, fork_goal goal) const;
   bool judge(const std::string& label, const fork_result& fork, fork_goal goal);

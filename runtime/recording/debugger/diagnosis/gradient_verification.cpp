@@ -13,15 +13,13 @@ verification verify_gradients(const gradient_history& history,
     = [&](size_t i) { return states.gradient_of(records[i].event)->verify(); };
   std::ranges::sort(positions); // re-execution is fastest forward
   verification result;
-  std::set<int64_t> examined, wrong;
+  std::set<int64_t> wrong;
   for (auto i : positions) {
-    examined.insert(records[i].node);
     if (wrong.contains(records[i].node) || !verify(i))
       continue;
     result.position = wrong.empty() ? i : result.position;
     wrong.insert(records[i].node);
   }
-  result.examined = examined.size();
   result.nodes.assign(wrong.begin(), wrong.end());
   for (auto node : wrong) {
     std::vector<size_t> earlier;

@@ -10,8 +10,7 @@ namespace caps {
 
 /// The nodes whose gradients are not those of their batches.
 struct verification {
-  /// The number of nodes examined, and those that failed, ascending.
-  size_t examined = 0;
+  /// Ascending.
   std::vector<int64_t> nodes{};
   /// The first wrong gradient, unless `nodes` is empty.
   size_t position = 0;

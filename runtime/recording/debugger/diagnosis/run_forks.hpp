@@ -3,6 +3,7 @@
 #include "runtime/recording/debugger/diagnosis/finding.hpp"
 #include "runtime/recording/debugger/diagnosis/gradient_history.hpp"
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,10 @@ struct weight_jump {
   double norm_after = 0;
 };
 
+/// Training samples, and the factor by which each exceeds the limit for normal
+/// ones.
+using sample_excesses = std::map<int64_t, double>;
+
 /// A part of the scenario that a fork can do without.
 struct suspect_setting {
   enum class area : uint8_t { optimizer, protocol, faults, changes };
@@ -44,7 +49,8 @@ struct run_suspects {
   double default_rate = 0;
   /// Whether the protocol is, or may be, the user's code.
   bool has_own_protocol = false;
-  bool has_attacks = false;
+  /// The nodes with Byzantine faults.
+  std::set<int64_t> attackers{};
   /// Whether `run_without_protocol` is available.
   bool can_drop_protocol = false;
 };
@@ -55,8 +61,11 @@ struct intervention {
 
   /// Training samples whose places other samples of the same node take.
   std::set<int64_t> dropped_samples{};
-  bool has_correct_gradients = false;
+  /// Nodes whose Byzantine faults are removed.
+  std::set<int64_t> corrected_nodes{};
   jump_action jumps = jump_action::ignore;
+  /// Whether the first changes of the weights are no jumps, however large.
+  bool has_normal_start = false;
   /// An index into `run_suspects::settings`.
   std::optional<size_t> dropped_setting{};
   /// A factor on the learning rate, and its upper limit.
@@ -93,11 +102,12 @@ public:
 
   /// Returns those of a node's samples that are extreme at untrained weights.
   /// Nothing that happened in the run can thus make a sample look corrupt.
-  virtual std::vector<int64_t>
-  extreme_samples(int64_t node, const std::vector<int64_t>& samples) = 0;
+  virtual sample_excesses extreme_samples(int64_t node,
+                                          const std::vector<int64_t>& samples)
+    = 0;
 
   /// The same for all training samples; costs a few epochs.
-  virtual std::set<int64_t> all_extreme_samples() = 0;
+  virtual sample_excesses all_extreme_samples() = 0;
 };
 
 } // namespace caps

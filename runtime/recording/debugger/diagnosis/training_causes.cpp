@@ -31,6 +31,12 @@ constexpr double extreme_factor = 1000;
 
 constexpr size_t verified_nodes_max = 256;
 
+/// Each Byzantine node gets a fork of its own if there are at most this many.
+constexpr size_t separated_attackers_max = 16;
+
+/// Samples whose excesses are this factor apart are separate suspects.
+constexpr double sample_gap = 10;
+
 /// The text lists only the first steps of the spread.
 constexpr size_t spread_steps_max = 3;
 
@@ -44,6 +50,47 @@ std::string result_text(const batch_result& x) {
                         ? fmt::format("{} not finite", name)
                         : fmt::format("{} {:.3g}", name, value));
   return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+std::string listed_set(const char* noun, const std::set<int64_t>& ids) {
+  return listed(noun, std::vector(ids.begin(), ids.end()));
+}
+
+/// Removes and returns the most extreme samples, down to the first gap.
+std::set<int64_t> take_worst(sample_excesses& samples) {
+  std::multimap<double, int64_t, std::greater<>> ranked;
+  for (auto [sample, excess] : samples)
+    ranked.emplace(excess, sample);
+  std::set<int64_t> result;
+  for (double previous = 0; auto [excess, sample] : ranked) {
+    if (previous > sample_gap * excess)
+      break;
+    previous = excess;
+    result.insert(sample);
+    samples.erase(sample);
+  }
+  return result;
+}
+
+/// Returns the attackers that do harm alone, if correcting them is enough, and
+/// otherwise all.
+std::set<int64_t> harmful_attackers(fork_judge& judge,
+                                    const std::set<int64_t>& all) {
+  if (all.size() == 1 || all.size() > separated_attackers_max)
+    return all;
+  std::set<int64_t> harmful;
+  for (auto node : all) {
+    auto others = all;
+    others.erase(node);
+    if (!judge.is_healthy(fmt::format("in which only node {} attacks", node),
+                          {.corrected_nodes = others}, fork_goal::none))
+      harmful.insert(node);
+  }
+  auto is_enough = !harmful.empty() && harmful != all
+                   && judge.is_healthy(
+                     "with correct gradients on " + listed_set("node", harmful),
+                     {.corrected_nodes = harmful}, fork_goal::none);
+  return is_enough ? harmful : all;
 }
 
 /// Turns the anomalies of a `gradient_history` into findings.
@@ -93,8 +140,11 @@ private:
     finding observed;
     cause_kind cause;
     std::string summary;
+    std::string advice;
     std::string label;
     intervention remedy;
+    /// Follows the summary: what the fork cannot tell from this suspect.
+    std::string alternative{};
   };
 
   void investigate(node_states& states,
@@ -115,7 +165,7 @@ private:
     auto control = judge.run_control(is_simulated());
     // Any other remedy might only hide what remains of a suspect.
     if (!suspects.empty())
-      return test_suspects(judge, *forks, suspects);
+      return test_suspects(judge, states, *forks, suspects);
     if (control.jump && (onset_ || is_setback(*control.jump)))
       found_ = {abnormal_weights(*control.jump)};
     if (!found_.empty())
@@ -131,8 +181,8 @@ private:
 
   void test_updates(fork_judge& judge, const run_suspects& suspects,
                     const fork_result& control, finding& result) {
-    if (suspects.has_attacks)
-      return test_attacks(judge, result);
+    if (!suspects.attackers.empty())
+      return test_attacks(judge, suspects.attackers, result);
     find_update_cause(
       judge, {suspects, control, history_.concurrency(), stalest_message()},
       result);
@@ -143,19 +193,11 @@ private:
   std::vector<suspect> examine_gradients(node_states& states,
                                          run_forks& forks) {
     std::vector<suspect> result;
-    auto positions = outliers_;
-    if (onset_ || is_stalled_)
-      std::ranges::copy(latest_gradients(onset_.value_or(records_.size() - 1)),
-                        std::back_inserter(positions));
-    positions.resize(std::min(positions.size(), verified_nodes_max));
-    if (!forks.suspects().has_attacks) // a replay computes what the nodes did
-      positions.clear();
     try {
       if (auto samples = onset_ ? find_samples(states, forks) : std::nullopt)
         result.push_back(*samples);
-      if (auto wrong = verify_gradients(history_, states, positions);
-          !wrong.nodes.empty())
-        result.push_back(byzantine(wrong));
+      if (auto attack = find_attack(states, forks.suspects().attackers))
+        result.push_back(*attack);
     } catch (const input_error& e) {
       fork_log_.push_back(
         fmt::format("Not tried: single batches ({}).", e.what()));
@@ -163,41 +205,81 @@ private:
     return result;
   }
 
-  /// Searches the first abnormal batches, and the largest gradient before them.
+  /// Verifies only `attackers`: a replay computes what the other nodes did.
+  std::optional<suspect> find_attack(node_states& states,
+                                     const std::set<int64_t>& attackers) {
+    auto positions = outliers_;
+    if (onset_ || is_stalled_)
+      std::ranges::copy(latest_gradients(onset_.value_or(records_.size() - 1)),
+                        std::back_inserter(positions));
+    std::erase_if(positions, [&](size_t i) {
+      return !attackers.contains(records_[i].node);
+    });
+    positions.resize(std::min(positions.size(), verified_nodes_max));
+    auto wrong = verify_gradients(history_, states, positions);
+    if (wrong.nodes.empty())
+      return std::nullopt;
+    return byzantine(wrong, attackers);
+  }
+
+  /// Returns the first abnormal gradients, the largest one before them, and the
+  /// one that exceeds all earlier ones most.
+  std::set<size_t> suspect_batches() const {
+    size_t largest = 0, largest_before = 0, steepest = *onset_;
+    double growth_max = 0;
+    for (size_t i = 0; i < records_.size(); ++i) {
+      auto growth = records_[i].norm / records_[largest].norm;
+      if (std::isfinite(growth) && growth > growth_max) {
+        growth_max = growth;
+        steepest = i;
+      }
+      largest = growth > 1 ? i : largest;
+      largest_before = i < *onset_ ? largest : largest_before;
+    }
+    return {largest_before, steepest, *onset_,
+            history_.spike().value_or(*onset_),
+            history_.early_spike().value_or(*onset_)};
+  }
+
+  /// Returns the first suspect batch with one of their most extreme samples.
   std::optional<suspect> find_samples(node_states& states, run_forks& forks) {
-    size_t largest = 0;
-    for (size_t i = 0; i < *onset_; ++i)
-      largest = records_[i].norm > records_[largest].norm ? i : largest;
-    for (auto position :
-         std::set{largest, *onset_, history_.spike().value_or(*onset_),
-                  history_.early_spike().value_or(*onset_)}) {
-      auto gradient = states.gradient_of(records_[position].event);
-      auto samples
-        = forks.extreme_samples(records_[position].node, gradient->samples());
+    std::map<size_t, std::vector<int64_t>> batches;
+    sample_excesses extreme;
+    for (auto i : suspect_batches()) {
+      batches[i] = states.gradient_of(records_[i].event)->samples();
+      extreme.merge(forks.extreme_samples(records_[i].node, batches[i]));
+    }
+    auto worst = take_worst(extreme);
+    for (auto& [i, samples] : batches) {
+      std::erase_if(samples, [&](int64_t x) { return !worst.contains(x); });
       if (!samples.empty())
-        return corrupt_data(position, *gradient, samples);
+        return corrupt_data(i, *states.gradient_of(records_[i].event), samples);
     }
     return std::nullopt;
   }
 
+  static bool helps(fork_judge& judge, const suspect& x) {
+    return judge.is_healthy(x.label, x.remedy, fork_goal::none);
+  }
+
   /// Tries each suspect alone, and then both together.
-  void test_suspects(fork_judge& judge, run_forks& forks,
+  void test_suspects(fork_judge& judge, node_states& states, run_forks& forks,
                      std::vector<suspect>& suspects) {
     auto confirm = [&](size_t i) {
+      found_[i] = suspects[i].observed;
       found_[i].cause = suspects[i].cause;
-      found_[i].summary = suspects[i].summary;
-    };
-    auto helps = [&](const suspect& x) {
-      return judge.is_healthy(x.label, x.remedy, fork_goal::none);
+      found_[i].summary = suspects[i].summary + suspects[i].alternative;
+      found_[i].advice = suspects[i].advice;
     };
     for (size_t i = 0; i < suspects.size(); ++i)
-      if (helps(suspects[i])
-          || (add_further_samples(forks, suspects[i]) && helps(suspects[i])))
+      if (suspects[i].cause == cause_kind::data
+            ? test_samples(judge, forks, suspects[i])
+            : test_attackers(judge, states, suspects[i]))
         return confirm(i);
     auto both = suspects.front();
     both.label += " and " + suspects.back().label;
-    both.remedy.has_correct_gradients = true;
-    if (suspects.size() > 1 && helps(both)) {
+    both.remedy.corrected_nodes = suspects.back().remedy.corrected_nodes;
+    if (suspects.size() > 1 && helps(judge, both)) {
       confirm(0);
       confirm(1);
     } else {
@@ -205,28 +287,46 @@ private:
     }
   }
 
-  /// Returns whether the training set has more samples like those of `data`.
-  static bool add_further_samples(run_forks& forks, suspect& data) {
+  /// Adds other extreme samples to `data`, the worst first, until a fork is
+  /// healthy. Returns whether one is.
+  static bool test_samples(fork_judge& judge, run_forks& forks, suspect& data) {
+    if (helps(judge, data))
+      return true;
     auto& dropped = data.remedy.dropped_samples;
-    auto known = dropped.size();
-    if (known > 0)
-      dropped.merge(forks.all_extreme_samples());
-    if (dropped.size() == known)
+    for (auto rest = forks.all_extreme_samples(); !rest.empty();) {
+      auto known = dropped.size();
+      dropped.merge(take_worst(rest));
+      if (dropped.size() == known)
+        continue;
+      data.label = "without " + listed_set("sample", dropped);
+      data.summary = fmt::format(
+        "The cause is {} extreme training samples, such as sample {} in the "
+        "batch of node {} at step {}.",
+        dropped.size(), data.observed.samples.front(), *data.observed.node,
+        *data.observed.step);
+      if (helps(judge, data))
+        return true;
+    }
+    return false;
+  }
+
+  /// Returns whether `attack` is a cause, and narrows it to the harmful nodes.
+  bool test_attackers(fork_judge& judge, node_states& states, suspect& attack) {
+    if (!helps(judge, attack))
       return false;
-    data.label
-      = "without "
-        + listed("sample", std::vector(dropped.begin(), dropped.end()));
-    data.summary
-      = fmt::format("The cause is {} extreme training samples, first in the "
-                    "batch of node {} at step {}.",
-                    dropped.size(), *data.observed.node, *data.observed.step);
-    return true;
+    auto harmful = harmful_attackers(judge, attack.remedy.corrected_nodes);
+    if (harmful == attack.remedy.corrected_nodes)
+      return true;
+    auto narrowed = find_attack(states, harmful);
+    attack = narrowed.value_or(attack);
+    return narrowed.has_value();
   }
 
   /// For attacks that no recomputed gradient has shown.
-  void test_attacks(fork_judge& judge, finding& result) {
+  void test_attacks(fork_judge& judge, const std::set<int64_t>& attackers,
+                    finding& result) {
     if (judge.is_healthy("with correct gradients",
-                         {.has_correct_gradients = true}, fork_goal::none)) {
+                         {.corrected_nodes = attackers}, fork_goal::none)) {
       result.cause = cause_kind::byzantine;
       result.summary = "The cause is the scenario's Byzantine faults.";
     } else {
@@ -262,20 +362,30 @@ private:
         "In event #{}, the largest value in the node's buffers, such as batch "
         "normalization statistics, grew from {:.3g} to {:.3g}.",
         records_[*onset_].event, buffer_jump_->before, buffer_jump_->after);
-    if (auto text = gradient.describe(samples.front()); !text.empty())
+    auto text = gradient.describe(samples.front());
+    if (!text.empty())
       result.evidence.push_back(fmt::format(
         "The largest values of sample {} are: {}.", samples.front(), text));
-    result.advice = "Repair or remove the data.";
+    result.advice
+      = "There may be another fault; diagnose a run without such samples.";
     add_first_message(result);
     add_spread(position, result);
-    return {result,
-            cause_kind::data,
-            fmt::format("The cause is {}.", name),
-            "without " + listed("sample", samples),
-            {.dropped_samples = {samples.begin(), samples.end()}}};
+    return {
+      result,
+      cause_kind::data,
+      fmt::format("The cause is {}.", name),
+      text.empty()
+        ? "Inspect the data. If it is valid, check the model and the loss."
+        : "Repair or remove the data.",
+      "without " + listed("sample", samples),
+      {.dropped_samples = {samples.begin(), samples.end()}},
+      text.empty()
+        ? " Either the data is corrupt, or the task's code fails on it."
+        : ""};
   }
 
-  suspect byzantine(const verification& wrong) {
+  suspect byzantine(const verification& wrong,
+                    const std::set<int64_t>& attackers) {
     auto result = finding_at(wrong.position, {});
     result.layer = wrong.mismatch.layer;
     auto fact = fmt::format(
@@ -287,15 +397,16 @@ private:
       "cosine similarity {:.2f}; {} differs most.",
       wrong.mismatch.norm_ratio, wrong.mismatch.cosine, result.layer));
     result.advice
-      = "Exclude the node, or choose a robust protocol.aggregation.";
+      = "There may be another fault; diagnose a run without the attack.";
     add_first_message(result);
     add_spread(wrong.position, result);
     return {result,
             cause_kind::byzantine,
             fmt::format("The cause is Byzantine {}: {}",
                         listed("node", wrong.nodes), fact),
+            "Exclude the node, or choose a robust protocol.aggregation.",
             "with correct gradients",
-            {.has_correct_gradients = true}};
+            {.corrected_nodes = attackers}};
   }
 
   finding abnormal_gradient() const {

@@ -96,8 +96,15 @@ private:
       return true;
     if (part == area::optimizer && is_rate_unusual() && healthy_rate())
       names.push_back(fmt::format("the learning rate of {:.3g}", rate()));
-    blame(first->cause, fmt::format("{}", fmt::join(names, " together with ")),
-          fmt::format("Run {}.", first->remedy));
+    auto name = fmt::format("{}", fmt::join(names, " together with "));
+    // The default of an option may only switch off the code with the bug.
+    if (part == area::protocol && suspects_.has_own_protocol
+        && first->cause != cause_kind::compression)
+      blame(cause_kind::protocol,
+            fmt::format("in the protocol: {}, or the code that uses it", name),
+            fmt::format("Check that code, or run {}.", first->remedy));
+    else
+      blame(first->cause, name, fmt::format("Run {}.", first->remedy));
     return true;
   }
 
@@ -172,7 +179,7 @@ private:
                              fork_goal::catches_up))
       blame(cause_kind::protocol,
             fmt::format("the protocol's update in handler '{}' of node {} at "
-                        "step {}",
+                        "step {}, or a value sent to it",
                         jump->handler, jump->node, jump->step),
             "Check that handler, and the values that it receives.");
     else if (known_.stalest)

@@ -10,11 +10,15 @@ namespace caps {
 namespace {
 
 constexpr uint64_t probe_pairs = 2;
-constexpr size_t typical_samples = 24;
+constexpr size_t typical_samples = 48;
 
 /// An extreme sample exceeds a typical one by one of these factors. A squared
 /// error grows with the square of the gradient.
 constexpr batch_result extreme_sample_factors{100, 10, 10};
+
+/// It also exceeds the largest result below that bound by these factors. The
+/// tail of clean data may reach the bound, but leaves no such gap.
+constexpr batch_result tail_gap_factors{16, 4, 4};
 
 /// A huge input that happens to be classified correctly has no gradient.
 constexpr double saturated_norm = 1e-2;
@@ -49,14 +53,19 @@ void sample_screen::add_probe(at::Tensor weights) {
   for (const auto& batches : model_.first_batches(typical_samples))
     results.push_back(evaluate(weights, batches.front().node,
                                std::span{batches.front().samples}.first(1)));
-  auto median = [&](double batch_result::* field) {
+  batch_result typical, limit;
+  for (auto field :
+       {&batch_result::loss, &batch_result::norm, &batch_result::buffers}) {
     std::ranges::sort(results, {}, field);
-    return results.at((results.size() - 1) / 2).*field;
-  };
-  batch_result typical{median(&batch_result::loss), median(&batch_result::norm),
-                       median(&batch_result::buffers)};
+    typical.*field = results.at((results.size() - 1) / 2).*field;
+    auto bound = typical.*field * extreme_sample_factors.*field;
+    limit.*field = bound;
+    for (const auto& x : results)
+      if (x.*field <= bound)
+        limit.*field = std::max(bound, x.*field * tail_gap_factors.*field);
+  }
   if (std::isfinite(typical.loss + typical.norm + typical.buffers))
-    probes_.push_back({std::move(weights), typical});
+    probes_.push_back({std::move(weights), typical, limit});
 }
 
 batch_result sample_screen::evaluate(const at::Tensor& weights, node_id node,
@@ -67,24 +76,24 @@ batch_result sample_screen::evaluate(const at::Tensor& weights, node_id node,
   return model_.evaluate(weights, batch);
 }
 
-bool sample_screen::is_extreme(node_id node, int64_t sample) {
-  const auto& factors = extreme_sample_factors;
+double sample_screen::excess_of(node_id node, int64_t sample) {
   size_t high = 0, ordinary = 0;
-  for (const auto& [weights, typical] : probes_) {
+  double largest = 0;
+  for (const auto& [weights, typical, limit] : probes_) {
     auto result = evaluate(weights, node, {&sample, 1});
-    batch_result limit{typical.loss * factors.loss, typical.norm * factors.norm,
-                       typical.buffers * factors.buffers};
-    if (excess_over(result, limit) > 1)
+    auto excess = excess_over(result, limit);
+    largest = std::max(largest, excess);
+    if (excess > 1)
       ++high;
     else if (result.norm >= saturated_norm * typical.norm && ++ordinary > 1)
-      return false;
+      return 0;
   }
-  return high >= probe_pairs;
+  return high >= probe_pairs ? largest : 0;
 }
 
-std::vector<int64_t> sample_screen::find(node_id node,
-                                         std::span<const int64_t> samples) {
-  std::vector<int64_t> result;
+sample_excesses sample_screen::find(node_id node,
+                                    std::span<const int64_t> samples) {
+  sample_excesses result;
   while (!samples.empty()) {
     auto group = samples.first(std::min(samples.size(), screened_together));
     samples = samples.subspan(group.size());
@@ -93,8 +102,9 @@ std::vector<int64_t> sample_screen::find(node_id node,
              > suspect_group_factor;
     };
     if (std::ranges::any_of(probes_, stands_out))
-      std::ranges::copy_if(group, std::back_inserter(result),
-                           [&](int64_t x) { return is_extreme(node, x); });
+      for (auto sample : group)
+        if (auto excess = excess_of(node, sample); excess > 0)
+          result[sample] = excess;
   }
   return result;
 }

@@ -14,19 +14,22 @@ public:
   sample_screen(const run_plan& plan, const read_guard& guard);
 
   /// Returns the extreme ones among samples of `node`.
-  std::vector<int64_t> find(node_id node, std::span<const int64_t> samples);
+  sample_excesses find(node_id node, std::span<const int64_t> samples);
 
 private:
-  /// Weights [P], and the median result of a sample at them.
+  /// Weights [P], the median result of a sample at them, and the limit for
+  /// normal samples.
   struct probe {
     at::Tensor weights;
     batch_result typical;
+    batch_result limit;
   };
 
   void add_probe(at::Tensor weights);
   batch_result evaluate(const at::Tensor& weights, node_id node,
                         std::span<const int64_t> samples);
-  bool is_extreme(node_id node, int64_t sample);
+  /// Returns 0 unless the sample is extreme.
+  double excess_of(node_id node, int64_t sample);
 
   single_model model_;
   std::vector<probe> probes_;

@@ -19,10 +19,10 @@ namespace {
 class fork_execution final : private event_sink {
 public:
   fork_execution(const run_plan& plan, const read_guard& guard,
-                 intervention::jump_action jumps, size_t gradients)
+                 const intervention& change, size_t gradients)
     : plan_(plan), guard_(guard), gradients_(gradients) {
-    if (jumps != intervention::jump_action::ignore)
-      watch_.emplace(plan, jumps == intervention::jump_action::undo);
+    if (change.jumps != intervention::jump_action::ignore)
+      watch_.emplace(plan, change);
   }
 
   fork_result run(size_t threads) {
@@ -112,9 +112,10 @@ public:
       .default_rate = default_learning_rate(plan),
       .has_own_protocol = names_python_protocol(plan.scenario.protocol.name())
                           || !plan.scenario.plugins.empty(),
-      .has_attacks
-      = std::ranges::any_of(plan.scenario.faults, &node_fault::is_byzantine),
       .can_drop_protocol = !model.has_custom_step && !model.personal};
+    for (const auto& node : plan.nodes)
+      if (!node.attacks.empty())
+        suspects_.attackers.insert(node.id);
   }
 
   const run_suspects& suspects() const override { return suspects_; }
@@ -125,17 +126,15 @@ public:
       settings_.at(*change.dropped_setting).remove(plan);
     if (!change.dropped_samples.empty())
       replace_samples(plan, change.dropped_samples);
-    if (change.has_correct_gradients)
-      for (auto& node : plan.nodes)
-        node.attacks.clear();
+    for (auto node : change.corrected_nodes)
+      plan.nodes.at(static_cast<size_t>(node)).attacks.clear();
     if (change.rate_factor != 1 || change.rate_max)
       change_learning_rate(plan, change.rate_factor,
                            change.rate_max.value_or(HUGE_VAL));
     if (plan.scenario.clock == "real")
       adopt_measured_times(file_, plan);
     plan.result.validation = plan.result.test = {};
-    return fork_execution{plan, file_.guard(), change.jumps, gradients}.run(
-      threads_);
+    return fork_execution{plan, file_.guard(), change, gradients}.run(threads_);
   }
 
   fork_result run_without_protocol(size_t group, size_t gradients) override {
@@ -146,19 +145,18 @@ public:
       group, std::min(gradients, per_step * steps), per_step);
   }
 
-  std::vector<int64_t>
+  sample_excesses
   extreme_samples(int64_t node, const std::vector<int64_t>& samples) override {
     if (!screen_)
       screen_.emplace(plan_, file_.guard());
     return screen_->find(static_cast<node_id>(node), samples);
   }
 
-  std::set<int64_t> all_extreme_samples() override {
-    std::set<int64_t> result;
+  sample_excesses all_extreme_samples() override {
+    sample_excesses result;
     for (const auto& node : plan_.nodes)
       if (node.duties.has_data && !plan_.training.train->is_stream(node.id))
-        for (auto sample : extreme_samples(node.id, node.shard))
-          result.insert(sample);
+        result.merge(extreme_samples(node.id, node.shard));
     return result;
   }
 

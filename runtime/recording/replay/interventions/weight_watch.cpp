@@ -24,8 +24,10 @@ double l2_norm(const at::Tensor& x) {
 
 } // namespace
 
-weight_watch::weight_watch(const run_plan& plan, bool undoes)
-  : plan_(plan), undoes_(undoes), paths_(plan.nodes.size()) {}
+weight_watch::weight_watch(const run_plan& plan, const intervention& change)
+  : plan_(plan), undoes_(change.jumps == intervention::jump_action::undo),
+    trusted_changes_(change.has_normal_start ? early_changes : 0),
+    paths_(plan.nodes.size()) {}
 
 void weight_watch::enter(node_context& node, std::string_view handler) {
   if (!running_.empty())
@@ -70,6 +72,8 @@ void weight_watch::measure(node_context& node) {
     auto& earlier = handlers_[running_.back()];
     earlier = {earlier.count + 1, std::max(earlier.largest, change)};
     paths_[id] += change;
+    if (trusted_changes_ > 0)
+      --trusted_changes_;
   }
 }
 
@@ -80,7 +84,7 @@ bool weight_watch::is_abnormal(double change, double norm) {
       earlier.count >= early_changes)
     return change > std::max(jump_factor * earlier.largest, jump_share * norm);
   // A first synchronization may span all local steps so far.
-  return plan_.training.shared_init && norm > 0
+  return trusted_changes_ == 0 && plan_.training.shared_init && norm > 0
          && change
               > std::max(2 * std::ranges::max(paths_), early_jump_share * norm);
 }

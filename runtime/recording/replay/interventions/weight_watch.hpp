@@ -12,8 +12,8 @@ namespace caps {
 /// the changes that are far larger than that handler's earlier ones.
 class weight_watch final : public handler_observer {
 public:
-  /// @param undoes whether to restore the weights after each such change
-  weight_watch(const run_plan& plan, bool undoes);
+  /// Restores the weights after each such change, if `change` asks for it.
+  weight_watch(const run_plan& plan, const intervention& change);
 
   void enter(node_context& node, std::string_view handler) override;
   void leave(node_context& node) override;
@@ -35,6 +35,8 @@ private:
 
   const run_plan& plan_;
   bool undoes_;
+  /// The number of further changes that are known to be normal.
+  size_t trusted_changes_;
   std::vector<std::string> running_;
   /// The weights and the step at the last call.
   at::Tensor before_;

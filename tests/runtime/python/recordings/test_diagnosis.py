@@ -175,6 +175,7 @@ def test_corrupt_sample_of_a_python_task(blobs, options, layer):
     assert "The cause is training sample 101 " in output
     found = only_finding(blobs, "data", trust=True)
     assert (found.samples, found.layer) == ([101], layer)
+    assert "or the task's code fails on it" in found.summary
     assert "--trust" in diagnose(blobs).remark
 
 
@@ -219,11 +220,53 @@ def test_sample_is_no_cause_if_the_run_fails_without_it(blobs):
     only_finding(blobs, "unknown")
 
 
+def regression(sandbox, factors):
+    """Returns settings for data with a long clean tail; `factors` scale single targets."""
+    random = np.random.default_rng(0)
+    x = random.normal(size=(900, 3)).astype("float32")
+    y = x[:, :1] * x[:, 1:2] + x[:, 2:]
+    for sample, factor in factors.items():
+        y[sample] *= factor
+    np.savez(sandbox.path / "tail.npz", x_train=x[:800], y_train=y[:800], x_test=x, y_test=y)
+    return "data.path=tail.npz", "data.regression=true", "optimizer.momentum=0"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("corrupt", [[CORRUPT], [5, 300, CORRUPT]])
+def test_tail_of_clean_data_is_not_blamed(blobs, corrupt):
+    train(blobs, *regression(blobs, dict.fromkeys(corrupt, 1e6)))
+    found = only_finding(blobs, "data")
+    assert set(found.samples) <= set(corrupt)
+    assert f" {', '.join(map(str, corrupt))} is healthy" in found.evidence[-1]
+
+
+@pytest.mark.long
+def test_harmless_attacker_is_not_blamed(blobs):
+    harmless = "{kind='byzantine', node=0, attack='scaling', scale=1.1}"
+    train(blobs, f"fault=[{harmless}, {{kind='byzantine', node=2, scale=8, at='150ms'}}]")
+    found = only_finding(blobs, "byzantine")
+    assert "Byzantine node 2: from step 16" in found.summary
+
+
+@pytest.mark.long
+def test_option_is_not_blamed_for_the_code_that_uses_it(blobs):
+    train(blobs, "protocol={python='flawed_protocols.py:Decays', decay=0.3}")
+    assert "decay = 0.3, or the code" in only_finding(blobs, "protocol", trust=True).summary
+
+
+@pytest.mark.long
+def test_large_first_step_is_no_jump(blobs):
+    problem = "data={name='least_squares'}", "model={name='least_squares'}", "optimizer={lr=0.02}"
+    train(blobs, *problem, "protocol.python=flawed_protocols.py:Jumps")
+    (found,) = diagnose(blobs, trust=True).findings
+    assert (found.handler, found.step) == ("mix", 41)
+
+
 def test_bug_in_a_handler(blobs):
     train(blobs, "protocol.python=flawed_protocols.py:Sums")
     found = only_finding(blobs, "protocol", trust=True)
     assert (found.handler, found.node, found.step) == ("mix", 1, 21)
-    assert "handler 'mix'" in found.summary
+    assert "handler 'mix' of node 1 at step 21, or a value sent to it" in found.summary
 
 
 @pytest.mark.long

@@ -31,3 +31,17 @@ class Overshoots(Averages):
 
     def spoil(self, node, mean):
         return mean + 0.8 * (mean - node.weights)
+
+
+class Decays(Averages):
+    """The sign is wrong, which the option's default hides."""
+
+    decay = caps.option(0.0, "shrinks the weights in each step", min=0)
+
+    def spoil(self, node, mean):
+        return mean + self.decay * mean
+
+
+class Jumps(Averages):
+    def spoil(self, node, mean):
+        return 1000 * mean if node.step == 40 else mean
