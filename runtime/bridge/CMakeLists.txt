@@ -18,6 +18,7 @@ caps_sources(bridge GROUP protocols
   role_class.cpp
   role_operations.cpp
   flower_roles.cpp
+  program_command.cpp
   program_factory.cpp
   program_role.cpp
   program_timer.cpp
@@ -50,10 +51,17 @@ set(worker_files
   sources.py streams.py tensors.py training.py vectors.py whole_set.py wire.py
   worker.py)
 list(TRANSFORM worker_files PREPEND _worker/)
-set(launch_files
-  __init__.py clock.py flower.py flower_app.py flower_client.py flower_grid.py
-  flower_legacy.py flower_rounds.py node.py process_group.py rank.py
-  schedules.py settings.py step_meter.py work.py worker.py)
+set(patch_files
+  __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py
+  compiler.py cuda.py cuda_tensors.py distributed.py entropy.py
+  flower_messages.py flower_results.py flower_server.py flower_simulation.py
+  futures.py hooks.py operators.py processes.py threads.py training.py)
+list(TRANSFORM patch_files PREPEND patches/)
+set(launch_files ${patch_files}
+  __init__.py callers.py flops.py flower.py flower_app.py flower_client.py
+  flower_grid.py flower_rounds.py link.py node.py placement.py process_group.py
+  rank.py scheduler.py schedules.py script.py settings.py sync_batch_norm.py
+  watchdog.py work.py work_meter.py worker.py)
 list(TRANSFORM launch_files PREPEND _launch/)
 list(APPEND worker_files ${launch_files}
   compressor.py groups.py local_model.py logged.py messages.py nodes.py

@@ -1,3 +1,4 @@
+#include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 
 #include <fmt/format.h>
@@ -16,20 +17,34 @@ namespace {
 /// Flower's message types, without the name of a custom action.
 constexpr std::array flower_kinds{"train", "evaluate", "query"};
 
-/// Runs the ServerApp. Each of its operations is a request to one client, with
-/// a serialized Flower message.
+/// What all clients of a simulation share, outside the simulated network.
+struct flower_simulation {
+  /// A script may run several simulations, one after the other.
+  int64_t number = 0;
+  /// The pickled ClientApp of a script; undefined for an app.
+  at::Tensor client_app{};
+  /// The most FLOPs that a client has reported for a step.
+  double step_flops = 0;
+};
+
+/// Runs the ServerApp. An operation is a request to one client, with a
+/// serialized Flower message, or the start of a script's simulation.
 class flower_server final : public program_role {
 public:
   flower_server(node_context& node, const program_factory& options,
-                duration deadline)
+                duration deadline, flower_simulation& simulation)
     : program_role(node, "flower", options, "run_server_app", "the ServerApp"),
-      deadline_(deadline) {
+      deadline_(deadline), simulation_(simulation) {
     on("answered", &flower_server::answered);
   }
 
 private:
   void begin_operation(worker_message command) override {
     const auto& fields = command.fields;
+    if (auto app = command.tensor("client_app"); app.defined()) {
+      simulation_ = {simulation_.number + 1, std::move(app)};
+      return complete_operation(fields.at("id"), {});
+    }
     auto ttl = program_duration(fields.at("ttl"));
     if (deadline_.count() > 0)
       ttl = std::min(ttl, deadline_);
@@ -63,6 +78,7 @@ private:
   }
 
   duration deadline_;
+  flower_simulation& simulation_;
 };
 
 /// The processes that run the ClientApp, one for each concurrent call. They
@@ -103,6 +119,7 @@ public:
                       "the directory with the app's pyproject.toml");
     visitor.text("run_config", run_config_,
                  "overrides of its configuration, such as \"lr=0.1 rounds=5\"");
+    command_.describe(visitor);
     visitor.time("deadline", deadline_,
                  "a client's reply counts as timed out after this time; "
                  "\"0s\": only the strategy's own timeout applies");
@@ -110,6 +127,8 @@ public:
   }
 
   std::optional<std::string> program() const override {
+    if (app_.empty())
+      return command_.name();
     return (std::filesystem::path{app_} / "")
       .lexically_normal()
       .parent_path()
@@ -118,6 +137,12 @@ public:
   }
 
   void check_files() const override {
+    if (!command_.empty()) {
+      if (!app_.empty() || !run_config_.empty())
+        throw input_error("protocol: app and run_config conflict with script, "
+                          "module and arguments; remove one of the two groups");
+      return command_.check(sources());
+    }
     auto file = std::filesystem::path{app_} / "pyproject.toml";
     if (sources().kept().contains(file.lexically_normal().string()))
       return;
@@ -129,7 +154,8 @@ public:
 
   nlohmann::json settings(node_context& node) const override {
     auto result = program_factory::settings(node);
-    result.update({{"path", app_}, {"run_config", run_config_}});
+    result.update(command_.settings());
+    result.update({{"app", app_}, {"run_config", run_config_}});
     return result;
   }
 
@@ -140,12 +166,6 @@ public:
             .rounds = federated_rounds{}};
   }
 
-  std::shared_ptr<const protocol_factory> for_execution() const override {
-    auto result = std::make_shared<flower>(*this);
-    result->pool_ = std::make_shared<client_app_pool>();
-    return result;
-  }
-
   std::unique_ptr<protocol> make(node_context& node) const override;
 
   /// Calls the ClientApp.
@@ -154,18 +174,28 @@ public:
   }
 
 private:
+  std::shared_ptr<program_factory> fresh_copy() const override {
+    auto result = std::make_shared<flower>(*this);
+    result->pool_ = std::make_shared<client_app_pool>();
+    result->simulation_ = std::make_shared<flower_simulation>();
+    return result;
+  }
+
+  program_command command_;
   std::string app_;
   std::string run_config_;
   std::chrono::nanoseconds deadline_{0};
   std::shared_ptr<client_app_pool> pool_;
+  std::shared_ptr<flower_simulation> simulation_;
 };
 
 /// Handles the server's messages one at a time, and keeps the client's state.
 class flower_client final : public role {
 public:
-  /// @param app must outlive the role
-  flower_client(node_context& node, const flower& app)
-    : role(node, "flower"), app_(app), timer_(node) {
+  /// `app` and `simulation` must outlive the role.
+  flower_client(node_context& node, const flower& app,
+                flower_simulation& simulation)
+    : role(node, "flower"), app_(app), simulation_(simulation), timer_(node) {
     for (std::string_view kind : flower_kinds)
       on_message(std::string{kind}, [this, kind](const event& request) {
         queue_.push_back({request, kind == "train" ? 1 : 1. / 3});
@@ -175,6 +205,7 @@ public:
     on("called", &flower_client::charge_rest);
     on("answer", &flower_client::answer);
     state("state", state_, {.retained = true});
+    state("simulation", state_simulation_, {.retained = true});
   }
 
 private:
@@ -193,15 +224,21 @@ private:
     if (queue_.empty())
       return;
     const auto& [request, steps_min] = queue_.front();
-    auto time
-      = node().speed().measure ? timer_.measured(0) : timer_.modeled(steps_min);
+    auto time = node().speed().measure ? timer_.measured(0)
+                                       : timer_.modeled(steps_min, 0);
     node().begin_round(static_cast<int64_t>(request.version));
     worker_message call{app_.settings(node()),
                         {{"message", request["message"]}}};
+    if (std::exchange(state_simulation_, simulation_.number)
+        != simulation_.number)
+      state_.clear();
+    if (simulation_.client_app.defined())
+      call.tensors.push_back({"client_app", simulation_.client_app});
     if (!state_.empty())
       call.tensors.push_back({"state", state_.front()});
     call.fields["now"] = node().now().count();
     call.fields["step_time"] = to_seconds(time) / steps_min;
+    call.fields["step_flops"] = simulation_.step_flops;
     result_ = std::make_shared<worker_message>();
     occupy({time, [app = app_.shared_from_this(), call,
                    result = result_] { *result = app->call(call); }},
@@ -212,11 +249,12 @@ private:
     const auto& fields = result_->fields;
     auto steps = fields.at("steps").get<double>() - queue_.front().steps_min;
     auto slept = fields.at("slept").get<double>();
-    occupy({node().speed().measure
-              ? timer_.measured(fields.at("seconds").get<double>()
-                                + slept / node().speed().slowdown)
-              : timer_.modeled(steps) + program_duration(slept)},
-           "answer");
+    occupy(
+      {node().speed().measure
+         ? timer_.measured(fields.at("seconds").get<double>()
+                           + slept / node().speed().slowdown)
+         : timer_.modeled(steps, fields.at("flops")) + program_duration(slept)},
+      "answer");
   }
 
   void answer() {
@@ -224,7 +262,11 @@ private:
     if (result->fields.at("has_succeeded").get<bool>())
       state_ = {result->tensor("state")};
     node().skip_to(step()
-                   + result->fields.at("backward_passes").get<int64_t>());
+                   + result->fields.at("completed_steps").get<int64_t>());
+    simulation_.step_flops = std::max(
+      simulation_.step_flops, result->fields.at("step_flops").get<double>());
+    for (const auto& text : result->fields.at("warnings"))
+      app_.warn_once(node(), text);
     reply(queue_.front().request.request,
           {{"message", result->tensor("message")}});
     node().end_round();
@@ -233,19 +275,22 @@ private:
   }
 
   const flower& app_;
+  flower_simulation& simulation_;
   program_timer timer_;
   std::deque<queued_request> queue_;
   /// Flower's serialized `Context.state`, once a call has succeeded.
   std::vector<at::Tensor> state_;
+  /// The number of the simulation that it belongs to.
+  int64_t state_simulation_ = 0;
   std::shared_ptr<worker_message> result_;
 };
 
 std::unique_ptr<protocol> flower::make(node_context& node) const {
-  if (!pool_)
-    throw input_error("a Flower app runs only with `caps_runtime launch`");
+  require_execution();
   if (node.role() == node_role::parameter_server)
-    return std::make_unique<flower_server>(node, *this, deadline_);
-  return std::make_unique<flower_client>(node, *this);
+    return std::make_unique<flower_server>(node, *this, deadline_,
+                                           *simulation_);
+  return std::make_unique<flower_client>(node, *this, *simulation_);
 }
 
 } // namespace

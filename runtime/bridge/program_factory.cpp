@@ -1,6 +1,7 @@
 #include "runtime/bridge/program_factory.hpp"
 
 #include "actors/compute/compute_model.hpp"
+#include "runtime/bridge/program_timer.hpp"
 
 #include <atomic>
 
@@ -20,6 +21,8 @@ void program_factory::describe(option_visitor& visitor) {
   visitor.time("python_timeout", timeout_,
                "real time for which the program may run without a step or a "
                "communication call; \"0s\": no limit");
+  visitor.boolean("emulate_cuda", emulates_cuda_,
+                  "show the program one GPU per node, and compute on the CPU");
 }
 
 used_settings program_factory::uses(const exchange_plan&) const {
@@ -31,12 +34,42 @@ used_settings program_factory::uses(const exchange_plan&) const {
           .consensus = false};
 }
 
+std::shared_ptr<const protocol_factory> program_factory::for_execution() const {
+  auto result = fresh_copy();
+  result->warnings_ = std::make_shared<std::set<std::string>>();
+  return result;
+}
+
+void program_factory::require_execution() const {
+  if (!warnings_)
+    throw input_error("a program runs only with `caps_runtime launch`");
+}
+
+std::shared_ptr<protocol_factory>
+program_factory::on_hosts(const std::vector<host_options>& hosts) const {
+  auto result = fresh_copy();
+  result->hosts_.clear();
+  for (const auto& host : hosts)
+    result->hosts_.push_back(host.nodes);
+  return result;
+}
+
+void program_factory::warn_once(node_context& node,
+                                const std::string& text) const {
+  if (warnings_->insert(text).second)
+    node.note(text);
+}
+
 nlohmann::json program_factory::settings(node_context& node) const {
   return {{"node", node.id()},
           {"nodes", node.nodes() - std::ssize(node.servers())},
           {"seed", node.shared_seed("program")},
           {"directory", directory_},
-          {"measure", node.speed().measure}};
+          {"hosts", hosts_},
+          {"timeout", to_seconds(timeout_)},
+          {"emulate_cuda", emulates_cuda_},
+          {"measure", node.speed().measure},
+          {"seconds_per_flop", seconds_per_flop(node.speed())}};
 }
 
 std::unique_ptr<worker_channel> program_factory::start_process() const {

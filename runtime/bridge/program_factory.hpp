@@ -3,12 +3,15 @@
 #include "actors/node/protocol.hpp"
 #include "messages/base/registry.hpp"
 #include "runtime/bridge/worker_channel.hpp"
+#include "runtime/scenario/network_options.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 // Protocols whose nodes run an unmodified program of the user. The adapters are
 // in runtime/python/caps_runtime/_launch.
@@ -20,6 +23,11 @@ class program_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
   used_settings uses(const exchange_plan&) const override;
+  std::shared_ptr<const protocol_factory> for_execution() const final;
+
+  /// Returns a copy that tells each program which nodes share its host.
+  std::shared_ptr<protocol_factory>
+  on_hosts(const std::vector<host_options>& hosts) const;
 
   /// @throws input_error if the program is missing or has changed
   virtual void check_files() const = 0;
@@ -33,13 +41,27 @@ public:
   /// Real time for which a process may be silent; zero for no limit.
   std::chrono::nanoseconds timeout() const noexcept { return timeout_; }
 
+  /// Adds a warning to the run, unless another node has raised the same one.
+  /// @pre this is the result of `for_execution`
+  void warn_once(node_context& node, const std::string& text) const;
+
 protected:
+  /// Returns a copy in which the state that nodes share is new.
+  virtual std::shared_ptr<program_factory> fresh_copy() const = 0;
+
+  /// @throws input_error unless this is the result of `for_execution`
+  void require_execution() const;
+
   const source_files& sources() const noexcept { return *sources_; }
 
 private:
   std::shared_ptr<source_files> sources_ = source_files::being_parsed();
   std::string directory_;
   std::chrono::nanoseconds timeout_ = std::chrono::minutes{10};
+  bool emulates_cuda_ = false;
+  /// The nodes of each [[host]].
+  std::vector<std::vector<int64_t>> hosts_;
+  std::shared_ptr<std::set<std::string>> warnings_;
 };
 
 std::unique_ptr<protocol_factory> make_torch_distributed();

@@ -13,6 +13,7 @@ program_role::program_role(node_context& node, std::string_view protocol_name,
   : role(node, protocol_name), options_(options), method_(std::move(method)),
     name_(std::move(name)), timer_(node) {
   on("program.proceed", &program_role::proceed);
+  on("program.computed", &program_role::end_work);
   on("program.wake", &program_role::end_wait);
 }
 
@@ -49,11 +50,11 @@ bool program_role::execute(worker_message command) {
   } else if (name == "log") { // JSON has no NaN
     for (const auto& [metric, value] : command.tensors)
       node().count_metrics({{metric, value.item().toDouble()}});
+  } else if (name == "warn") {
+    options_.warn_once(node(), fields.at("text"));
   } else if (name == "compute") {
-    occupy({node().speed().measure ? timer_.measured(fields.at("seconds"))
-                                   : timer_.modeled(fields.at("steps"))},
-           "program.proceed");
-    return false;
+    queue_work(fields);
+    return fields.contains("id");
   } else if (name == "wait") {
     begin_wait(fields);
     return false;
@@ -69,8 +70,30 @@ bool program_role::execute(worker_message command) {
   return true;
 }
 
+void program_role::queue_work(const nlohmann::json& fields) {
+  work_.push_back({node().speed().measure
+                     ? timer_.measured(fields.at("seconds"))
+                     : timer_.modeled(fields.at("steps"), fields.at("flops"))});
+  if (fields.contains("id"))
+    work_.back().operation = fields["id"].get<int64_t>();
+  if (work_.size() == 1)
+    occupy({work_.front().time}, "program.computed");
+}
+
+void program_role::end_work() {
+  auto operation = work_.front().operation;
+  work_.pop_front();
+  if (!work_.empty())
+    occupy({work_.front().time}, "program.computed");
+  if (operation)
+    complete_operation(*operation, {});
+  else
+    proceed();
+}
+
 void program_role::begin_wait(const nlohmann::json& fields) {
-  blocked_ = {fields.at("operations"), fields.at("call"), node().now()};
+  blocked_ = {fields.at("operations"), fields.at("call"), node().now(),
+              fields.at("any")};
   if (const auto& limit = fields.at("seconds"); !limit.is_null())
     blocked_->timer = after(program_duration(limit), "program.wake");
   // Without operations, the program sleeps or reads its clock.
@@ -86,6 +109,10 @@ void program_role::complete_operation(int64_t id, worker_message result) {
 
 void program_role::end_wait_if_done() {
   auto& pending = blocked_->operations;
+  if (blocked_->is_for_any && std::ranges::any_of(pending, [this](int64_t id) {
+        return completed_.contains(id);
+      }))
+    return end_wait();
   while (!pending.empty() && completed_.contains(pending.back()))
     pending.pop_back();
   if (pending.empty())

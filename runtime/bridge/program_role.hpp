@@ -4,6 +4,7 @@
 #include "runtime/bridge/program_factory.hpp"
 #include "runtime/bridge/program_timer.hpp"
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -52,14 +53,25 @@ private:
     /// The program's call and its source line.
     std::string text;
     duration since{0};
+    /// Whether the first completed operation ends it, instead of the last.
+    bool is_for_any = false;
     /// The timer of its time limit, if any.
     std::optional<wait_id> timer{};
+  };
+
+  /// A "compute" command.
+  struct queued_work {
+    duration time{0};
+    /// Set if the program's other threads continue in the meantime.
+    std::optional<int64_t> operation{};
   };
 
   /// Executes commands until one takes simulated time.
   void proceed();
   /// Returns whether the next command can follow at once.
   bool execute(worker_message command);
+  void queue_work(const nlohmann::json& fields);
+  void end_work();
   void begin_wait(const nlohmann::json& fields);
   void end_wait_if_done();
   void end_wait();
@@ -69,6 +81,8 @@ private:
   std::string name_;
   std::unique_ptr<worker_channel> process_;
   program_timer timer_;
+  /// The threads share one device, which is busy with the first entry.
+  std::deque<queued_work> work_;
   std::optional<blocked_call> blocked_;
   std::map<int64_t, worker_message> completed_;
   bool has_exited_ = false;

@@ -9,7 +9,12 @@
 
 namespace caps {
 
-program_timer::duration program_timer::modeled(double steps) {
+program_timer::duration program_timer::modeled(double steps, double flops) {
+  auto each = seconds_per_flop(node_.speed());
+  return each > 0 ? program_duration(flops * each) : time_of_steps(steps);
+}
+
+program_timer::duration program_timer::time_of_steps(double steps) {
   // Integers keep the thirds of many steps from drifting.
   constexpr int64_t ticks_per_step = 3'000'000;
   duration result{0};
@@ -17,7 +22,9 @@ program_timer::duration program_timer::modeled(double steps) {
     return program_duration(to_seconds(step_time_) * static_cast<double>(ticks)
                             / ticks_per_step);
   };
-  for (int64_t ticks = std::llround(steps * ticks_per_step); ticks > 0;) {
+  auto exact = steps * ticks_per_step + remainder_;
+  remainder_ = exact - std::round(exact);
+  for (int64_t ticks = std::llround(exact); ticks > 0;) {
     if (ticks_left_ == 0) {
       step_time_ = node_.speed().draw_step_time(node_.stream(), count_++);
       step_time_ += node_.speed().draw_delay(node_.stream());
@@ -37,6 +44,12 @@ program_timer::duration program_timer::measured(double seconds) {
   if (recorded_ && count_ < recorded_->size())
     return program_duration(to_seconds((*recorded_)[count_++]));
   return program_duration(seconds * node_.speed().slowdown);
+}
+
+double seconds_per_flop(const compute_model& device) {
+  return device.peak_tflops > 0
+           ? device.slowdown / (device.peak_tflops * 1e12 * device.mfu)
+           : 0;
 }
 
 node_context::duration program_duration(double seconds) {

@@ -18,15 +18,18 @@ public:
   explicit program_timer(node_context& node)
     : node_(node), recorded_(node.speed().trace_times) {}
 
-  /// Returns the time of the node's next `steps` steps, which may be a
-  /// fraction. Each whole step has its own draw from the compute model.
-  duration modeled(double steps);
+  /// Returns the time of the node's next work. A device with a peak rate
+  /// charges its `flops`. Any other charges its `steps`, which may be a
+  /// fraction; each whole step has its own draw from the compute model.
+  duration modeled(double steps, double flops);
 
   /// Returns the time of the node's next computation, which took `seconds` of
   /// CPU time. A replay gets the recorded time instead.
   duration measured(double seconds);
 
 private:
+  duration time_of_steps(double steps);
+
   node_context& node_;
   std::shared_ptr<const std::vector<duration>> recorded_;
   /// Steps or computations begun so far.
@@ -34,7 +37,12 @@ private:
   /// The time of the current step, and the ticks that it has left.
   duration step_time_{0};
   int64_t ticks_left_ = 0;
+  /// The fraction of a tick that has yet to be charged.
+  double remainder_ = 0;
 };
+
+/// Returns the simulated time of one FLOP; 0 for a device without a peak rate.
+double seconds_per_flop(const compute_model& device);
 
 /// Converts a number of seconds from a program.
 /// @throws error unless it is from 0 to ten years

@@ -1,4 +1,4 @@
-#include "messages/base/file_digest.hpp"
+#include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 #include "runtime/bridge/rank_operation.hpp"
 
@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <list>
 #include <set>
 #include <utility>
@@ -149,44 +148,35 @@ private:
 class torch_distributed final : public program_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.code_file("script", script_, "the Python file that each rank runs");
-    digest_.describe(visitor, "script_digest", "protocol.script", script_);
-    visitor.texts("arguments", arguments_, "its command line arguments");
+    command_.describe(visitor);
     program_factory::describe(visitor);
   }
 
   std::optional<std::string> program() const override {
-    return std::filesystem::path{script_}.filename().string();
+    return command_.name();
   }
 
-  void check_files() const override {
-    if (script_.empty())
-      throw input_error("protocol.script: is not set; expected a Python file");
-    sources().check(script_, digest_, "a Python script");
-  }
+  void check_files() const override { command_.check(sources()); }
 
   nlohmann::json settings(node_context& node) const override {
     auto result = program_factory::settings(node);
-    result.update({{"path", script_}, {"arguments", arguments_}});
+    result.update(command_.settings());
     return result;
   }
 
-  std::shared_ptr<const protocol_factory> for_execution() const override {
+  std::unique_ptr<protocol> make(node_context& node) const override {
+    require_execution();
+    return std::make_unique<rank_role>(node, *this, *calls_);
+  }
+
+private:
+  std::shared_ptr<program_factory> fresh_copy() const override {
     auto result = std::make_shared<torch_distributed>(*this);
     result->calls_ = std::make_shared<collective_check>();
     return result;
   }
 
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    if (!calls_)
-      throw input_error("a script runs only with `caps_runtime launch`");
-    return std::make_unique<rank_role>(node, *this, *calls_);
-  }
-
-private:
-  std::string script_;
-  file_digest digest_;
-  std::vector<std::string> arguments_;
+  program_command command_;
   std::shared_ptr<collective_check> calls_;
 };
 

@@ -118,13 +118,21 @@ void declare_launch(CLI::App& app, launch_options& options) {
     ->type_name("PATH");
   // A positional option would split an argument such as "[30,60]".
   app.prefix_command();
-  app.footer("The options are followed by SCRIPT [ARG...], as for torchrun.");
+  app.footer("The options are followed by SCRIPT [ARG...] or -m MODULE "
+             "[ARG...], as for torchrun.\nAn ARG may contain {rank}, "
+             "{local_rank}, {node_rank} and {world_size}.");
   app.add_option("--flower", options.flower, "A Flower app, as for flwr run")
-    ->check(CLI::ExistingDirectory);
+    ->check(CLI::ExistingPath);
   app
     .add_option("--run-config", options.run_config,
                 "Overrides of the Flower app's configuration, as for flwr run")
     ->needs("--flower");
+  app
+    .add_flag("--flower-script", options.is_flower_script,
+              "The script calls Flower's start_simulation or run_simulation")
+    ->excludes("--flower");
+  app.add_flag("--emulate-cuda", options.emulates_cuda,
+               "Run a program that needs GPUs on the CPU");
   add_output_options(app, options);
   app.add_option("--seed", options.seed, "Shorthand for --set seed=N");
   add_settings_option(app, options.settings,

@@ -10,8 +10,11 @@ namespace caps {
 
 /// A run with either a script or a Flower app.
 struct launch_options : run_options {
-  /// A `torch.distributed` script and its arguments.
+  /// A script, or "-m" and a module, followed by its arguments.
   std::vector<std::string> command;
+  /// Whether it starts a Flower simulation instead of being a rank.
+  bool is_flower_script = false;
+  bool emulates_cuda = false;
   /// The directory of a Flower app, and overrides of its configuration.
   std::string flower;
   std::string run_config;

@@ -83,7 +83,7 @@ compute_model make_compute(compute_model x, const std::string& key,
   locations.locate(key, [&] { x.check(); });
   locations.locate(key + ".trace", [&] { x.read_trace(); });
   locations.locate(key + ".peak_tflops", [&] {
-    if (x.peak_tflops > 0)
+    if (x.peak_tflops > 0 && plan.facts.has_model)
       x.step_time = step_time_of((x.flops > 0 ? x.flops : flops_per_batch(plan))
                                  / (x.peak_tflops * 1e12 * x.mfu));
   });

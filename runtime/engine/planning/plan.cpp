@@ -685,7 +685,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   metric_directions directions;
   std::vector<int64_t> partitioned;
   if (x.protocol.factory()->program()) {
-    check_program(x, locations);
+    plan_program(x, locations);
   } else {
     directions = plan_task(result, locations);
     // Refuses more nodes than samples before their graph is built.

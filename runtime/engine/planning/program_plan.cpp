@@ -51,11 +51,16 @@ private:
   }
 
   void check_compute(const std::string& table, const compute_model& x) const {
-    for (auto key : {".peak_tflops", ".mfu", ".flops", ".memory_bandwidth",
-                     ".measured_step_time", ".device"})
+    for (auto key :
+         {".flops", ".memory_bandwidth", ".measured_step_time", ".device"})
       refuse_changed(table + key, "the runtime does not know the model");
     if (x.measure != scenario_.compute.measure)
       refuse(table + ".measure", "it must be the same for all nodes");
+    if (x.peak_tflops > 0
+        && (x.step_time_std + x.delay + x.delay_std).count() > 0)
+      refuse(
+        table + ".peak_tflops",
+        "it charges operators, while step_time_std and delay apply to steps");
     if (!x.measure)
       return;
     for (auto key : {".step_time_std", ".delay", ".delay_std"})
@@ -94,11 +99,13 @@ private:
 
 } // namespace
 
-void check_program(const scenario& x, const source_map& locations) {
+void plan_program(scenario& x, const source_map& locations) {
   program_key_check{x, locations}.run();
-  locations.locate("protocol", [&] {
-    dynamic_cast<const program_factory&>(*x.protocol.factory()).check_files();
-  });
+  const auto& program
+    = dynamic_cast<const program_factory&>(*x.protocol.factory());
+  locations.locate("protocol", [&] { program.check_files(); });
+  x.protocol.decorate(
+    [&](const auto&) { return program.on_hosts(x.network.hosts); });
 }
 
 void plan_open_ended_training(training_config& training) {

@@ -404,7 +404,11 @@ std::string replay_report::text() const {
     events, event_text(first->recorded), first->recorded.node_step);
   for (const auto& x : first->differences)
     result += fmt::format("  {}\n", x);
-  if (!differing_tensor)
+  if (!has_model)
+    result += "a launched program cannot be replayed if it uses the system's "
+              "entropy, as secure aggregation does, or reads files that have "
+              "changed; see the warnings in the run's summary.json\n";
+  else if (!differing_tensor)
     result += "cannot identify the divergent tensor: the node has no later "
               "snapshot\n";
   else if (differing_tensor->tensor.empty())
@@ -425,6 +429,7 @@ replay_report check_replay(recording_file& file, const run_plan& plan,
   auto report = is_simulation(file, plan)
                   ? check_by_simulation(file, plan, settings)
                   : check_in_recorded_order(file, plan, settings, std::nullopt);
+  report.has_model = plan.facts.has_model;
   if (!report.first)
     run_snapshot_check{file, plan, settings}.add_to(report);
   return with_early_end(std::move(report), file);

@@ -33,6 +33,8 @@ struct replay_report {
   int64_t snapshots = 0;
   /// What could not be checked, and why; one line each.
   std::vector<std::string> remarks;
+  /// Whether the nodes have a model, as opposed to a launched program.
+  bool has_model = true;
   /// The first divergent event, if any.
   std::optional<divergence> first;
   /// If only a restored run diverges: the position of its run snapshot.

@@ -1,4 +1,4 @@
-"""Runs a Flower app's ServerApp. The modules `flower_*` need a supported version of Flower."""
+"""Runs the server of a Flower app or script. The modules `flower_*` need Flower."""
 
 from __future__ import annotations
 
@@ -7,28 +7,40 @@ import re
 import sys
 
 from .._worker.errors import TaskError
-from .._worker.wire import Channel
+from . import patches
 from .node import Node
-from .settings import Settings
+from .script import finish_like_the_interpreter, run_script
 
 #: The adapter replaces internals of Flower, so it refuses versions that it was not tested with.
 OLDEST, NEWEST = (1, 23), (1, 42)
 
 
-def run_server_app(channel: Channel, settings: Settings) -> None:
+def run_server_app(node: Node) -> None:
     _check_version()
-    node = Node(channel, settings, is_metered=False)
-    # Flower binds `time.sleep` when it is imported, so the node must exist by then.
-    from .flower_app import FlowerApp
+    settings = node.settings
+    patches.install_for_node(node, gpus=1)
+    from .flower_app import RUN_ID, FlowerApp, server_context
     from .flower_grid import SimulatedGrid
-    from .flower_legacy import replace_threads
     from .flower_rounds import Rounds
+    from .patches import flower_messages, flower_results, flower_server
 
-    app, rounds = FlowerApp(settings), Rounds(node)
+    rounds = Rounds(node)
     grid = SimulatedGrid(node, rounds)
-    replace_threads(grid)
+    flower_messages.install(RUN_ID)
+    flower_results.install(rounds.log)
+    flower_server.install(grid)
     settings.seed_generators()
-    app.load("serverapp")(grid, app.server_context())
+    if settings.app:
+        app = FlowerApp(settings)
+        app.load("serverapp")(grid, server_context(app.run_config))
+    else:
+        from .patches import flower_simulation
+
+        flower_simulation.install(grid)
+        run_script(settings, settings.arguments)
+    finish_like_the_interpreter()
+    if not node.steps and not rounds.is_open:
+        node.warn("the server ran no round")
     node.exit(uncounted_steps=int(rounds.is_open))
 
 

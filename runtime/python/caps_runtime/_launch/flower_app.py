@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
-import datetime
 import importlib
 import operator
 import os
+import pickle
 import sys
 import tempfile
-import time
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -31,17 +30,16 @@ FIRST_NODE_ID = SUPERLINK_NODE_ID + 1
 
 
 class FlowerApp:
-    """An app's pyproject.toml. Creating it also gives Flower's messages simulated timestamps."""
+    """An app's pyproject.toml."""
 
     def __init__(self, settings: Settings) -> None:
-        self._directory = os.path.abspath(settings.path)
+        self._directory = os.path.abspath(settings.app)
         try:
             app = _read_project(self._directory)["tool"]["flwr"]["app"]
         except ValueError as error:
-            raise TaskError(f"{settings.path}: {error}") from None
+            raise TaskError(f"{settings.app}: {error}") from None
         self._components = app["components"]
-        self._run_config = _override(config.flatten_dict(app.get("config")), settings.run_config)
-        _prepare_messages()
+        self.run_config = _override(config.flatten_dict(app.get("config")), settings.run_config)
 
     def load(self, component: str) -> Any:
         """Imports the "serverapp" or the "clientapp"."""
@@ -49,13 +47,44 @@ class FlowerApp:
         module, _, attribute = self._components[component].partition(":")
         return operator.attrgetter(attribute)(importlib.import_module(module))
 
-    def server_context(self) -> Context:
-        return Context(RUN_ID, SUPERLINK_NODE_ID, {}, RecordDict(), dict(self._run_config))
 
-    def client_context(self, settings: Settings, state: RecordDict) -> Context:
-        partition = {"partition-id": settings.node, "num-partitions": settings.nodes}
-        node_id = FIRST_NODE_ID + settings.node
-        return Context(RUN_ID, node_id, partition, state, dict(self._run_config))
+@dataclass
+class ScriptClientApp:
+    """The ClientApp of a script. As on Ray, each call gets a new copy from a pickle."""
+
+    app: Any
+    #: Of the numbers in `node_config`, which `start_simulation` passes as strings.
+    partition_type: type
+
+    def encode(self) -> torch.Tensor:
+        try:
+            import cloudpickle
+        except ImportError:
+            raise TaskError(
+                f"a script needs cloudpickle; run `{sys.executable} -m pip install cloudpickle`"
+            ) from None
+        # The script may have changed what the import of the app's modules depends on.
+        process = os.getcwd(), sys.path, sys.argv, dict(os.environ)
+        return _bytes_to_tensor(pickle.dumps((process, cloudpickle.dumps(self))))
+
+    @staticmethod
+    def decode(content: torch.Tensor) -> ScriptClientApp:
+        process, pickled = pickle.loads(raw_bytes(content).data)
+        directory, sys.path[:], sys.argv, environment = process
+        os.chdir(directory)
+        os.environ.update(environment)
+        return pickle.loads(pickled)
+
+
+def server_context(run_config: dict[str, Any]) -> Context:
+    return Context(RUN_ID, SUPERLINK_NODE_ID, {}, RecordDict(), dict(run_config))
+
+
+def client_context(
+    settings: Settings, state: RecordDict, run_config: dict[str, Any], number: type
+) -> Context:
+    partition = {"partition-id": number(settings.node), "num-partitions": number(settings.nodes)}
+    return Context(RUN_ID, FIRST_NODE_ID + settings.node, partition, state, dict(run_config))
 
 
 def set_message_id(message: Message, message_id: str) -> None:
@@ -80,8 +109,11 @@ def decode_state(content: torch.Tensor) -> RecordDict:
 
 
 def _to_tensor(proto: Any) -> torch.Tensor:
-    content = bytearray(proto.SerializeToString(deterministic=True))
-    return torch.from_numpy(np.frombuffer(content, np.uint8))
+    return _bytes_to_tensor(proto.SerializeToString(deterministic=True))
+
+
+def _bytes_to_tensor(content: bytes) -> torch.Tensor:
+    return torch.from_numpy(np.frombuffer(bytearray(content), np.uint8))
 
 
 def _read_project(directory: str) -> dict[str, Any]:
@@ -104,15 +136,3 @@ def _override(defaults: dict[str, Any], text: str) -> dict[str, Any]:
     if unknown := sorted(overrides.keys() - defaults.keys()):
         raise TaskError(f"--run-config: '{unknown[0]}' is not a key of [tool.flwr.app.config]")
     return defaults | overrides
-
-
-def _prepare_messages() -> None:
-    def now() -> datetime.datetime:
-        return datetime.datetime.fromtimestamp(time.time(), datetime.timezone.utc)
-
-    sys.modules[Message.__module__].now = now
-    with contextlib.suppress(ImportError):  # older versions have no sender in a new message
-        from flwr.supercore.task_identity import TaskIdentity
-
-        TaskIdentity.task_id, TaskIdentity.run_id = 1, RUN_ID
-        TaskIdentity.node_id = SUPERLINK_NODE_ID

@@ -3,79 +3,141 @@
 from __future__ import annotations
 
 import dataclasses
+import os
 import sys
+import threading
 import time
+from typing import Any
 
-from flwr.app import Error, Message, RecordDict
+from flwr.app import Context, Error, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
-from .._worker.errors import format_error
+from .._worker.sources import SOURCES
 from .._worker.tensors import Reply, Tensors
-from .clock import simulate_time
+from . import patches
 from .flower_app import (
+    RUN_ID,
     FlowerApp,
+    ScriptClientApp,
+    client_context,
     decode_message,
     decode_state,
     encode_message,
     encode_state,
     set_message_id,
 )
+from .patches import clocks, flower_messages
+from .script import explain, import_root
 from .settings import Settings
-from .step_meter import StepMeter
+from .work_meter import WorkMeter
+
+
+@dataclasses.dataclass
+class _CallTime:
+    """The work of a call so far. Its `start` is in nanoseconds, and all other times in seconds."""
+
+    start: int = 0
+    step_time: float = 0
+    flop_time: float = 0
+    steps: float = 0
+    flops: float = 0
+    slept: float = 0
+
+    def add(self, steps: float, flops: float) -> None:
+        self.steps += steps
+        self.flops += flops
+
+    def now(self) -> int:
+        seconds = self.steps * self.step_time + self.flops * self.flop_time + self.slept
+        return self.start + round(1e9 * seconds)
 
 
 class ClientAppRunner:
     """A reply depends only on its request, and not on the earlier calls in this process."""
 
     def __init__(self, settings: Settings) -> None:
-        self._meter = StepMeter()
-        self._meter.install()
-        self._start, self._step_time, self._slept = 0, 0.0, 0.0
-        self._restart_clock = simulate_time(self._now, self._sleep)
-        self._app = FlowerApp(settings)
+        self._owner = os.getpid(), threading.get_ident()
+        self._cpu_seconds = time.thread_time
+        self._warnings: list[str] = []
+        self._meter = WorkMeter(settings, self._warn)
+        self._time = _CallTime()
+        patches.install_machine(settings, self._warn, gpus=1)
+        patches.install_meter(self._meter, settings, self._is_owner)
+        self._restart_clock = clocks.install(self._now, self._sleep, self._is_owner, self._warn)
+        flower_messages.install(RUN_ID)
         dataclasses.replace(settings, node=0).seed_generators()
-        self._client_app = self._app.load("clientapp")
+        if settings.app:
+            self._app = FlowerApp(settings)
+            self._client_app = self._app.load("clientapp")
+        else:
+            SOURCES.enter(import_root(settings))
+        self._common_warnings = self._warnings
 
-    def handle(self, settings: Settings, now: int, step_time: float, tensors: Tensors) -> Reply:
+    def handle(
+        self, settings: Settings, now: int, step_time: float, step_flops: float, tensors: Tensors
+    ) -> Reply:
         """Answers `tensors["message"]`. The client's node keeps `tensors["state"]`.
 
         Args:
             now: The simulated nanoseconds at the start of the call.
             step_time: The seconds by which each step advances the ClientApp's clocks.
+            step_flops: The FLOPs of a step, for a call that takes none; 0 if unknown.
         """
-        self._start, self._step_time, self._slept = now, step_time, 0.0
-        self._meter.reset()
+        app, context = self._prepare(settings, tensors)
+        self._time = _CallTime(now, step_time, settings.seconds_per_flop)
+        self._warnings = list(self._common_warnings)
+        self._meter.reset(settings, step_flops)
         self._restart_clock()
-        start = time.thread_time()
-        result = self._call(settings, tensors)
+        start = self._cpu_seconds()
+        result = self._call(settings, app, decode_message(tensors["message"]), context)
+        self._meter.finish()
+        self._time.add(*self._meter.take())
         fields = {
             "has_succeeded": "state" in result,
-            "steps": self._meter.steps,
-            "backward_passes": self._meter.backward_passes,
-            "seconds": time.thread_time() - start,
-            "slept": self._slept,
+            "steps": self._time.steps,
+            "flops": self._time.flops,
+            "seconds": self._cpu_seconds() - start,
+            "slept": self._time.slept,
+            "completed_steps": self._meter.steps,
+            "step_flops": self._meter.step_flops if self._meter.steps else 0,
+            "warnings": self._warnings,
         }
         return fields, result
 
-    def _call(self, settings: Settings, tensors: Tensors) -> Tensors:
-        """After an exception, the reply is an error and the state is unchanged, as in Flower."""
-        message = decode_message(tensors["message"])
-        message_id = message.metadata.message_id
+    def _prepare(self, settings: Settings, tensors: Tensors) -> tuple[Any, Context]:
         state = decode_state(tensors["state"]) if "state" in tensors else RecordDict()
-        context = self._app.client_context(settings, state)
+        if settings.app:
+            return self._client_app, client_context(settings, state, self._app.run_config, int)
+        shared = ScriptClientApp.decode(tensors["client_app"])
+        return shared.app, client_context(settings, state, {}, shared.partition_type)
+
+    def _call(self, settings: Settings, app: Any, message: Message, context: Context) -> Tensors:
+        """After an exception, the reply is an error and the state is unchanged, as in Flower."""
+        message_id = message.metadata.message_id
         settings.seed_generators(*message_id.encode())
         try:
-            reply = self._client_app(message, context)
+            reply = app(message, context)
             set_message_id(reply, f"{message_id}.reply")
             return {"message": encode_message(reply), "state": encode_state(context.state)}
         except (Exception, SystemExit) as error:
-            print(f"client {settings.node}: {format_error(error, 'ClientApp')}", file=sys.stderr)
+            print(
+                f"client {settings.node}: {explain(error, settings, 'ClientApp')}", file=sys.stderr
+            )
+            self._warn(f"the ClientApp raised {type(error).__name__}, and sent an error reply")
             reason = f"{type(error).__name__}: {error}"
             reply = Message(Error(ErrorCode.CLIENT_APP_RAISED_EXCEPTION, reason), reply_to=message)
             return {"message": encode_message(reply)}
 
     def _now(self) -> int:
-        return self._start + round(1e9 * (self._meter.steps * self._step_time + self._slept))
+        self._time.add(*self._meter.take())
+        return self._time.now()
 
     def _sleep(self, seconds: float) -> None:
-        self._slept += seconds
+        self._time.slept += seconds
+
+    def _is_owner(self) -> bool:
+        return (os.getpid(), threading.get_ident()) == self._owner
+
+    def _warn(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.append(text)

@@ -14,7 +14,14 @@ from flwr.common.constant import SUPERLINK_NODE_ID, ErrorCode
 from flwr.serverapp import Grid
 
 from .._worker.errors import TaskError
-from .flower_app import FIRST_NODE_ID, RUN_ID, decode_message, encode_message, set_message_id
+from .flower_app import (
+    FIRST_NODE_ID,
+    RUN_ID,
+    ScriptClientApp,
+    decode_message,
+    encode_message,
+    set_message_id,
+)
 from .flower_rounds import Rounds
 from .node import Node
 
@@ -46,10 +53,25 @@ class SimulatedGrid(Grid):
         self._run = sys.modules[Grid.__module__].Run.create_empty(RUN_ID)  # Flower has moved it
         #: By message id, until the reply is pulled.
         self._requests: dict[str, _Request] = {}
+        #: The operations whose reply is no longer awaited.
+        self._abandoned: set[int] = set()
         self._sent_to: collections.Counter[int] = collections.Counter()
         #: The seconds in which the ServerApp has asked for the clients since its last message.
         self._polls: set[int] = set()
         logging.getLogger("flwr").addFilter(self._is_new_record)
+
+    def begin_simulation(self, client_app: ScriptClientApp, clients: int) -> None:
+        """Gives all clients a new app and an empty state, which takes no simulated time."""
+        node = self._node
+        if clients != node.settings.nodes:
+            node.fail(
+                f"the script simulates {clients} clients, but nodes.count is "
+                f"{node.settings.nodes}; add --set nodes.count={clients}"
+            )
+        self._rounds.close()
+        operation = node.start({}, {"client_app": client_app.encode()})
+        node.wait([operation], "the start of the simulation")
+        del node.results[operation]
 
     def set_run(self, run: Any) -> None:
         raise TaskError("caps_runtime launch does not support Grid.set_run")
@@ -69,9 +91,9 @@ class SimulatedGrid(Grid):
         return Message(content, dst_node_id, message_type, ttl=ttl, group_id=group_id)
 
     def get_node_ids(self) -> list[int]:
-        self._node.wait(())
-        clients, absent = self._node.settings.nodes, set(self._node.status["absent"])
-        self._polls.add(self._node.status["now"] // 10**9)
+        status = self._node.status()
+        clients, absent = self._node.settings.nodes, set(status["absent"])
+        self._polls.add(status["now"] // 10**9)
         if len(self._polls) > (_POLLS_MAX_WITH_ABSENT if absent else _POLLS_MAX):
             raise TaskError(
                 f"the strategy keeps waiting for more than the {clients - len(absent)} of "
@@ -94,9 +116,10 @@ class SimulatedGrid(Grid):
         message_ids = self.push_messages(messages)
         replies = self._receive(message_ids, timeout)
         for message_id in message_ids:
-            self._requests.pop(message_id, None)
-        awaited = {x.operation for x in self._requests.values()}
-        for late in self._node.results.keys() - awaited:
+            if request := self._requests.pop(message_id, None):
+                self._abandoned.add(request.operation)
+        for late in self._abandoned & self._node.results.keys():
+            self._abandoned.remove(late)
             del self._node.results[late]
         return replies
 

@@ -2,109 +2,166 @@
 
 from __future__ import annotations
 
-import itertools
-import json
 import os
 import re
 import threading
 import time
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
-from typing import Any, ClassVar, SupportsFloat
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, ClassVar, NoReturn, SupportsFloat
 
 import numpy as np
 
-from .._worker.tensors import Tensors, decode, encode
+from .._worker.tensors import Tensors
 from .._worker.wire import Channel
-from .clock import restore_time, simulate_time
+from .callers import THREAD_MODULES, caller, is_program_code, source_line
+from .link import Link
+from .scheduler import Scheduler, Wait
 from .settings import Settings
-from .step_meter import StepMeter
+from .watchdog import Watchdog
+from .work_meter import WorkMeter
 
+#: The simulated time of an unsuccessful poll, so that polling loops end.
+POLL_SECONDS = 1e-3
+#: A thread that looks at locks or clocks so often without blocking is polling.
+_CHECKS_PER_POLL = 200
 #: By the prefix of a metric's name; see actors/observation/metric_set.hpp.
 _SPLITS = {"train": "", "val": "val:", "test": "test:"}
 
 
-@dataclass
-class Result:
-    """Of an operation."""
+class _CpuTimer(threading.local):
+    """Reads the real CPU time of each thread."""
 
-    fields: dict[str, Any]
-    tensors: Tensors
+    _clock = time.thread_time
+    _start = 0.0
+
+    def restart(self) -> float:
+        """Returns the seconds since the last call."""
+        start, self._start = self._start, self._clock()
+        return self._start - start
 
 
 class Node:
-    """Sends commands to the node actor, which executes them in order; see `program_role`.
-
-    | command | effect |
-    |---|---|
-    | compute | lets the time of the work since the last command pass |
-    | step, log | count a step, and metrics for the next row |
-    | start | starts an operation |
-    | wait | waits for operations or for a time; the only command with an answer |
-    | exit | ends the node |
-
-    Creating the node replaces the clocks of the `time` module.
+    """Puts a program's calls in simulated time: each one follows the work that preceded it.
 
     Attributes:
         results: The completed operations by id, until the caller removes them.
-        status: The fields of the latest answer.
+        steps: The calls of `count_step` so far.
     """
 
     current: ClassVar[Node | None] = None
 
-    def __init__(self, channel: Channel, settings: Settings, is_metered: bool = True) -> None:
-        """Unless `is_metered`, model calls cost no modeled time and count no steps."""
+    def __init__(self, channel: Channel, settings: Settings) -> None:
         self.settings = settings
-        self.results: dict[int, Result] = {}
-        self.status: dict[str, Any] = {"now": 0}
-        self.meter = StepMeter(on_step=self.count_step, on_forward=self._charge_ahead)
-        if is_metered:
-            self.meter.install()
-        self._channel = channel
-        self._owner = os.getpid(), threading.get_ident()
-        self._ids = itertools.count()
-        self._steps = 0
-        self._is_status_current = True
-        self._cpu_seconds = time.thread_time()
-        simulate_time(self.now, self.sleep)
+        self._link = Link(channel)
+        self.results = self._link.results
+        self.steps = 0
+        self.scheduler = Scheduler(self._link)
+        self.watchdog = Watchdog(self._link, self.scheduler, settings.timeout)
+        self.meter = WorkMeter(settings, self.warn, self.count_step, self.charge)
+        self._process = os.getpid()
+        self._warnings: dict[str, None] = {}
+        self._computations: list[int] = []
+        self._checks = 0
+        self._cpu = _CpuTimer()
+        self._cpu.restart()
         Node.current = self
+
+    # -- operations
 
     def start(self, fields: dict[str, Any], tensors: Tensors) -> int:
         """Starts an operation, and returns its id. The tensors are copied at once."""
-        operation = next(self._ids)
-        self._send("start", {"id": operation, **fields}, tensors)
+        self.charge()
+        operation = self._link.start("start", fields, tensors)
+        self._cpu.restart()
         return operation
 
-    def wait(self, operations: Iterable[int], call: str = "", seconds: float | None = None) -> None:
-        """Returns once all operations are in `results`, or after `seconds` of simulated time.
+    def wait(self, operations: Iterable[int], call: str, seconds: float | None = None) -> None:
+        """Returns once all operations are in `results`, or after `seconds` of simulated time."""
+        ids = list(operations)
+        self.wait_until(lambda: all(x in self.results for x in ids), call, seconds, ids)
 
-        `call` describes the wait in the report of a deadlock.
-        """
-        self._send("wait", {"operations": list(operations), "call": call, "seconds": seconds})
-        if not (answer := self._channel.receive()):  # the run has ended
-            os._exit(0)
-        metadata, tensors = decode(answer)
-        self.status, self._is_status_current = json.loads(metadata["fields"]), True
-        for operation, fields in self.status.pop("completed").items():
-            self.results[int(operation)] = Result(fields, {})
-        for name, tensor in tensors.items():
-            operation, _, slot = name.partition("/")
-            self.results[int(operation)].tensors[slot] = tensor
-        self._cpu_seconds = time.thread_time()
+    def wait_until(
+        self,
+        condition: Callable[[], bool],
+        call: str,
+        seconds: float | None = None,
+        operations: Sequence[int] = (),
+    ) -> bool:
+        """Blocks until other threads or the `operations` make the condition true, but at most for
+        `seconds`. Returns the condition. `call` describes the wait in the report of a deadlock."""
+        self.charge()
+        deadline = None if seconds is None else self._link.now() + round(seconds * 1e9)
+        self._block(Wait(condition, call, operations, deadline))
+        return condition()
+
+    def status(self) -> dict[str, Any]:
+        """Returns the current fields of `program_role::describe_node`, and "now"."""
+        self.charge()
+        self._link.wait()
+        return self._link.status
+
+    # -- time
 
     def now(self) -> int:
         """Returns the simulated nanoseconds since the start of the run."""
-        if self.settings.measure or self.meter.steps > 0 or not self._is_status_current:
-            self.wait(())
-        return self.status["now"]
+        # A library such as `logging` may hold a real lock, so its thread must keep running.
+        if self.scheduler.is_concurrent and not is_program_code(caller(THREAD_MODULES)):
+            return self._link.now()
+        self.synchronize() if self.scheduler.is_concurrent else self.charge()
+        result = self._link.now()
+        self._cpu.restart()
+        return result
 
     def sleep(self, seconds: float) -> None:
-        self.wait((), seconds=seconds)
+        if seconds == 0:
+            self.synchronize()
+        self.wait_until(lambda: False, "", seconds)
+
+    def synchronize(self) -> None:
+        """Lets the other threads catch up, before this one uses a lock or another shared object."""
+        if self.scheduler.is_concurrent and self.scheduler.has_turn():
+            self.charge()
+            self._checks += 1
+            if self._checks >= _CHECKS_PER_POLL:
+                self.sleep(POLL_SECONDS)
+
+    def charge(self) -> None:
+        """Lets the time of this thread's work pass. Other threads and ranks continue meanwhile."""
+        if not self.scheduler.has_turn():
+            self.refuse("communication in a child process, or in a thread that a library started")
+        if not (work := self._take_work()):
+            return
+        if not self.scheduler.is_concurrent:
+            return self._link.compute(work)
+        operation = self._link.start("compute", work)
+        self._computations.append(operation)
+        self._block(Wait(lambda: operation in self.results, operations=[operation]))
+        self._computations.remove(operation)
+        del self.results[operation]
+
+    def _take_work(self) -> dict[str, float] | None:
+        if self.settings.measure:
+            # Other threads have a core of their own, and must not queue for the device.
+            is_main = self.scheduler.running is threading.main_thread()
+            uses_device = is_main or self.meter.thread.has_trained
+            return {"seconds": self._cpu.restart()} if uses_device else None
+        steps, flops = self.meter.take()
+        return {"steps": steps, "flops": flops} if steps or flops else None
+
+    def _block(self, wait: Wait) -> None:
+        before = self._link.activity
+        self.scheduler.block(wait)
+        if self._link.activity != before:
+            self._checks = 0
+        self._cpu.restart()
+
+    # -- reports
 
     def count_step(self) -> None:
         """Counts a step, or a round of a server. A row of metrics.csv may follow."""
-        self._steps += 1
-        self._send("step")
+        self.charge()
+        self.steps += 1
+        self._link.send("step")
 
     def log(self, metrics: Mapping[str, SupportsFloat]) -> None:
         """See `caps_runtime.log`."""
@@ -114,39 +171,31 @@ class Node:
             prefix, name = (_SPLITS[split], rest) if rest and split in _SPLITS else ("", name)
             number = value.item() if hasattr(value, "item") else value
             values[prefix + re.sub(r"[^0-9A-Za-z_]", "_", name)] = np.array(float(number))
-        self._send("log", {}, values)
+        self.charge()
+        self._link.send("log", {}, values)
+
+    def warn(self, text: str) -> None:
+        """Adds a line to the run's warnings when the node ends. Any thread may call this."""
+        self._warnings[text] = None
+
+    def fail(self, text: str) -> NoReturn:
+        """Ends the run, from any thread or forked process. The program cannot catch this."""
+        if os.getpid() == self._process:
+            self._link.fail(text)
+        os.write(self.watchdog.reports_fd, text.encode(errors="replace") + b"\0")
+        os._exit(1)
+
+    def refuse(self, feature: str) -> NoReturn:
+        self.fail(f"{source_line()}: caps_runtime launch does not support {feature}")
 
     def exit(self, uncounted_steps: int) -> None:
         """Ends the node. Its last row of metrics.csv covers the uncounted steps."""
-        self._send("exit", {"steps": uncounted_steps})
+        self.charge()
+        self.scheduler.stop()
+        if of_daemons := [x for x in self._computations if x not in self.results]:
+            self._link.wait(of_daemons)
+        self.watchdog.check_children()
+        for text in list(self._warnings):
+            self._link.send("warn", {"text": text})
+        self._link.send("exit", {"steps": uncounted_steps})
         Node.current = None
-        restore_time()
-
-    @property
-    def steps(self) -> int:
-        """The calls of `count_step` so far."""
-        return self._steps
-
-    def _charge_ahead(self) -> None:
-        """Lets the simulation, and thus other processes, go on while this one computes."""
-        if not self.settings.measure and (os.getpid(), threading.get_ident()) == self._owner:
-            self._charge()
-
-    def _charge(self) -> None:
-        if self.settings.measure or self.meter.steps > 0:
-            work = {"steps": self.meter.steps, "seconds": time.thread_time() - self._cpu_seconds}
-            self.meter.steps, self._is_status_current = 0.0, False
-            self._write("compute", work, {})
-
-    def _send(self, command: str, fields: Any = None, tensors: Any = None) -> None:
-        if (os.getpid(), threading.get_ident()) != self._owner:
-            raise RuntimeError(
-                "caps_runtime launch does not support communication or training in another thread "
-                "or process than the program's main one, because their order would not repeat"
-            )
-        self._charge()
-        self._write(command, fields or {}, tensors or {})
-        self._cpu_seconds = time.thread_time()
-
-    def _write(self, command: str, fields: dict[str, Any], tensors: dict[str, Any]) -> None:
-        self._channel.send(encode({"fields": json.dumps({"command": command, **fields})}, tensors))

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import functools
 import hashlib
-import os
-import sys
 from collections.abc import Callable, Iterable, Sequence
 from types import SimpleNamespace
 from typing import Any
@@ -15,7 +13,9 @@ import torch.distributed as dist
 
 from .._worker.tensors import DTYPE_NAMES
 from . import schedules
-from .node import Result
+from .callers import source_line
+from .link import Result
+from .node import Node
 from .work import PendingWork, Work
 
 Tensor = torch.Tensor
@@ -30,7 +30,6 @@ _REDUCTIONS = {
     "BOR": torch.bitwise_or,
     "BXOR": torch.bitwise_xor,
 }
-_LIBRARY_FOLDERS = tuple(os.path.dirname(x) + os.sep for x in (torch.__file__, __file__))
 
 
 class ProcessGroup(dist.ProcessGroup):
@@ -40,11 +39,20 @@ class ProcessGroup(dist.ProcessGroup):
     of the rank, and only one device is supported.
     """
 
-    def __init__(self, pending: PendingWork, nodes: Sequence[int], rank: int, number: int) -> None:
-        """`nodes` has the global ranks; `number` counts the earlier groups with the same ones."""
+    def __init__(
+        self,
+        pending: PendingWork,
+        nodes: Sequence[int],
+        rank: int,
+        number: int,
+        is_gloo: bool = False,
+    ) -> None:
+        """`nodes` has the global ranks; `number` counts the earlier groups with the same ones.
+        `is_gloo` selects Gloo's algorithms where they differ from NCCL's."""
         super().__init__(rank, len(nodes))
         self._pending, self._nodes, self._rank, self._size = pending, list(nodes), rank, len(nodes)
         self._key = _key(self._nodes, number)
+        self._is_gloo = is_gloo
         self._collectives = 0
 
     # -- reductions
@@ -60,8 +68,15 @@ class ProcessGroup(dist.ProcessGroup):
         return self._reduce("reduce", tensors, _reduction(opts), outputs, root=opts.rootRank)
 
     def _reduce(
-        self, kind: str, inputs: list[Tensor], op: str, outputs: list[Tensor], **details: Any
+        self,
+        kind: str,
+        inputs: list[Tensor],
+        op: str,
+        outputs: list[Tensor],
+        first: int = 0,
+        **details: Any,
     ) -> Work:
+        """The outputs get the reductions of the inputs from index `first` on."""
         term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
         dtype, rank, size = term.dtype, self._rank, self._size
         if op in ("SUM", "AVG") and dtype in DTYPE_NAMES and dtype != torch.bool:
@@ -74,7 +89,7 @@ class ProcessGroup(dist.ProcessGroup):
         def finish(received: dict[str, Tensor]) -> list[Tensor]:
             terms = [received["sum"]] if "ring" in algorithm else self._by_rank(slots | received)
             parts = self._combine(terms, dtype, op).split([x.numel() for x in inputs])
-            return [_assign(x, part) for x, part in zip(outputs, parts)]
+            return [_assign(x, part) for x, part in zip(outputs, parts[first:])]
 
         return self._collective(kind, inputs, {"op": op, **details}, algorithm, slots, finish)
 
@@ -83,6 +98,8 @@ class ProcessGroup(dist.ProcessGroup):
     ) -> Work:
         op, output = _reduction(opts), outputs[0]
         self._require_one_per_rank("reduce_scatter", inputs[0])
+        if self._is_gloo:  # it reduces all parts on all ranks, which doubles the bytes
+            return self._reduce("reduce_scatter", inputs[0], op, [output], first=self._rank)
 
         def finish(terms: list[Tensor]) -> list[Tensor]:
             return [_assign(output, self._combine(terms, output.dtype, op))]
@@ -341,12 +358,12 @@ def _reduction(opts: Any) -> str:
     for name in _REDUCTIONS:
         if op == getattr(dist.ReduceOp, name):
             return name
-    raise NotImplementedError("caps_runtime launch does not support ReduceOp.PREMUL_SUM")
+    Node.current.refuse("ReduceOp.PREMUL_SUM")
 
 
 def _flat(tensor: Tensor) -> Tensor:
     if tensor.layout != torch.strided:
-        raise NotImplementedError("caps_runtime launch does not support sparse tensors")
+        Node.current.refuse("sparse tensors")
     return tensor.detach().contiguous().view(-1)
 
 
@@ -371,8 +388,5 @@ def _shape(tensor: Tensor) -> str:
 
 def _describe(name: str, tensors: list[Tensor], details: dict[str, Any]) -> str:
     """Returns the call with its innermost source line outside PyTorch."""
-    frame = sys._getframe()
-    while frame.f_back and frame.f_code.co_filename.startswith(_LIBRARY_FOLDERS):
-        frame = frame.f_back
     arguments = [*dict.fromkeys(map(_shape, tensors)), *(f"{k}={v}" for k, v in details.items())]
-    return f"{name}({', '.join(arguments)}) at {frame.f_code.co_filename}:{frame.f_lineno}"
+    return f"{name}({', '.join(arguments)}) at {source_line()}"

@@ -9,6 +9,9 @@ from dataclasses import dataclass
 import numpy as np
 import torch
 
+#: Seeds the generators that the program creates without a seed.
+SEEDS = random.Random(0)
+
 
 @dataclass(frozen=True)
 class Settings:
@@ -20,14 +23,24 @@ class Settings:
     directory: str
     #: Whether compute times are measured instead of modeled.
     measure: bool
-    #: The script, or the directory of the Flower app.
-    path: str
-    arguments: Sequence[str] = ()
+    #: Follows from `compute.peak_tflops`; 0 without it.
+    seconds_per_flop: float
+    #: The nodes of each [[host]].
+    hosts: Sequence[Sequence[int]]
+    #: `protocol.python_timeout` in seconds; 0 for none.
+    timeout: float
+    emulate_cuda: bool
+    arguments: Sequence[str]
+    #: Exactly one of a script, a module and the directory of a Flower app is set.
+    script: str
+    module: str
+    app: str = ""
     run_config: str = ""
 
     def seed_generators(self, *context: int) -> None:
         """Seeds PyTorch, NumPy and `random` for this node, in case the program does not."""
         seed = int(np.random.SeedSequence([self.seed, self.node, *context]).generate_state(1)[0])
         random.seed(seed)
+        SEEDS.seed(f"generators {seed}")
         np.random.seed(seed)
         torch.default_generator.manual_seed(seed)

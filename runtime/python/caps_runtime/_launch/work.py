@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import collections
-import functools
+import contextlib
+import threading
 from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
@@ -11,10 +12,8 @@ from typing import Any
 import torch
 from torch._C._distributed_c10d import Work as WorkBase
 
-from .node import Node, Result
-
-#: The simulated time of an unsuccessful poll, so that polling loops end.
-POLL_SECONDS = 1e-3
+from .link import Result
+from .node import POLL_SECONDS, Node
 
 
 class Work(WorkBase):
@@ -35,13 +34,16 @@ class Work(WorkBase):
         super().__init__()
         self.id = pending.node.start(fields, tensors)
         self.call, self.group = fields["call"], fields.get("group")
+        self.thread = threading.current_thread()
         self.future: torch.futures.Future | None = None
         self.source: int | None = None
         self._pending, self._finish = pending, finish
         self._outputs: list[torch.Tensor] = []
         pending.add(self)
+        pending.note_sizes(tensors)
 
     def finish(self, result: Result) -> None:
+        self._pending.note_sizes(result.tensors)
         with torch.no_grad():
             self._outputs = self._finish(result)
         self.source = result.fields.get("source")
@@ -86,7 +88,12 @@ class Work(WorkBase):
 
 
 class PendingWork:
-    """The operations whose outputs are not yet written. Creating it makes futures wait for them."""
+    """The operations whose outputs are not yet written.
+
+    Attributes:
+        is_waiting_in_cpp: Whether DDP will wait for each future as soon as it has got it.
+        largest_training_tensor: In bytes, of those sent or received since the first backward pass.
+    """
 
     def __init__(self, node: Node) -> None:
         self.node = node
@@ -94,9 +101,8 @@ class PendingWork:
         self._pending: dict[int, Work] = {}
         #: C++ callers in PyTorch 1 do not keep the Python part of a `Work` alive.
         self._finished: collections.deque[Work] = collections.deque(maxlen=4)
-        self._is_in_delayed_all_reduce = False
-        self._intercept_futures()
-        self._intercept_delayed_all_reduce()
+        self.is_waiting_in_cpp = False
+        self.largest_training_tensor = 0
 
     def __contains__(self, work: Work) -> bool:
         return work.id in self._pending
@@ -104,14 +110,21 @@ class PendingWork:
     def add(self, work: Work) -> None:
         self._pending[work.id] = work
 
+    def note_sizes(self, tensors: dict[str, torch.Tensor]) -> None:
+        if self.node.meter.has_begun_training:
+            sizes = (x.numel() * x.element_size() for x in tensors.values())
+            self.largest_training_tensor = max([self.largest_training_tensor, *sizes])
+
     def wait(self, work: Work, seconds: float | None = None) -> bool:
         """Finishes an operation, after the earlier collectives of its group, unless it takes too
         long. Returns whether it is finished."""
         if work not in self:
             return True
-        if work.id not in self.node.results:
-            self.node.wait([work.id], work.call, seconds)
-        if work.id not in self.node.results:
+
+        def is_complete() -> bool:  # another thread may finish it
+            return work.id in self.node.results or work not in self
+
+        if not (is_complete() or self.node.wait_until(is_complete, work.call, seconds, [work.id])):
             return False
         for x in list(self._pending.values()):
             is_due = x is work or (x.id < work.id and work.group and x.group == work.group)
@@ -122,7 +135,9 @@ class PendingWork:
 
     def finish_collectives(self) -> None:
         """Other ranks may still need this one's part in a collective that it never waited for."""
-        while work := next((x for x in self._pending.values() if x.group), None):
+        while work := next(
+            (x for x in self._pending.values() if x.group and not x.thread.daemon), None
+        ):
             self.wait(work)
 
     def expect_wait_in_cpp(self) -> None:
@@ -132,44 +147,20 @@ class PendingWork:
         """
 
         def finish() -> None:
-            self.node.meter.complete_pass()
-            while self._finish_next_future():
-                pass
+            while own := self._with_futures(threading.current_thread()):
+                self.wait(own[0])
 
-        if self._is_in_delayed_all_reduce:
-            finish()
-        elif self.node.meter.is_in_backward:
+        if self.is_waiting_in_cpp:
+            return finish()
+        with contextlib.suppress(RuntimeError):  # outside a backward pass
             torch.autograd.Variable._execution_engine.queue_callback(finish)
 
-    def _finish_next_future(self, seconds: float | None = None) -> bool:
-        work = next((x for x in self._pending.values() if x.future is not None), None)
-        return work is not None and self.wait(work, seconds)
+    def finish_next_future(self, seconds: float | None = None) -> bool:
+        """Waits for the oldest operation with a future, preferably one of the calling thread.
+        Returns whether one has finished."""
+        works = self._with_futures(threading.current_thread()) or self._with_futures(None)
+        return bool(works) and self.wait(works[0], seconds)
 
-    def _intercept_delayed_all_reduce(self) -> None:
-        all_reduce = torch.distributed.Reducer._delay_all_reduce
-
-        def flagged(reducer: Any) -> None:
-            self._is_in_delayed_all_reduce = True
-            try:
-                all_reduce(reducer)
-            finally:
-                self._is_in_delayed_all_reduce = False
-
-        torch.distributed.Reducer._delay_all_reduce = flagged
-
-    def _intercept_futures(self) -> None:
-        wait, done = torch._C.Future.wait, torch._C.Future.done
-
-        @functools.wraps(wait)
-        def wait_in_simulated_time(future: Any) -> Any:
-            while not done(future) and self._finish_next_future():
-                pass
-            return wait(future)
-
-        @functools.wraps(done)
-        def poll(future: Any) -> bool:
-            if not done(future):
-                self._finish_next_future(POLL_SECONDS)
-            return done(future)
-
-        torch._C.Future.wait, torch._C.Future.done = wait_in_simulated_time, poll
+    def _with_futures(self, thread: threading.Thread | None) -> list[Work]:
+        works = self._pending.values()
+        return [x for x in works if x.future is not None and thread in (None, x.thread)]

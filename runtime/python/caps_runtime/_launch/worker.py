@@ -5,11 +5,14 @@ from __future__ import annotations
 import ctypes
 import os
 import sys
+from collections.abc import Callable
 from typing import Any
 
 from .._worker.loading import provide_package
 from .._worker.tensors import Reply, RequestHandler, Tensors
 from .._worker.wire import Channel
+from .node import Node
+from .script import explain
 from .settings import Settings
 
 
@@ -27,22 +30,31 @@ class ProgramWorker(RequestHandler):
         """Runs a `torch.distributed` script."""
         from .rank import run_rank
 
-        run_rank(self._channel, _enter(fields))
-        return {}, {}
+        return self._run_node(run_rank, fields)
 
     def run_server_app(self, _: Tensors, **fields: Any) -> Reply:
         from .flower import run_server_app
 
-        run_server_app(self._channel, _enter(fields))
-        return {}, {}
+        return self._run_node(run_server_app, fields)
 
-    def run_client_app(self, tensors: Tensors, now: int, step_time: float, **fields: Any) -> Reply:
+    def run_client_app(
+        self, tensors: Tensors, now: int, step_time: float, step_flops: float, **fields: Any
+    ) -> Reply:
         """Handles one message of one client, at `now` simulated nanoseconds."""
         from .flower_client import ClientAppRunner
 
         settings = _enter(fields)
         self._client_app = self._client_app or ClientAppRunner(settings)
-        return self._client_app.handle(settings, now, step_time, tensors)
+        return self._client_app.handle(settings, now, step_time, step_flops, tensors)
+
+    def _run_node(self, run: Callable[[Node], None], fields: dict[str, Any]) -> Reply:
+        node = Node(self._channel, _enter(fields))
+        try:
+            run(node)
+        except BaseException as error:
+            node.watchdog.check_children()  # a child's error is the cause of its parent's
+            node.fail(explain(error, node.settings))
+        return {}, {}
 
 
 def _enter(fields: dict[str, Any]) -> Settings:

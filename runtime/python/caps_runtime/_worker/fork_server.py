@@ -89,8 +89,9 @@ class _Libraries:
         if role != "program" or self._failure:
             return
         gc.disable()
-        with contextlib.suppress(Exception):  # reported by the code that imports it
-            importlib.import_module("torch._dynamo")  # by optimizers and DDP
+        for module in ("torch._dynamo", ".._launch.rank"):  # optimizers and DDP import the former
+            with contextlib.suppress(Exception):  # reported by the code that imports it
+                importlib.import_module(module, __package__)
         gc.freeze()
         gc.enable()
 

@@ -32,6 +32,12 @@ def command_tied_to_thread(command: list[str]) -> list[str]:
     return [sys.executable, "-I", "-S", __file__, str(os.getpid()), *command]
 
 
+def path_for_other_processes(file: int | str) -> str:
+    """Returns a path to a descriptor of this process, or to a file that it reaches through one."""
+    path = f"/proc/self/fd/{file}" if isinstance(file, int) else file
+    return path.replace("/proc/self/", f"/proc/{os.readlink('/proc/self')}/", 1)
+
+
 def kill_group_on_hangup(read_end: int, group: int) -> None:
     """Makes the kernel kill a process group when the write end of a pipe closes."""
     fcntl.fcntl(read_end, fcntl.F_SETOWN, -group)

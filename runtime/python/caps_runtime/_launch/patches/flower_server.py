@@ -1,11 +1,10 @@
-"""Runs the `Server` of Flower's legacy API without threads, whose order would not repeat."""
+"""Runs the `Server` of Flower's legacy API without threads. Tested on `hooks.FLOWER`."""
 
 from __future__ import annotations
 
 import functools
 import threading
 import time
-import timeit
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
@@ -18,19 +17,23 @@ from flwr.server.compat.grid_client_proxy import GridClientProxy, compat
 from flwr.server.workflow import default_workflows
 from flwr.serverapp import Grid
 
+from ..flower_app import FIRST_NODE_ID
+from .hooks import FLOWER
 
-def replace_threads(grid: Grid) -> None:
+
+def install(grid: Grid) -> None:
     """Call this before importing the app, which may import the replaced functions."""
     decode_fit = functools.partial(compat.recorddict_to_fitres, keep_input=False)
-    server.fit_clients = _group_call(grid, "train", compat.fitins_to_recorddict, decode_fit)
-    server.evaluate_clients = _group_call(
+    fit = _group_call(grid, "train", compat.fitins_to_recorddict, decode_fit)
+    evaluate = _group_call(
         grid, "evaluate", compat.evaluateins_to_recorddict, compat.recorddict_to_evaluateres
     )
-    server.reconnect_clients = lambda *_, **__: ([], [])  # a Grid has no such message
+    FLOWER.replace(server, "fit_clients", fit)
+    FLOWER.replace(server, "evaluate_clients", evaluate)
+    FLOWER.replace(server, "reconnect_clients", lambda *_, **__: ([], []))  # a Grid cannot
     for module in (app, default_workflows):
-        module.start_update_client_manager_thread = _track_clients
-    SimpleClientManager.wait_for = _wait_for
-    timeit.default_timer = time.perf_counter
+        FLOWER.replace(module, "start_update_client_manager_thread", _track_clients)
+    FLOWER.replace(SimpleClientManager, "wait_for", _wait_for)
 
 
 def _group_call(
@@ -65,6 +68,7 @@ def _track_clients(grid: Grid, manager: ClientManager) -> tuple[Any, Any, Any]:
             manager.unregister(clients.pop(node_id))
         for node_id in sorted(available - clients.keys()):
             clients[node_id] = GridClientProxy(node_id, grid, grid.run.run_id)
+            clients[node_id].partition_id = node_id - FIRST_NODE_ID  # as on Ray
             manager.register(clients[node_id])
 
     def call_updated(method: Callable[..., Any], *arguments: Any, **options: Any) -> Any:

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "messages/base/file_digest.hpp"
+#include "messages/base/options.hpp"
+#include "runtime/scenario/source_files.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// What follows `python` on a command line: a script or a module, and its
+/// arguments.
+class program_command {
+public:
+  void describe(option_visitor& visitor);
+
+  /// Whether none of its keys is set.
+  bool empty() const noexcept {
+    return script_.empty() && module_.empty() && arguments_.empty();
+  }
+
+  /// The module, or the script without its directory.
+  std::string name() const;
+
+  /// @throws input_error unless there is either a module or an unchanged script
+  void check(const source_files& sources) const;
+
+  /// Returns its fields of `Settings` in _launch/settings.py.
+  nlohmann::json settings() const;
+
+private:
+  std::string script_;
+  file_digest digest_;
+  std::string module_;
+  std::vector<std::string> arguments_;
+};
+
+} // namespace caps

@@ -1,0 +1,70 @@
+"""Tells the program's code from that of libraries, which keep real threads, locks and clocks."""
+
+from __future__ import annotations
+
+import functools
+import sys
+from collections.abc import Collection
+from types import FrameType
+
+from .._worker.sources import is_library_file
+
+#: These modules create locks and threads on behalf of their callers.
+THREAD_MODULES = frozenset(
+    ("threading", "queue", "concurrent.futures._base", "concurrent.futures.thread")
+)
+OWN_PACKAGE = __name__.partition(".")[0]
+#: The threads of these parts of PyTorch wait for processes and files.
+_TORCH_INFRASTRUCTURE = ("torch._", "torch.utils", "torch.multiprocessing", "torch.cuda")
+
+_is_library_file = functools.cache(is_library_file)
+
+
+def module_of(frame: FrameType | None) -> str:
+    return (frame and frame.f_globals.get("__name__")) or ""
+
+
+def package_of(frame: FrameType | None) -> str:
+    return module_of(frame).partition(".")[0]
+
+
+def caller(skipped: Collection[str] = ()) -> FrameType | None:
+    """Returns the innermost frame outside this package and the `skipped` modules or packages."""
+    frame = sys._getframe(1)
+    while frame:
+        module = module_of(frame)
+        package = module.partition(".")[0]
+        if package != OWN_PACKAGE and package not in skipped and module not in skipped:
+            break
+        frame = frame.f_back
+    return frame
+
+
+def is_user_code(frame: FrameType | None) -> bool:
+    """Whether the frame is in a file that is not installed."""
+    if frame is None or package_of(frame) == OWN_PACKAGE:
+        return False
+    return not _is_library_file(frame.f_globals.get("__file__") or frame.f_code.co_filename)
+
+
+def is_program_code(frame: FrameType | None) -> bool:
+    """Whether it is the user's, or in an installed module that imports PyTorch, and so may train.
+
+    A thread without such a frame, as in an executor, counts as the program's.
+    """
+    if frame is None or is_user_code(frame):
+        return True
+    uses_torch = "torch" in frame.f_globals or any(
+        x is sys.modules["torch.distributed"] for x in list(frame.f_globals.values())
+    )
+    return uses_torch and not module_of(frame).startswith(_TORCH_INFRASTRUCTURE)
+
+
+def source_line(frame: FrameType | None = None) -> str:
+    """Returns "file:line" of the innermost frame outside PyTorch and the thread modules."""
+    frame = frame or sys._getframe()
+    while frame.f_back and (
+        package_of(frame) in (OWN_PACKAGE, "torch") or module_of(frame) in THREAD_MODULES
+    ):
+        frame = frame.f_back
+    return f"{frame.f_code.co_filename}:{frame.f_lineno}"

@@ -1,0 +1,37 @@
+"""All changes that the launcher makes to other libraries.
+
+Each module names the versions that it was tested on. It replaces functions through
+`hooks.Library`, so a version that lacks one of them is refused before the program starts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ..node import Node
+from ..settings import Settings
+from ..work_meter import WorkMeter
+from . import bypasses, clocks, compiler, cuda, entropy, operators, threads, training
+
+
+def install_for_node(node: Node, gpus: int) -> None:
+    """Prepares the process of a rank or of a Flower server."""
+    install_machine(node.settings, node.warn, gpus)
+    bypasses.install(node)
+    clocks.install(node.now, node.sleep, node.scheduler.has_turn, node.warn)
+    threads.install(node)
+
+
+def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) -> None:
+    """Prepares any process that runs the program's code."""
+    compiler.install(settings, warn)
+    entropy.install(warn)
+    if settings.emulate_cuda:
+        cuda.install(gpus, warn)
+
+
+def install_meter(meter: WorkMeter, settings: Settings, is_simulated: Callable[[], bool]) -> None:
+    """Reports the work of the threads for which `is_simulated` holds."""
+    training.install(meter, is_simulated)
+    if not settings.measure:
+        operators.install(meter, is_simulated)

@@ -1,0 +1,1 @@
+"""The directory that the program's child processes have on PYTHONPATH."""

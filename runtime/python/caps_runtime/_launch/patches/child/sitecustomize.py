@@ -1,0 +1,93 @@
+"""Makes a child process of the program report its failure, and refuse to communicate.
+
+A new interpreter imports this file through PYTHONPATH, so it needs only the standard library.
+A forked process inherits the same patches. Tested on `hooks.PYTHON` and `hooks.PYTORCH`.
+"""
+
+import contextlib
+import importlib.util
+import os
+import sys
+from types import ModuleType
+from typing import Any, Callable
+
+#: Names the pipe to the program's watchdog.
+REPORTS_VARIABLE = "CAPS_LAUNCH_REPORTS"
+REFUSAL = (
+    "caps_runtime launch does not support init_process_group in this child process. To be ranks, "
+    "processes must be started by multiprocessing, before any process group exists; number "
+    "nodes.count, or the nodes of their [[host]]; and share no queue, pipe, event or memory"
+)
+
+
+class AfterImport:
+    """Patches a module as soon as it has been imported."""
+
+    def __init__(self, name: str, patch: Callable[[ModuleType], None]) -> None:
+        self._name, self._patch, self._is_searching = name, patch, False
+        if name in sys.modules:
+            patch(sys.modules[name])
+        else:
+            sys.meta_path.insert(0, self)
+
+    def find_spec(self, name: str, *_: Any) -> Any:
+        if name != self._name or self._is_searching:
+            return None
+        self._is_searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self._is_searching = False
+        if spec and spec.loader:
+            execute = spec.loader.exec_module
+            spec.loader.exec_module = lambda module: (execute(module), self._patch(module))
+        return spec
+
+
+def report_exit_codes(process: ModuleType) -> None:
+    """Patches `multiprocessing.process`."""
+    bootstrap = process.BaseProcess._bootstrap
+
+    def checked(child: Any, *arguments: Any, **options: Any) -> int:
+        if code := bootstrap(child, *arguments, **options):
+            _report(f"child process '{child.name}' failed with exit code {code}; see its output")
+        return code
+
+    process.BaseProcess._bootstrap = checked
+
+
+def _report(text: str) -> None:
+    with contextlib.suppress(OSError, KeyError):  # the run has ended
+        os.write(os.open(os.environ[REPORTS_VARIABLE], os.O_WRONLY), text.encode() + b"\0")
+
+
+def _refuse_process_groups(c10d: ModuleType) -> None:
+    def refuse(*_: Any, **__: Any) -> None:
+        _report(REFUSAL)
+        os._exit(1)
+
+    c10d.rendezvous = c10d._new_process_group_helper = refuse
+
+
+def _report_exception(kind: type, error: BaseException, traceback: Any) -> None:
+    sys.__excepthook__(kind, error, traceback)
+    # Libraries run commands that may fail, to probe the machine.
+    script = getattr(sys.modules["__main__"], "__file__", "")
+    if script and "/lib/python" not in script:
+        _report(f"the child process {script} raised {kind.__name__}: {error}")
+
+
+def _run_hidden_module() -> None:
+    """The interpreter may have a sitecustomize of its own."""
+    sys.path.remove(os.path.dirname(__file__))
+    own = sys.modules.pop(__name__)
+    with contextlib.suppress(ImportError):
+        importlib.import_module(__name__)
+    sys.modules.setdefault(__name__, own)
+
+
+if __name__ == "sitecustomize":
+    AfterImport("multiprocessing.process", report_exit_codes)
+    AfterImport("torch.distributed.distributed_c10d", _refuse_process_groups)
+    sys.excepthook = _report_exception
+    _run_hidden_module()

@@ -1,0 +1,152 @@
+"""Makes the standard library's clocks follow simulated time. Tested on `hooks.PYTHON`."""
+
+from __future__ import annotations
+
+import asyncio
+import ctypes
+import datetime
+import gc
+import pkgutil
+import sched
+import sys
+import time
+import timeit
+from collections.abc import Callable
+from types import ModuleType
+from typing import Any
+
+from ..callers import THREAD_MODULES, caller, is_program_code, is_user_code, module_of, package_of
+from .hooks import PYTHON, Function
+
+#: `time.time()` at the start of every run: 2025-01-01 00:00 UTC.
+EPOCH_NS = 1_735_689_600 * 10**9
+
+#: These wait for real processes and sockets, so they keep the real clock.
+_REAL_TIME_PACKAGES = {
+    *("asyncio", "concurrent", "multiprocessing", "selectors", "subprocess"),
+    *("botocore", "filelock", "grpc", "http", "socket", "ssl", "urllib3", "wandb"),
+}
+#: Each reading exceeds the last one, so that no interval is zero and polling loops end.
+_TICK_NS = 1000
+
+
+def install(
+    now: Callable[[], int],
+    sleep: Callable[[float], None],
+    is_simulated: Callable[[], bool],
+    warn: Callable[[str], None],
+) -> Callable[[], None]:
+    """Replaces the clocks and `sleep`, also in the modules that have already imported them.
+
+    Args:
+        now: Returns the simulated nanoseconds since the start of the run.
+        sleep: Lets that many simulated seconds pass.
+        is_simulated: Whether the calling thread gets these; others keep the real ones.
+
+    Returns:
+        A function that forgets the earlier readings, before the process serves another node.
+    """
+    reading = -_TICK_NS
+
+    def read() -> int:
+        nonlocal reading
+        reading = max(now(), reading + _TICK_NS)
+        return reading
+
+    def restart() -> None:
+        nonlocal reading
+        reading = -_TICK_NS
+
+    def checked_sleep(seconds: float) -> None:
+        if not seconds >= 0:
+            raise ValueError("sleep length must be non-negative")
+        sleep(float(seconds))
+
+    def real_sleep(original: Function, *arguments: Any, **options: Any) -> Any:
+        if is_user_code(caller()):
+            warn("asyncio keeps the real clock, so asyncio.sleep took no simulated time")
+        return original(*arguments, **options)
+
+    functions = {"sleep": checked_sleep, **_clocks(read), **_calendar_functions()}
+    _replace_everywhere([_Replacement(*x, is_simulated) for x in functions.items()])
+    _replace_datetime()
+    PYTHON.wrap(asyncio, "sleep", real_sleep)
+    return restart
+
+
+class _Replacement:
+    """Unlike a function, and like a built-in, it does not become a method of a class."""
+
+    def __init__(self, name: str, simulated: Function, is_simulated: Callable[[], bool]) -> None:
+        self.__name__, self.real = name, PYTHON.require(time, name)
+        self._simulated, self._is_simulated = simulated, is_simulated
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return pkgutil.resolve_name, (f"time:{self.__name__}",)
+
+    def __call__(self, *arguments: Any) -> Any:
+        is_simulated = self._is_simulated() and not _needs_real_time()
+        return (self._simulated if is_simulated else self.real)(*arguments)
+
+
+def _needs_real_time() -> bool:
+    frame = caller()
+    if module_of(frame) in THREAD_MODULES:  # the timeout of a real or a simulated lock
+        return not is_program_code(caller(THREAD_MODULES))
+    return package_of(frame) in _REAL_TIME_PACKAGES
+
+
+def _clocks(read: Callable[[], int]) -> dict[str, Function]:
+    nanoseconds: dict[str, Function] = {
+        "time": lambda: EPOCH_NS + read(),
+        "clock_gettime": lambda clock: EPOCH_NS * (clock == time.CLOCK_REALTIME) + read(),
+        **dict.fromkeys(("monotonic", "perf_counter", "process_time", "thread_time"), read),
+    }
+    result = {}
+    for name, clock in nanoseconds.items():
+        result |= {f"{name}_ns": clock, name: lambda *x, clock=clock: clock(*x) / 1e9}
+    return result
+
+
+def _calendar_functions() -> dict[str, Function]:
+    """Their last argument defaults to the current time."""
+
+    def of_seconds(real: Function) -> Function:
+        return lambda seconds=None: real(time.time() if seconds is None else seconds)
+
+    asctime, strftime = time.asctime, time.strftime
+    return {
+        **{x: of_seconds(getattr(time, x)) for x in ("ctime", "gmtime", "localtime")},
+        "asctime": lambda moment=None: asctime(moment or time.localtime()),
+        "strftime": lambda pattern, moment=None: strftime(pattern, moment or time.localtime()),
+    }
+
+
+def _replace_everywhere(replacements: list[_Replacement]) -> None:
+    by_id = {id(x.real): x for x in replacements}
+    for module in list(sys.modules.values()):
+        if type(module) is ModuleType and not by_id.keys().isdisjoint(
+            map(id, vars(module).values())
+        ):
+            members = vars(module)
+            members.update({name: by_id[id(x)] for name, x in members.items() if id(x) in by_id})
+    for function in (timeit.timeit, timeit.repeat, timeit.Timer.__init__, sched.scheduler.__init__):
+        function.__defaults__ = tuple(by_id.get(id(x), x) for x in function.__defaults__)
+
+
+def _replace_datetime() -> None:
+    """Changes the built-in classes themselves: subclasses would break pickles and C extensions."""
+
+    def now(cls: Any, tz: Any = None) -> Any:
+        return cls.fromtimestamp(time.time(), tz)
+
+    def utcnow(cls: Any) -> Any:
+        return now(cls, datetime.timezone.utc).replace(tzinfo=None)
+
+    def today(cls: Any) -> Any:
+        return cls.fromtimestamp(time.time())
+
+    for owner, methods in (datetime.datetime, (now, utcnow)), (datetime.date, (today,)):
+        [members] = gc.get_referents(vars(owner))
+        members.update({x.__name__: classmethod(x) for x in methods})
+        ctypes.pythonapi.PyType_Modified(ctypes.py_object(owner))

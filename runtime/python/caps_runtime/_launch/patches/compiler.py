@@ -1,0 +1,32 @@
+"""Makes `torch.compile` fall back to eager execution. Tested on `hooks.PYTORCH`.
+
+Generated kernels would hide their FLOPs, and the compiler would trace into the launcher.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import torch
+
+from ..callers import caller, module_of
+from ..settings import Settings
+from .hooks import PYTORCH, Function
+
+#: These implement operators, such as flex attention, by tracing.
+_TRACING_MODULES = ("torch._higher_order_ops", "torch.nn.attention")
+
+
+def install(settings: Settings, warn: Callable[[str], None]) -> None:
+    def compile(original: Function, model: Any = None, **options: Any) -> Any:
+        if options.get("disable") or module_of(caller()).startswith(_TRACING_MODULES):
+            return original(model, **options)
+        if settings.measure:
+            warn("torch.compile fell back to eager execution, whose time was measured")
+        # Like `compile`, this wraps a module, so checkpoints have the same keys.
+        return disable(model)
+
+    if hasattr(torch, "compile"):
+        disable = PYTORCH.require(torch._dynamo, "disable")
+        PYTORCH.wrap(torch, "compile", compile)

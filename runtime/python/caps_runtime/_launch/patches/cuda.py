@@ -1,0 +1,228 @@
+"""Shows a program GPUs, for `--emulate-cuda`. Tested on `hooks.PYTORCH`.
+
+PyTorch itself sees none, and so takes its CPU paths. `cuda_tensors` handles the tensors.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import functools
+import inspect
+import itertools
+import sys
+import time
+import warnings
+from collections.abc import Callable
+from types import SimpleNamespace
+from typing import Any
+
+import torch
+import torch.distributed as dist
+
+from ..callers import caller, package_of
+from ..sync_batch_norm import sync_batch_norm
+from . import cuda_tensors
+from .child.sitecustomize import AfterImport
+from .cuda_tensors import is_gpu, on_cpu
+from .hooks import PYTORCH, Function, stand_in
+
+_CARD = SimpleNamespace(
+    name="emulated GPU", major=8, minor=0, total_memory=80 << 30, multi_processor_count=108
+)
+_IGNORED = (
+    "_lazy_init empty_cache init ipc_collect reset_accumulated_memory_stats "
+    "reset_max_memory_allocated reset_max_memory_cached reset_peak_memory_stats "
+    "set_per_process_memory_fraction set_rng_state_all set_stream synchronize"
+)
+_ZERO = "max_memory_allocated max_memory_reserved memory_allocated memory_reserved utilization"
+
+
+class Event:
+    """Reads the simulated clock. All work is synchronous, so an event is complete at once."""
+
+    def __init__(self, *_: Any, **__: Any) -> None:
+        self._seconds: float | None = None
+
+    def record(self, stream: Any = None) -> None:
+        self._seconds = time.perf_counter()
+
+    def elapsed_time(self, end_event: Event) -> float:
+        """In milliseconds."""
+        if self._seconds is None or end_event._seconds is None:
+            raise RuntimeError("both events must be recorded before calculating elapsed time")
+        return 1000 * (end_event._seconds - self._seconds)
+
+    def query(self, *_: Any, **__: Any) -> bool:
+        return True
+
+    synchronize = wait = query
+
+
+class Stream(contextlib.nullcontext):
+    device, cuda_stream = torch.device("cuda"), 0
+
+    def __init__(self, *_: Any, **__: Any) -> None:
+        super().__init__(self)
+
+    def record_event(self, event: Event | None = None) -> Event:
+        (event := event or Event()).record()
+        return event
+
+    query = synchronize = wait_event = wait_stream = Event.query
+
+
+def install(gpus: int, warn: Callable[[str], None]) -> None:
+    warn("CUDA was emulated: the CPU computed in each tensor's own dtype, without TF32")
+    current = 0
+
+    def set_device(device: Any) -> None:
+        nonlocal current
+        current = device if isinstance(device, int) else torch.device(device).index or 0
+
+    for name in ("set_device", "set_device_index", "set_device_idx"):
+        _present(name, set_device)
+    for name in ("current_device", "current_device_index", "current_device_idx"):
+        _present(name, lambda: current)
+    _present_machine(gpus)
+    _present_streams(warn)
+    _disable_mixed_precision(warn)
+    _keep_parallelism_on_cpu()
+    cuda_tensors.install(lambda: current)
+
+
+def _present(name: str, emulated: Function, internal: Function | None = None) -> None:
+    """Replaces a function of `torch.cuda` and `torch.accelerator`, in versions that have it.
+    PyTorch's own calls go to `internal`, or else to the original."""
+
+    def call(original: Function, /, *arguments: Any, **options: Any) -> Any:
+        is_internal = package_of(caller(("contextlib",))) in ("torch", "triton")
+        return ((internal or original) if is_internal else emulated)(*arguments, **options)
+
+    for owner in (torch.cuda, getattr(torch, "accelerator", None)):
+        if isinstance(original := getattr(owner, name, None), type):
+            kinds = [emulated] if isinstance(emulated, type) else []
+            setattr(owner, name, stand_in(original, functools.partial(call, original), *kinds))
+        elif original:
+            PYTORCH.wrap(owner, name, call)
+
+
+def _constant(value: Any) -> Function:
+    return lambda *_, **__: value
+
+
+def _present_machine(gpus: int) -> None:
+    answers = {
+        "get_device_capability": (_CARD.major, _CARD.minor),
+        "get_device_name": _CARD.name,
+        "get_device_properties": _CARD,
+        "get_rng_state_all": [],
+        "is_bf16_supported": True,
+        "is_current_stream_capturing": False,
+        "mem_get_info": (_CARD.total_memory,) * 2,
+        "memory_stats": collections.defaultdict(int),
+        "memory_summary": "",
+        **dict.fromkeys(_IGNORED.split()),
+        **dict.fromkeys(_ZERO.split(), 0),
+    }
+    for name, value in answers.items():
+        _present(name, _constant(value))
+    _present("is_available", _constant(True), _constant(False))
+    _present("device_count", _constant(gpus), _constant(0))
+    _present("current_accelerator", _constant(torch.device("cuda")), _constant(None))
+    _present("get_rng_state", lambda *_, **__: torch.get_rng_state())
+    _present("set_rng_state", lambda state, *_, **__: torch.set_rng_state(state))
+    generator = torch.Generator
+    torch.Generator = stand_in(generator, lambda device="cpu": generator(on_cpu(device)))
+    for name in ("mark", "range_pop", "range_push"):
+        PYTORCH.replace(torch.cuda.nvtx, name, _constant(0))
+    PYTORCH.wrap(dist, "is_nccl_available", lambda real: package_of(caller()) != "torch" or real())
+    warnings.filterwarnings("ignore", "'pin_memory' argument is set as true")
+
+
+def _present_streams(warn: Callable[[str], None]) -> None:
+    default, uses = Stream(), itertools.count()
+
+    def select(stream: Stream | None) -> Any:
+        if stream not in (None, default) and next(uses) > 0:  # the first one is often for set-up
+            warn("CUDA streams were emulated: only threads and async_op overlapped communication")
+        return contextlib.nullcontext()
+
+    def refuse_graphs(*_: Any, **__: Any) -> None:
+        raise NotImplementedError("--emulate-cuda does not support CUDA graphs")
+
+    _present("Event", Event)
+    _present("Stream", Stream)
+    _present("stream", select)
+    _present("CUDAGraph", refuse_graphs)
+    for name in ("current_stream", "default_stream"):
+        _present(name, _constant(default))
+    for name in ("device", "device_index", "device_of"):
+        _present(name, _constant(contextlib.nullcontext()))
+
+
+def _disable_mixed_precision(warn: Callable[[str], None]) -> None:
+    """Most CPUs are very slow in 16 bits. PyTorch disables `GradScaler` by itself."""
+
+    def autocast(
+        original: Function,
+        region: Any,
+        device_type: str,
+        dtype: Any = None,
+        enabled: bool = True,
+        *rest: Any,
+        **options: Any,
+    ) -> None:
+        if is_gpu(device_type):
+            if enabled:
+                name = str(dtype or torch.float16).removeprefix("torch.")
+                warn(
+                    f"CUDA autocast regions ran in float32 instead of {name}, without loss scaling"
+                )
+            device_type, dtype, enabled = "cuda", None, False
+        original(region, device_type, dtype, enabled, *rest, **options)
+
+    PYTORCH.wrap(torch.autocast, "__init__", autocast)
+    warnings.filterwarnings("ignore", ".*CUDA is not available")
+
+
+def _map_arguments(owner: Any, name: str, **maps: Function) -> None:
+    """Applies a function to each named argument, however the caller passes it."""
+    signature = inspect.signature(PYTORCH.require(owner, name))
+
+    def call(original: Function, /, *arguments: Any, **options: Any) -> Any:
+        bound = signature.bind(*arguments, **options)
+        for key in maps.keys() & bound.arguments.keys():
+            bound.arguments[key] = maps[key](bound.arguments[key])
+        return original(*bound.args, **bound.kwargs)
+
+    PYTORCH.wrap(owner, name, call)
+
+
+def _keep_parallelism_on_cpu() -> None:
+    none, parallel = _constant(None), torch.nn.parallel
+
+    def scatter(devices: Any, sizes: Any, dim: int, tensor: torch.Tensor) -> Any:
+        return tensor.split(sizes, dim) if sizes else tensor.chunk(len(devices), dim)
+
+    def map_fsdp(module: Any) -> None:
+        sharded = module.FullyShardedDataParallel
+        _map_arguments(sharded, "__init__", device_id=_constant(torch.device("cpu")))
+
+    def map_stage(module: Any) -> None:
+        _map_arguments(module.PipelineStage, "__init__", device=_constant(torch.device("cpu")))
+
+    _map_arguments(
+        parallel.DistributedDataParallel, "__init__", device_ids=none, output_device=none
+    )
+    _map_arguments(dist, "init_process_group", device_id=none)
+    _map_arguments(dist, "new_group", device_id=none)
+    _map_arguments(dist, "barrier", device_ids=none)
+    PYTORCH.replace(parallel._functions.Scatter, "apply", scatter)
+    if mesh := sys.modules.get("torch.distributed.device_mesh"):
+        _map_arguments(mesh.DeviceMesh, "__init__", device_type=on_cpu)
+    AfterImport("torch.distributed.fsdp", map_fsdp)
+    AfterImport("torch.distributed.pipelining", map_stage)
+    # SyncBatchNorm has only GPU kernels.
+    PYTORCH.replace(torch.nn.SyncBatchNorm, "forward", sync_batch_norm)
+    PYTORCH.replace(parallel.DistributedDataParallel, "_passing_sync_batchnorm_handle", none)

@@ -1,0 +1,95 @@
+"""Makes every process group a simulated one. Tested on `hooks.PYTORCH`."""
+
+from __future__ import annotations
+
+import collections
+import inspect
+import os
+from collections.abc import Callable, Iterator
+from datetime import timedelta
+from typing import Any
+
+import torch.distributed as dist
+from torch.distributed import distributed_c10d as c10d
+
+from ..node import Node
+from ..process_group import ProcessGroup
+from ..work import PendingWork
+from .child.sitecustomize import REFUSAL
+from .hooks import PYTORCH, Function
+
+
+def install(pending: PendingWork, on_init: Callable[[], None]) -> None:
+    """Calls `on_init` whenever the program initializes its default group."""
+    _replace_backends(pending, on_init)
+    _replace_rendezvous(pending.node)
+    for owner in (dist, c10d):
+        PYTORCH.replace(owner, "is_mpi_available", lambda: True)
+    c10d._maybe_attach_flight_recorder = lambda *_, **__: None  # needs a C++ backend
+
+
+def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None:
+    """`get_backend` still names the backend that the script asked for."""
+    node, process = pending.node, os.getpid()
+    counts: collections.Counter[tuple[int, ...]] = collections.Counter()
+    groups, requested = PYTORCH.require(c10d, "_pg_map"), ""
+
+    def create(options: Any, _: Any) -> ProcessGroup:
+        nodes = tuple(options.global_ranks_in_group or range(options.group_size))
+        counts[nodes] += 1
+        options.store.set_timeout(timedelta(seconds=1))  # no other rank could set a key
+        is_gloo = "gloo" in requested and not ("nccl" in requested and node.settings.emulate_cuda)
+        return ProcessGroup(pending, nodes, options.group_rank, counts[nodes], is_gloo)
+
+    def new_group(
+        original: Function,
+        size: int,
+        rank: int,
+        ranks: Any,
+        backend: str,
+        store: Any,
+        *rest: Any,
+        **options: Any,
+    ) -> Any:
+        nonlocal requested
+        if os.getpid() != process:
+            node.fail(REFUSAL)
+        if not dist.is_initialized():
+            if backend == "mpi":  # it has no rendezvous
+                size, rank, store = node.settings.nodes, node.settings.node, dist.HashStore()
+            _check_rank(node, rank, size)
+            on_init()
+        default = "nccl" if node.settings.emulate_cuda else "gloo"
+        requested = default if backend == "undefined" else backend
+        result = original(size, rank, ranks, "caps", store, *rest, **options)
+        group = result[0] if isinstance(result, tuple) else result
+        if group in groups:
+            groups[group] = requested, groups[group][1]
+        return result
+
+    register = PYTORCH.require(dist.Backend, "register_backend")
+    has_devices = "devices" in inspect.signature(register).parameters
+    register(
+        "caps", create, extended_api=True, **({"devices": ["cpu", "cuda"]} if has_devices else {})
+    )
+    PYTORCH.wrap(c10d, "_new_process_group_helper", new_group)
+
+
+def _check_rank(node: Node, rank: int, size: int) -> None:
+    own, nodes = node.settings.node, node.settings.nodes
+    if (rank, size) != (own, nodes):
+        node.fail(
+            f"init_process_group asks for rank {rank} of {size}, but this is rank {own} of "
+            f"nodes.count = {nodes}; pass {{rank}} and {{world_size}} in the script's arguments, "
+            "or list all nodes in one [[host]] if the script assumes one machine"
+        )
+
+
+def _replace_rendezvous(node: Node) -> None:
+    def rendezvous(url: str, rank: int = -1, size: int = -1, **_: Any) -> Iterator[Any]:
+        rank = int(os.getenv("RANK", node.settings.node)) if rank == -1 else rank
+        size = int(os.getenv("WORLD_SIZE", node.settings.nodes)) if size == -1 else size
+        yield dist.HashStore(), rank, size
+
+    PYTORCH.replace(c10d, "rendezvous", rendezvous)
+    PYTORCH.replace(c10d, "_store_based_barrier", lambda *_, **__: None)

@@ -1,0 +1,45 @@
+"""Notices randomness that no seed determines. Tested on `hooks.PYTHON`, `NUMPY` and `PYTORCH`."""
+
+from __future__ import annotations
+
+import os
+import random
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+import torch
+
+from ..callers import caller, is_user_code, module_of, source_line
+from ..settings import SEEDS
+from .hooks import NUMPY, PYTHON, PYTORCH, Function
+
+#: Other libraries draw only names, such as those of temporary files.
+_RANDOMIZED_ALGORITHMS = ("flwr.client.mod", "flwr.clientapp.mod", "opacus")
+
+
+def install(warn: Callable[[str], None]) -> None:
+    def draw(original: Function, *arguments: Any) -> Any:
+        frame = caller(("random", "secrets", "uuid"))
+        if is_user_code(frame) or module_of(frame).startswith(_RANDOMIZED_ALGORITHMS):
+            warn(
+                f"{source_line(frame)} uses the system's entropy; if that affects messages or "
+                "times, the run cannot be repeated, replayed or forked"
+            )
+        return original(*arguments)
+
+    def seed(original: Function, generator: Any, a: Any = None, version: int = 2) -> None:
+        is_unseeded = a is None and is_user_code(caller(("random",)))
+        original(generator, SEEDS.getrandbits(64) if is_unseeded else a, version)
+
+    PYTHON.wrap(os, "urandom", draw)
+    PYTHON.wrap(random, "_urandom", draw)
+    for owner in (torch, torch.random):
+        PYTORCH.wrap(owner, "seed", draw)
+    # A new generator draws entropy even if it gets a seed next, so a warning would be wrong.
+    PYTHON.wrap(random.Random, "seed", seed)
+    PYTHON.replace(random, "seed", random.seed.__self__.seed)
+    NUMPY.replace(np.random.bit_generator, "randbits", SEEDS.getrandbits)
+    os.register_at_fork(
+        after_in_parent=SEEDS.random, after_in_child=lambda: SEEDS.seed(SEEDS.getrandbits(64))
+    )

@@ -1,0 +1,15 @@
+"""Lets a process create Flower's messages without a SuperLink. Tested on `hooks.FLOWER`."""
+
+from __future__ import annotations
+
+import contextlib
+
+from flwr.common.constant import SUPERLINK_NODE_ID
+
+
+def install(run_id: int) -> None:
+    with contextlib.suppress(ImportError):  # older versions have no sender in a new message
+        from flwr.supercore.task_identity import TaskIdentity
+
+        TaskIdentity.task_id, TaskIdentity.run_id = 1, run_id
+        TaskIdentity.node_id = SUPERLINK_NODE_ID

@@ -1,0 +1,38 @@
+"""Replaces the functions with which a script starts Flower on Ray. Tested on `hooks.FLOWER`."""
+
+from __future__ import annotations
+
+import importlib
+from typing import Any
+
+from flwr import simulation
+from flwr.clientapp import ClientApp
+from flwr.server import History
+from flwr.server.compat import app
+
+from ..flower_app import ScriptClientApp, server_context
+from ..flower_grid import SimulatedGrid
+from .child.sitecustomize import AfterImport
+from .hooks import FLOWER
+
+
+def install(grid: SimulatedGrid) -> None:
+    """The scenario replaces the options for Ray, such as `client_resources`."""
+    start_grid = FLOWER.require(app, "start_grid")
+
+    def start_simulation(*, client_fn: Any, num_clients: int, **options: Any) -> History:
+        clients = ScriptClientApp(ClientApp(client_fn=client_fn), partition_type=str)
+        grid.begin_simulation(clients, num_clients)
+        parts = {x: options.get(x) for x in ("server", "config", "strategy", "client_manager")}
+        return start_grid(grid=grid, **parts)
+
+    def run_simulation(
+        server_app: Any, client_app: ClientApp, num_supernodes: int, *_: Any, **__: Any
+    ) -> None:
+        grid.begin_simulation(ScriptClientApp(client_app, partition_type=int), num_supernodes)
+        server_app(grid, server_context({}))
+
+    for owner in (simulation, importlib.import_module("flwr.simulation.run_simulation")):
+        FLOWER.replace(owner, "run_simulation", run_simulation)
+    for name in ("flwr.simulation", "flwr.simulation.legacy_app"):  # the latter needs Ray
+        AfterImport(name, lambda x: FLOWER.replace(x, "start_simulation", start_simulation))

@@ -1,0 +1,42 @@
+"""Makes PyTorch's futures wait in simulated time. Tested on `hooks.PYTORCH`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+
+from ..callers import source_line
+from ..node import POLL_SECONDS
+from ..work import PendingWork
+from .hooks import PYTORCH, Function
+
+
+def install(pending: PendingWork) -> None:
+    node, future_type = pending.node, PYTORCH.require(torch._C, "Future")
+    done = PYTORCH.require(future_type, "done")
+
+    def wait(original: Function, future: Any) -> Any:
+        if node.scheduler.has_turn():
+            while not done(future) and pending.finish_next_future():
+                pass
+            if not done(future) and node.scheduler.is_concurrent:
+                node.wait_until(lambda: done(future), f"a future at {source_line()}")
+        return original(future)
+
+    def poll(future: Any) -> bool:
+        if not done(future) and node.scheduler.has_turn():
+            pending.finish_next_future(POLL_SECONDS)
+            node.synchronize()
+        return done(future)
+
+    def delayed_all_reduce(original: Function, reducer: Any) -> None:
+        pending.is_waiting_in_cpp = True
+        try:
+            original(reducer)
+        finally:
+            pending.is_waiting_in_cpp = False
+
+    PYTORCH.wrap(future_type, "wait", wait)
+    PYTORCH.replace(future_type, "done", poll)
+    PYTORCH.wrap(torch.distributed.Reducer, "_delay_all_reduce", delayed_all_reduce)

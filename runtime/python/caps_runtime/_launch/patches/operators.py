@@ -1,0 +1,103 @@
+"""Counts the FLOPs of operators as they execute. Tested on `hooks.PYTORCH`.
+
+Each operator with a formula gets a kernel for BackendSelect, the last dispatch key before the
+device's. Unlike a dispatch mode, this leaves all other operators at full speed, applies to every
+thread, and sees the local shards of a DTensor.
+"""
+
+from __future__ import annotations
+
+import functools
+import operator
+import threading
+from collections.abc import Callable
+from typing import Any
+
+import torch
+
+from ..flops import Formula, formulas
+from ..work_meter import WorkMeter
+from .hooks import PYTORCH, Function
+
+_C = torch._C
+#: PyTorch removes the kernels of a library that is no longer referenced.
+_libraries = []
+
+
+class _Nesting(threading.local):
+    #: A formula includes the operators that its own one calls.
+    is_in_operator = False
+
+
+def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
+    nesting = _Nesting()
+    later = PYTORCH.require(_C, "_dispatch_keyset_full_after")(_C.DispatchKey.BackendSelect)
+
+    def kernel(
+        execute: Function, formula: Formula, keys: Any, /, *arguments: Any, **options: Any
+    ) -> Any:
+        tensors = [x for x in arguments if isinstance(x, torch.Tensor)]
+        if (
+            nesting.is_in_operator
+            or keys.has(_C.DispatchKey.Meta)
+            or any(x.is_nested for x in tensors)
+        ):
+            return execute(keys & later, *arguments, **options)
+        nesting.is_in_operator = True
+        try:
+            result = execute(keys & later, *arguments, **options)
+        finally:
+            nesting.is_in_operator = False
+        if is_simulated():
+            options.pop("out", None)
+            flops = formula(*arguments, **options, out_val=result) * _density(tensors)
+            meter.count(flops, _records_gradients(tensors, meter))
+        return result
+
+    _libraries.append(library := PYTORCH.require(torch.library, "Library")("aten", "IMPL"))
+    for name, formula in formulas().items():
+        packet = getattr(torch.ops.aten, name)
+        for overload in (getattr(packet, x) for x in ("default", "out") if x in packet.overloads()):
+            if hasattr(overload, "redispatch"):
+                counted = functools.partial(kernel, overload.redispatch, formula)
+                library.impl(overload, counted, "BackendSelect", with_keyset=True)
+            else:  # before PyTorch 2.4
+                counted = functools.partial(kernel, _redispatcher(overload), formula)
+                library.impl(overload, _with_keyset(counted), "BackendSelect")
+
+
+def _with_keyset(kernel: Function) -> Function:
+    keys_of = PYTORCH.require(_C, "_dispatch_keys")
+
+    def call(*arguments: Any, **options: Any) -> Any:
+        keys = (keys_of(x) for x in arguments if isinstance(x, torch.Tensor))
+        return kernel(functools.reduce(operator.or_, keys), *arguments, **options)
+
+    return call
+
+
+def _redispatcher(overload: Any) -> Function:
+    call_for_key = PYTORCH.require(overload, "_op_dk")
+    name = f"aten::{overload.__name__}".removesuffix(".default")
+
+    def redispatch(keys: Any, /, *arguments: Any, **options: Any) -> Any:
+        for key in (keys.highestPriorityTypeId(), _C.DispatchKey.CompositeExplicitAutograd):
+            if _C._dispatch_has_kernel_for_dispatch_key(name, key):
+                return call_for_key(key, *arguments, **options)
+        raise NotImplementedError(f"{name} has no kernel for {keys}")
+
+    return redispatch
+
+
+def _density(tensors: list[torch.Tensor]) -> float:
+    sparse = (x for x in tensors if x.is_sparse or x.is_sparse_csr)
+    return min((x._nnz() / max(1, x.numel()) for x in sparse), default=1)
+
+
+def _records_gradients(tensors: list[torch.Tensor], meter: WorkMeter) -> bool:
+    """Whether an operator is part of a forward pass of training, unlike evaluation and set-up."""
+    # Within an autograd.Function, such as a checkpoint, both modes of autograd are off.
+    is_in_function = not getattr(_C, "_is_fwd_grad_enabled", lambda: True)()
+    if torch.is_inference_mode_enabled() or not (torch.is_grad_enabled() or is_in_function):
+        return False
+    return meter.has_optimizer or any(x.requires_grad for x in tensors)

@@ -1,0 +1,196 @@
+"""Lets a script start its ranks as processes. Tested on `hooks.PYTHON` and `hooks.PYTORCH`.
+
+Every rank runs the whole script. Of the processes that it starts, it runs only its own, and does
+so in place. Any other process is a helper, which really starts and must not communicate.
+"""
+
+from __future__ import annotations
+
+import gc
+import multiprocessing.util
+import os
+import signal
+import sys
+from collections.abc import Callable
+from multiprocessing import connection, managers, sharedctypes, synchronize
+from multiprocessing.process import BaseProcess
+from typing import Any
+
+import torch
+import torch.distributed as dist
+
+from ..._worker.errors import TaskError
+from ..callers import caller, is_program_code
+from ..node import Node
+from ..placement import Placement
+from ..script import checked_exit, explain, gpu_advice
+from .hooks import PYTHON, PYTORCH, Function
+
+_SHARED_TYPES = (
+    connection.Connection,
+    managers.BaseProxy,
+    sharedctypes.SynchronizedBase,
+    synchronize.Condition,
+)
+
+
+class StartedProcesses:
+    """Holds back the processes that may be ranks, until the script waits for one of them."""
+
+    def __init__(self, node: Node, placement: Placement, barrier: Callable[[], Any]) -> None:
+        self._node, self._placement, self._barrier = node, placement, barrier
+        self._start = BaseProcess.start
+        self._held: list[BaseProcess] = []
+        self._helpers: list[BaseProcess] = []
+        self._is_in_rank = False
+
+    def start(self, process: BaseProcess) -> None:
+        if self._is_in_rank or not self._node.scheduler.has_turn() or _has_shared_objects():
+            self._start_helpers([process])
+        else:
+            process._popen = _HeldProcess(process, self)
+            self._held.append(process)
+
+    def note_process_group(self) -> None:
+        """The running code is a rank, so the processes that it has started are not."""
+        self._is_in_rank = True
+        self.release()
+
+    def release(self) -> None:
+        """Starts the held processes as helpers."""
+        held, self._held = self._held, []
+        self._start_helpers(held)
+
+    def run(self) -> None:
+        """Runs the held processes as ranks if their number fits, and else as helpers."""
+        if (index := self._placement.index_among(len(self._held))) is None:
+            return self.release()
+        held, self._held = self._held, []
+        if not self._run_in_place(held.pop(index)):
+            self._start_helpers(held)
+
+    def check_helpers(self) -> None:
+        """A helper reports its own errors, unless it crashes."""
+        for process in self._helpers:
+            code = None if process._closed else process.exitcode
+            if code and code not in (-signal.SIGTERM, -signal.SIGKILL):
+                self._node.watchdog.check_children()
+                self._node.fail(f"child process '{process.name}' ended with exit code {code}")
+
+    def _run_in_place(self, process: BaseProcess) -> bool:
+        """Returns whether the process was a rank."""
+        settings = self._node.settings
+        earlier_threads = list(self._node.scheduler.threads)
+        try:
+            with checked_exit(settings):
+                process.run()
+        except Exception as error:
+            self._node.fail(explain(error, settings))
+        self.run()
+        was_rank, self._is_in_rank = self._is_in_rank, False
+        if was_rank:
+            self._end_rank(earlier_threads)
+        return was_rank
+
+    def _end_rank(self, earlier_threads: list[Any]) -> None:
+        threads = self._node.scheduler.threads
+        for thread in [x for x in threads if x not in earlier_threads and not x.daemon]:
+            module = getattr(getattr(thread, "_target", None), "__module__", "")
+            if module != "concurrent.futures.thread":  # an executor ends with the script
+                thread.join()
+        self._barrier()
+        if dist.is_initialized() and threads == earlier_threads:
+            dist.destroy_process_group()
+
+    def _start_helpers(self, processes: list[BaseProcess]) -> None:
+        for process in processes:
+            process._popen = None
+            self._start(process)
+            self._helpers.append(process)
+
+
+class _HeldProcess:
+    """Stands in for `multiprocessing.popen_fork.Popen`. Asking for its state runs the process."""
+
+    def __init__(self, process: BaseProcess, started: StartedProcesses) -> None:
+        self.pid = os.getpid()
+        self._process, self._started = process, started
+        # It is always readable, so a wait for it proceeds to `join`.
+        process._sentinel = os.open(os.devnull, os.O_RDONLY)
+        self.close = multiprocessing.util.Finalize(process, os.close, (process._sentinel,))
+
+    def poll(self) -> int | None:
+        return self.wait(0)
+
+    def wait(self, timeout: float | None = None) -> int | None:
+        self._started.run()
+        return 0 if self._process._popen is self else self._process._popen.wait(timeout)
+
+    def terminate(self) -> None:
+        self._started.release()
+        if self._process._popen is not self:
+            self._process.terminate()
+
+    kill = terminate
+
+
+class _ProcessContext:
+    """The result of `torch.multiprocessing.spawn`. The processes report their own errors."""
+
+    def __init__(self, processes: list[BaseProcess]) -> None:
+        self.processes = processes
+
+    def pids(self) -> list[int | None]:
+        return [x.pid for x in self.processes]
+
+    def join(self, timeout: float | None = None, grace_period: float | None = None) -> bool:
+        for process in self.processes:
+            process.join(timeout)
+        return not any(x.is_alive() for x in self.processes)
+
+
+def _has_shared_objects() -> bool:
+    """Whether the script has a queue, pipe or shared memory, which only real processes can use."""
+
+    def is_shared(x: Any) -> bool:
+        if type(x) in (torch.Tensor, torch.nn.Parameter):
+            return x.is_cpu and x.layout == torch.strided and x.is_shared()
+        return issubclass(type(x), _SHARED_TYPES) and vars(x).get("_handle", 0) is not None
+
+    if any(map(is_shared, gc.get_objects())):
+        gc.collect()
+        return any(map(is_shared, gc.get_objects()))
+    return False
+
+
+def install(node: Node, placement: Placement, barrier: Callable[[], Any]) -> StartedProcesses:
+    """`barrier` waits for all ranks, as the parent of their processes would."""
+    started = StartedProcesses(node, placement, barrier)
+
+    def start(original: Function, process: BaseProcess) -> None:
+        if node.scheduler.has_turn() and process._popen is None and is_program_code(caller()):
+            started.start(process)
+        else:
+            original(process)
+
+    def start_processes(
+        fn: Function,
+        args: Any = (),
+        nprocs: int = 1,
+        join: bool = True,
+        daemon: bool = False,
+        start_method: str = "spawn",
+    ) -> _ProcessContext | None:
+        if nprocs == 0:
+            raise TaskError("the script spawns 0 processes" + gpu_advice(node.settings, "GPU"))
+        create = multiprocessing.get_context(start_method).Process
+        processes = [create(target=fn, args=(i, *args), daemon=daemon) for i in range(nprocs)]
+        for process in processes:
+            started.start(process)
+        context = _ProcessContext(processes)
+        return None if join and context.join() else context
+
+    PYTHON.wrap(BaseProcess, "start", start)
+    for owner in (torch.multiprocessing, sys.modules["torch.multiprocessing.spawn"]):
+        PYTORCH.replace(owner, "start_processes", start_processes)
+    return started

@@ -1,0 +1,184 @@
+"""Hands the program's threads and locks to the scheduler. Tested on `hooks.PYTHON`.
+
+`threading` and `queue` build everything on one kind of lock, so replacing it covers events,
+conditions, semaphores, barriers, queues and executors. The threads and locks that a library creates
+for itself stay real, because they wait for the operating system; see `callers.is_program_code`.
+"""
+
+from __future__ import annotations
+
+import _thread
+import concurrent.futures.thread
+import queue
+import sys
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from ..callers import THREAD_MODULES, caller, is_program_code, source_line
+from ..node import Node
+from ..script import explain
+from .hooks import PYTHON, Function, stand_in
+
+
+class Lock:
+    """Blocks in simulated time, and is fair. To unscheduled threads, it is an ordinary lock."""
+
+    def __init__(self, node: Node) -> None:
+        self._node, self._lock, self._waiters = node, _thread.allocate_lock(), 0
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        node = self._node
+        if not node.scheduler.has_turn():
+            return self._lock.acquire(blocking, timeout)
+        node.synchronize()
+        if not blocking:
+            return self._lock.acquire(False)
+        if not self._waiters and self._lock.acquire(False):
+            return True
+        self._waiters += 1
+        call, seconds = (
+            f"a lock, event or queue at {source_line()}",
+            timeout if timeout >= 0 else None,
+        )
+        is_free = node.wait_until(lambda: not self._lock.locked(), call, seconds)
+        self._waiters -= 1
+        return is_free and self._lock.acquire()
+
+    def release(self) -> None:
+        scheduler = self._node.scheduler
+        if scheduler.is_concurrent and threading.current_thread() not in scheduler.threads:
+            self._node.warn("a library's thread used a lock of the program, so runs may not repeat")
+        self._node.synchronize()
+        self._lock.release()
+
+    def locked(self) -> bool:
+        self._node.synchronize()
+        return self._lock.locked()
+
+    __enter__ = acquire
+
+    def __exit__(self, *_: Any) -> None:
+        self.release()
+
+    def _at_fork_reinit(self) -> None:
+        self._lock._at_fork_reinit()
+
+
+def install(node: Node) -> None:
+    def is_program() -> bool:
+        return node.scheduler.has_turn() and is_program_code(caller(THREAD_MODULES))
+
+    _replace_locks(node, is_program)
+    _schedule_threads(node, is_program)
+    _report_exceptions(node)
+
+
+def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
+    reentrant = PYTHON.require(threading, "_PyRLock")
+    simple_queues = queue.SimpleQueue, PYTHON.require(queue, "_PySimpleQueue")
+
+    def lock() -> Any:
+        return Lock(node) if is_program() else _thread.allocate_lock()
+
+    def reentrant_lock() -> Any:
+        if not is_program():
+            return _thread.RLock()
+        result = reentrant()
+        result._block = Lock(node)
+        return result
+
+    def waiter_lock() -> Any:
+        """`Condition.wait` blocks on a new lock, which must be of the condition's kind."""
+        own = getattr(sys._getframe(1).f_locals.get("self"), "_lock", None)
+        return Lock(node) if isinstance(own, (Lock, reentrant)) else _thread.allocate_lock()
+
+    def is_set(original: Function, event: threading.Event) -> bool:
+        if isinstance(event._cond._lock, Lock):
+            node.synchronize()
+        return original(event)
+
+    PYTHON.replace(threading, "Lock", stand_in(_thread.LockType, lock, Lock))
+    PYTHON.replace(threading, "RLock", stand_in(_thread.RLock, reentrant_lock, reentrant))
+    PYTHON.replace(threading, "_allocate_lock", waiter_lock)
+    PYTHON.wrap(threading.Event, "is_set", is_set)
+    queue.SimpleQueue = stand_in(
+        queue.SimpleQueue, lambda: simple_queues[is_program()](), *simple_queues
+    )
+    PYTHON.wrap(simple_queues[1], "empty", lambda empty, x: node.synchronize() or empty(x))
+    # An executor holds this lock while it starts a thread, where another one may get its turn.
+    PYTHON.replace(concurrent.futures.thread, "_global_shutdown_lock", Lock(node))
+
+
+def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
+    scheduler = node.scheduler
+
+    def start(original: Function, thread: threading.Thread) -> None:
+        if thread.ident is None:
+            thread._started._cond = threading.Condition(_thread.allocate_lock())
+            if is_program():
+                node.charge()
+                thread.run = scheduler.add(thread, _checked(node, thread.run, thread.name))
+        original(thread)
+
+    def join(original: Function, thread: threading.Thread, timeout: float | None = None) -> None:
+        if scheduler.has_turn() and thread in scheduler.threads and thread is not scheduler.running:
+            call = f"the end of thread '{thread.name}' at {source_line()}"
+            node.wait_until(lambda: thread not in scheduler.threads, call, timeout)
+        else:
+            original(thread, timeout)
+
+    def is_alive(original: Function, thread: threading.Thread) -> bool:
+        if thread in scheduler.threads:
+            node.synchronize()
+        return original(thread)
+
+    def join_all() -> None:
+        while thread := next((x for x in scheduler.threads[1:] if not x.daemon), None):
+            thread.join()
+
+    for wrapper in (start, join, is_alive):
+        PYTHON.wrap(threading.Thread, wrapper.__name__, wrapper)
+    PYTHON.require(threading, "_threading_atexits").insert(0, join_all)  # runs last
+
+
+def _checked(node: Node, run: Callable[[], None], name: str) -> Callable[[], None]:
+    def checked() -> None:
+        try:
+            run()
+        except BaseException as error:
+            if not isinstance(error, SystemExit) or error.code:
+                node.fail(explain(error, node.settings, f"thread '{name}'"))
+        node.charge()
+
+    return checked
+
+
+def _report_exceptions(node: Node) -> None:
+    """Covers unscheduled threads, and the tasks of an executor whose result nobody asks for."""
+    unseen: dict[concurrent.futures.Future, BaseException] = {}
+
+    def excepthook(failure: Any) -> None:
+        if Node.current and not isinstance(failure.exc_value, SystemExit):
+            node.fail(explain(failure.exc_value, node.settings, f"thread '{failure.thread.name}'"))
+
+    def set_exception(original: Function, future: Any, exception: BaseException) -> None:
+        if node.scheduler.has_turn():
+            unseen[future] = exception
+        original(future, exception)
+
+    def read(original: Function, future: Any, timeout: float | None = None) -> Any:
+        try:
+            return original(future, timeout)
+        finally:
+            unseen.pop(future, None)
+
+    def check() -> None:
+        if unseen and node.scheduler.has_turn():
+            node.fail(explain(next(iter(unseen.values())), node.settings, "task of an executor"))
+
+    PYTHON.replace(threading, "excepthook", excepthook)
+    PYTHON.wrap(concurrent.futures.Future, "set_exception", set_exception)
+    for name in ("result", "exception"):
+        PYTHON.wrap(concurrent.futures.Future, name, read)
+    threading._threading_atexits.insert(0, check)

@@ -1,0 +1,138 @@
+"""Runs the threads of a program one at a time, in an order that repeats."""
+
+from __future__ import annotations
+
+import _thread
+import os
+import select
+import threading
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from .link import Link
+
+#: So many waits at one simulated time are a loop that will not let the other threads continue.
+_INSTANT_WAITS_MAX = 10_000
+
+
+@dataclass(eq=False)
+class Wait:
+    """The reason why a thread is blocked."""
+
+    is_over: Callable[[], bool]
+    #: The call and its source line, for error messages; empty if only time has to pass.
+    call: str = ""
+    #: Those that can end the wait.
+    operations: Sequence[int] = ()
+    #: In simulated nanoseconds.
+    deadline: int | None = None
+    thread: threading.Thread = field(default_factory=threading.current_thread)
+    #: Held until it is the thread's turn.
+    turn: _thread.LockType = field(default_factory=_thread.allocate_lock)
+
+
+class Scheduler:
+    """Switches threads only where one blocks. Of those that can continue, the one that blocked
+    first does. Simulated time passes only while all are blocked.
+
+    The threads are real ones, so PyTorch's thread-local state works.
+
+    Attributes:
+        threads: The scheduled threads that have not ended, in the order of their start.
+        running: The one whose turn it is; None during a switch.
+    """
+
+    def __init__(self, link: Link) -> None:
+        self.running: threading.Thread | None = threading.current_thread()
+        self.threads = [self.running]
+        self._link = link
+        self._waits: list[Wait] = []
+        self._ended: threading.Thread | None = None
+        self._join = threading.Thread.join
+        self._instant_waits = 0
+        os.register_at_fork(after_in_child=self.stop)
+
+    @property
+    def is_concurrent(self) -> bool:
+        return len(self.threads) > 1
+
+    def has_turn(self) -> bool:
+        """Whether the calling thread is the running one, and thus in simulated time."""
+        running = self.running
+        return running is not None and running.ident == _thread.get_ident()
+
+    def stop(self) -> None:
+        """Leaves the other threads blocked forever, and the calling one unscheduled."""
+        self.running, self.threads = None, []
+
+    def block(self, wait: Wait) -> None:
+        """Lets other threads run until the wait is over, or its deadline has passed."""
+        self._enqueue(wait)
+        self._switch()
+        self._resume(wait)
+
+    def add(self, thread: threading.Thread, work: Callable[[], None]) -> Callable[[], None]:
+        """Schedules a new thread, which must run the returned function. `work` must not raise."""
+        start = Wait(lambda: True, thread=thread)
+        self.threads.append(thread)
+        self._enqueue(start)
+
+        def run() -> None:
+            self._resume(start)
+            work()
+            self.threads.remove(thread)
+            self._ended = thread
+            self._switch()
+
+        return run
+
+    def _enqueue(self, wait: Wait) -> None:
+        wait.turn.acquire()
+        self._waits.append(wait)
+
+    def _resume(self, wait: Wait) -> None:
+        wait.turn.acquire()
+        if self._ended:  # so that `is_alive` and `enumerate` do not depend on real time
+            self._join(self._ended)
+        self.running, self._ended = wait.thread, None
+
+    def _switch(self) -> None:
+        self.running = None
+        while not (chosen := next(filter(self._can_continue, self._waits), None)):
+            self._await_event()
+        self._waits.remove(chosen)
+        chosen.turn.release()
+
+    def _can_continue(self, wait: Wait) -> bool:
+        return wait.is_over() or (wait.deadline is not None and wait.deadline <= self._link.now())
+
+    def _await_event(self) -> None:
+        link, waits = self._link, self._waits
+        operations = [x for wait in waits for x in wait.operations if x not in link.results]
+        deadlines = [x.deadline for x in waits if x.deadline is not None]
+        calls = " and ".join(x.call for x in waits if x.call)
+        if operations or deadlines:
+            before = link.status["now"]
+            seconds = (min(deadlines) - link.now()) / 1e9 if deadlines else None
+            link.wait(operations, calls, seconds, is_for_any=self.is_concurrent)
+            self._check_progress(link.now() > before, calls)
+        elif any(map(self._may_release_a_lock, threading.enumerate())):
+            select.select((), (), (), 0.001)
+        elif not any(x.is_over() for x in waits):
+            lines = "".join(f"\n  {x.thread.name}: {x.call}" for x in waits)
+            link.fail(f"deadlock: each thread waits for another one{lines}")
+
+    def _may_release_a_lock(self, thread: threading.Thread) -> bool:
+        is_idle = type(thread).__module__.startswith("tqdm") or thread.name == "QueueFeederThread"
+        return thread not in self.threads and thread is not self._ended and not is_idle
+
+    def _check_progress(self, has_time_passed: bool, calls: str) -> None:
+        if has_time_passed or all(x.call and x.deadline is None for x in self._waits):
+            self._instant_waits = 0
+        elif self.is_concurrent:
+            self._instant_waits += 1
+        if self._instant_waits > _INSTANT_WAITS_MAX:
+            self._link.fail(
+                f"a thread repeats {calls}, which takes no simulated time, so the other threads "
+                "never continue; set link.latency"
+            )

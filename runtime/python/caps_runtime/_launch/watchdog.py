@@ -1,0 +1,78 @@
+"""Ends the run if a child process has failed, or if a thread never yields."""
+
+from __future__ import annotations
+
+import _thread
+import dis
+import operator
+import os
+import select
+import sys
+from types import FrameType
+from typing import Any
+
+from .callers import source_line
+from .link import Link
+from .scheduler import Scheduler
+
+_INTERVAL_SECONDS = 0.25
+#: A loop whose variables stay the same for so many intervals waits for another thread.
+_SPINS_MAX = 12
+#: The node's own timeout would not name a line.
+_TIMEOUT_SHARE = 0.8
+
+
+class Watchdog:
+    """A thread on the real clock. It does not affect a run that succeeds.
+
+    Attributes:
+        reports_fd: A pipe for the errors of child processes, each ended by a null byte.
+    """
+
+    def __init__(self, link: Link, scheduler: Scheduler, timeout: float) -> None:
+        """`timeout` is `protocol.python_timeout` in seconds; 0 for none."""
+        self._link, self._scheduler, self._timeout = link, scheduler, timeout
+        self._reports, self.reports_fd = os.pipe()
+        self._reading = _thread.allocate_lock()
+        self._loop_state: list[Any] = []
+        _thread.start_new_thread(self._watch, ())
+
+    def check_children(self) -> None:
+        """Fails the run if a child process has reported an error."""
+        with self._reading:
+            if select.select([self._reports], (), (), 0)[0]:
+                report = os.read(self._reports, 65536).partition(b"\0")[0]
+                self._link.fail(report.decode(errors="replace"))
+
+    def _watch(self) -> None:
+        silent = spins = 0
+        while self._scheduler.threads:
+            activity = self._link.activity
+            select.select([self._reports], (), (), _INTERVAL_SECONDS)
+            self.check_children()
+            thread = self._scheduler.running
+            is_active = activity % 2 or activity != self._link.activity
+            if is_active or not thread or not self._scheduler.is_concurrent:
+                silent, spins, self._loop_state = 0, 0, []
+            elif frame := sys._current_frames().get(thread.ident):
+                silent, spins = silent + 1, spins + 1 if self._spins(frame) else 0
+                is_late = 0 < _TIMEOUT_SHARE * self._timeout <= silent * _INTERVAL_SECONDS
+                if is_late or spins >= _SPINS_MAX:
+                    self._link.fail(_describe(thread.name, frame, is_late))
+                del frame
+
+    def _spins(self, frame: FrameType) -> bool:
+        """Whether the frame is at the end of a loop, with the same variables as last time."""
+        is_at_jump = "JUMP" in dis.opname[frame.f_code.co_code[frame.f_lasti]]
+        before = self._loop_state
+        now = self._loop_state = [frame, *frame.f_locals.values()] if is_at_jump else []
+        return is_at_jump and len(now) == len(before) and all(map(operator.is_, now, before))
+
+
+def _describe(thread: str, frame: FrameType, may_be_slow: bool) -> str:
+    return (
+        f"thread '{thread}' never yields at {source_line(frame)}; only one thread runs at a time, "
+        "so it must wait in a lock, event, queue, sleep or communication call"
+        + "; if it is only slow, increase protocol.python_timeout"
+        * may_be_slow
+    )

@@ -1,0 +1,157 @@
+"""Converts a program's FLOPs to multiples of `compute.step_time`."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Callable, Iterator
+
+from .settings import Settings
+
+#: The share of a step; a backward pass has twice the FLOPs of a forward pass.
+_FORWARD = 1 / 3
+#: Warn if the first step and the mean of at least so many steps differ by this factor.
+_COMPARED_STEPS_MIN, _DEVIATION_MAX = 5, 1.5
+
+
+class _ThreadState(threading.local):
+    is_in_backward = False
+    has_trained = False
+
+
+class WorkMeter:
+    """The FLOPs of the first step are the unit, so earlier work is charged when that step ends.
+
+    A step ends when an optimizer applies, or the program discards, the gradients of one or more
+    backward passes. In a program without an optimizer, it ends with each backward pass.
+
+    Attributes:
+        steps: The completed steps.
+        step_flops: The unit; 0 until a step with FLOPs has ended.
+        has_optimizer: Whether the program has created one.
+    """
+
+    def __init__(
+        self,
+        settings: Settings,
+        warn: Callable[[str], None],
+        on_step: Callable[[], None] = lambda: None,
+        on_phase: Callable[[], None] = lambda: None,
+    ) -> None:
+        """Calls `on_step` when training continues after a step, and `on_phase` before and after
+        each backward pass."""
+        self.warn, self._on_step, self._on_phase = warn, on_step, on_phase
+        self.thread = _ThreadState()
+        self.reset(settings)
+
+    def reset(self, settings: Settings, known_step_flops: float = 0) -> None:
+        """Forgets everything. `known_step_flops` is the unit if no step follows."""
+        self.steps, self.step_flops, self.has_optimizer = 0, 0.0, False
+        self._settings, self._known_step_flops = settings, known_step_flops
+        self._is_step_unreported = self._is_update_in_backward = self._has_gradients = False
+        #: The backward passes of the current step.
+        self._passes = 0
+        #: Totals of all FLOPs, of those of training, and of the latter at the last backward pass.
+        self._flops = self._training_flops = self._gradient_flops = 0.0
+        #: The totals that `take` has returned, and its largest FLOPs.
+        self._taken_steps = self._taken_flops = self._largest_take = 0.0
+        #: Each of these steps costs a whole one, although it had no FLOPs.
+        self._empty_steps = 0
+
+    @property
+    def has_begun_training(self) -> bool:
+        return bool(self.steps or self._passes)
+
+    def take(self) -> tuple[float, float]:
+        """Returns the work since the last call, in steps and in FLOPs."""
+        flops, self._taken_flops = self._flops - self._taken_flops, self._flops
+        self._largest_take = max(self._largest_take, flops)
+        total = self._empty_steps
+        if self.step_flops:
+            total += self._flops / self.step_flops
+        elif flops and not self.has_optimizer:  # no step may ever come
+            total = self._taken_steps + flops / self._assumed_step_flops()
+        steps = max(0.0, total - self._taken_steps)
+        self._taken_steps = max(total, self._taken_steps)
+        return steps, flops
+
+    # -- the program's events
+
+    def count(self, flops: float, records_gradients: bool) -> None:
+        if records_gradients:
+            self._report_step()
+        self._flops += flops
+        if records_gradients or self._passes:
+            self._training_flops += flops
+
+    @contextlib.contextmanager
+    def backward_pass(self, accumulates: bool) -> Iterator[None]:
+        """`accumulates` is false for `autograd.grad`, whose result `zero_grad` does not discard."""
+        self._report_step()
+        self.thread.is_in_backward = self.thread.has_trained = True
+        self._on_phase()
+        self._passes += 1
+        try:
+            yield
+        finally:
+            self.thread.is_in_backward = False
+        self._gradient_flops = self._training_flops
+        self._has_gradients |= accumulates
+        if not self.has_optimizer:
+            self._assume(
+                "the program has no torch.optim optimizer, so each backward pass is a step"
+            )
+        if self._is_update_in_backward or not self.has_optimizer:
+            self._end_step(self._training_flops)
+        self._on_phase()
+
+    def apply_gradients(self) -> None:
+        if self.thread.is_in_backward:
+            self._is_update_in_backward = True
+        elif self._passes:
+            self._end_step(self._training_flops)
+
+    def discard_gradients(self) -> None:
+        if self._has_gradients and not self.thread.is_in_backward:
+            self._end_step(self._gradient_flops)
+
+    def finish(self) -> None:
+        """Makes `take` return all remaining work, and warns of doubtful units."""
+        if self._passes and not self.steps:
+            self._assume("no optimizer took a step, so all work was charged at the end")
+            self.steps, self.step_flops = self._passes, self._gradient_flops / self._passes
+        elif self._flops and not self.step_flops:
+            if not self._known_step_flops:
+                self._assume("without a step, the longest computation counted as a forward pass")
+            self.step_flops = self._assumed_step_flops()
+        elif self.steps >= _COMPARED_STEPS_MIN and self.step_flops:
+            ratio = self._training_flops / self.steps / self.step_flops
+            if not 1 / _DEVIATION_MAX <= ratio <= _DEVIATION_MAX:
+                change = "more" if ratio > 1 else "less"
+                self._assume(f"later steps had much {change} work than the first, which took it")
+        if self.steps and not self._flops and self._settings.seconds_per_flop:
+            self.warn(
+                "no operator had a FLOP formula, so steps took no time; set compute.step_time"
+            )
+
+    def _end_step(self, training_flops: float) -> None:
+        self._report_step()
+        self.steps += 1
+        self._passes, self._has_gradients, self._is_update_in_backward = 0, False, False
+        self._is_step_unreported = True
+        self.step_flops = self.step_flops or training_flops
+        self._empty_steps += not self.step_flops
+
+    def _report_step(self) -> None:
+        """A step is reported late, so that its row has the metrics that the program logs next."""
+        if self._is_step_unreported:
+            self._is_step_unreported = False
+            self._on_step()
+
+    def _assumed_step_flops(self) -> float:
+        longest = max(self._largest_take, self._flops - self._taken_flops)
+        return self._known_step_flops or longest / _FORWARD
+
+    def _assume(self, text: str) -> None:
+        if not self._settings.measure and not self._settings.seconds_per_flop:
+            self.warn(f"compute.step_time: {text}; compute.peak_tflops does not depend on steps")
