@@ -57,6 +57,7 @@ caps_pytest_folder(costs
   traffic)
 caps_pytest_folder(extensions
   capabilities compressors edge_compression example_protocols launch
+  launch_idioms
   model_functions peer_algorithm
   protocol_model protocols)
 caps_pytest_folder(faults

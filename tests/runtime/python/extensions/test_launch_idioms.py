@@ -1,0 +1,257 @@
+"""The ways in which real scripts use GPUs, processes, threads and clocks."""
+
+import re
+
+import pytest
+import torch
+from pytest import approx
+
+from launching import SLOW, launch, launch_code, needs_current, printed, summary, warnings
+
+IMPORTS = "import os, sys, time, torch, torch.distributed as dist\n\n"
+ALONE = "nodes.count=1"
+THREAD = "import threading as t; "
+long = pytest.mark.long
+
+
+# -- no silent success
+
+
+@pytest.mark.parametrize(
+    ("source", "text"),
+    [
+        (THREAD + "t.Thread(target=lambda: 1 / 0).start()", "thread .* raised ZeroDivisionError"),
+        ("import concurrent.futures as f; f.ThreadPoolExecutor().submit(int, 'x')", "ValueError"),
+        (THREAD + "t.Event().wait()", r"deadlock.*\n.*MainThread: .*script.py:3"),
+        (THREAD + "x = [1]; t.Thread(target=x.pop).start()\nwhile x: pass", r"yields at \S+py:4"),
+        ("torch.multiprocessing.Process(target=int, args='x').start()", "child process .* failed"),
+        ("os.wait() if os.fork() else dist.barrier()", "communication in a child process"),
+        ("import multiprocessing.pool as p; p.ThreadPool(1).apply(dist.barrier)", "a library"),
+        ("from mpi4py import MPI", "does not support mpi4py"),
+        ("try: dist.rpc.init_rpc('a')\nexcept BaseException: pass", "torch.distributed.rpc"),
+        ("import horovod.torch", "does not support Horovod"),
+        ("dist.ProcessGroupGloo(dist.HashStore(), 0, 1)", "creating a ProcessGroupGloo"),
+        ("dist.TCPStore('localhost', 1).get('weights')", "py:3: .* through a Store"),
+        ("import socket; socket.create_server(('localhost', 0)).accept()", "through sockets"),
+        ("os.system(f'{sys.executable} scripts/collectives.py')", "in this child process"),
+        (
+            THREAD + "t.Thread(target=lambda: [*iter(dist.barrier, 1)]).start(); time.sleep(1)",
+            "takes no simulated time",
+        ),
+    ],
+)
+@pytest.mark.matrix(4)
+def test_failures_and_refusals_end_the_run(sandbox, source, text):
+    output = launch_code(sandbox, source, ALONE, code=1)
+    assert re.search(text, output), output
+
+
+@long
+def test_a_thread_that_waits_for_the_system_is_named(sandbox):
+    source = THREAD + "t.Thread(target=lambda: os.read(os.pipe()[0], 1), name='reader').start()"
+    output = launch_code(sandbox, source, ALONE, "protocol.python_timeout=30s", code=1)
+    assert re.search(r"thread 'reader' never yields at \S+script.py:3", output)
+
+
+def test_idle_ranks_and_entropy_get_warnings(sandbox):
+    source = """
+        if rank == 0:
+            torch.ones(1, requires_grad=True).backward()
+        dist.all_reduce(torch.tensor(list(os.urandom(8))))
+    """
+    launch_code(sandbox, source)
+    for text in "no training step", "almost nothing", "script.py:5 uses the system's entropy":
+        assert warnings(sandbox).count(text) == 1
+    assert "entropy" in sandbox.command("replay", "--verify", "out", "--trust", code=1)
+
+
+@long
+def test_an_ordinary_script_gets_no_warning(sandbox):
+    launch(sandbox, "scripts/train.py ddp --out weights")
+    assert warnings(sandbox) == ""
+
+
+def test_backward_inside_a_module(sandbox):
+    source = """
+        class Step(torch.nn.Sequential):
+            def forward(self, x):
+                self[0](x).sum().backward()
+        layer = torch.nn.Linear(1, 1)
+        Step(torch.nn.parallel.DistributedDataParallel(layer))(torch.tensor([1.0 + rank]))
+        print("=", layer.weight.grad.item())
+    """
+    assert printed(launch_code(sandbox, source)) == approx([2] * 3)
+
+
+def test_every_clock_is_simulated(sandbox):
+    source = """
+        import calendar, timeit
+        from datetime import datetime
+        clocks = [timeit.default_timer, time.process_time, lambda: datetime.now().timestamp()]
+        clocks += [lambda: time.clock_gettime(0), lambda: calendar.timegm(time.gmtime())]
+        starts = [x() for x in clocks]
+        print("=", timeit.timeit(lambda: time.sleep(3600), number=1))
+        for clock, start in zip(clocks, starts):
+            print("=", clock() - start)
+    """
+    assert printed(launch_code(sandbox, source, ALONE)) == approx([3600] * 6, abs=1e-3)
+
+
+# -- CUDA
+
+
+def test_cuda_is_emulated(sandbox):
+    output = launch(sandbox, "--emulate-cuda scripts/needs_cuda.py", "host=[{nodes=[0,1,2]}]")
+    assert printed(output) == approx([30] * 3, abs=0.1)
+    assert "float32 instead of bfloat16" in warnings(sandbox)
+
+
+@pytest.mark.skipif(torch.cuda.is_available(), reason="needs a machine without a GPU")
+def test_a_missing_gpu_names_the_option(sandbox):
+    assert "add --emulate-cuda" in launch(sandbox, "scripts/needs_cuda.py", ALONE, code=1)
+
+
+# -- starting ranks
+
+
+def test_a_module_gets_its_place_from_every_launcher(sandbox):
+    (package := sandbox.path / "package").mkdir()
+    (package / "names.py").write_text(
+        "NAMES = 'LOCAL_RANK LOCAL_WORLD_SIZE GROUP_RANK SLURM_PROCID OMPI_COMM_WORLD_LOCAL_RANK'"
+    )
+    (package / "__main__.py").write_text(
+        f"{IMPORTS}from .names import NAMES\n"
+        "dist.init_process_group('mpi'); dist.barrier(dist.new_group())\n"
+        "print('=', dist.get_rank(), *map(os.getenv, NAMES.split()), sys.argv[1])"
+    )
+    output = launch(sandbox, "-m package {rank}/{world_size}{x}", "host=[{nodes=[1,2]}]")
+    places = ["0 0 1 0 0 0 0/3{x}", "1 0 2 1 1 0 1/3{x}", "2 1 2 1 2 1 2/3{x}"]
+    assert sorted(re.findall("^= (.*)", output, re.MULTILINE)) == places
+    assert "--trust" in sandbox.command("replay", "--verify", "out", code=2)
+
+
+def test_spawned_processes_are_the_ranks(sandbox):
+    assert printed(launch(sandbox, "scripts/spawned.py", SLOW)) == [6] * 3
+    assert 8 < summary(sandbox)["virtual_seconds"] < 8.8  # twice 4/3 of 3 MB
+
+
+@long
+def test_another_number_of_processes_is_refused(sandbox):
+    assert "number nodes.count" in launch(sandbox, "scripts/spawned.py", ALONE, code=1)
+
+
+@long
+def test_each_host_spawns_its_ranks(sandbox):
+    source = """
+        def member(index):
+            rank = 2 * int(os.environ["SLURM_NODEID"]) + index
+            dist.init_process_group("nccl", rank=rank, world_size=4)
+            print("=", dist.get_rank())
+        torch.multiprocessing.spawn(member, nprocs=torch.cuda.device_count())
+    """
+    hosts = "nodes.count=4", "host=[{nodes=[0,1]}, {nodes=[2,3]}]"
+    output = launch_code(sandbox, source, *hosts, prolog=IMPORTS, flags="--emulate-cuda")
+    assert printed(output) == [0, 1, 2, 3]
+
+
+# -- threads
+
+
+def test_threads_overlap_and_repeat(sandbox):
+    weights = printed(launch(sandbox, "scripts/threads.py", "link.latency=5ms"))
+    assert len(weights) == 3
+    assert printed(sandbox.command("replay", "--verify", "out", "--trust")) == weights
+
+
+@long
+def test_threads_replay_with_measured_times(sandbox):
+    source = """
+        import threading
+        model = torch.nn.Linear(64, 64)
+        def average():
+            for _ in range(20):
+                dist.all_reduce(model.bias.data, dist.ReduceOp.AVG)
+        (helper := threading.Thread(target=average)).start()
+        while helper.is_alive():
+            model(torch.ones(64)).sum().backward()
+            model.bias.data += rank
+    """
+    launch_code(sandbox, source, "compute.measure=true", "link.latency=1ms")
+    sandbox.command("replay", "--verify", "out", "--trust")
+
+
+# -- compute time
+
+
+def test_time_follows_the_work_and_not_the_code(sandbox):
+    source = """
+        model, x = torch.nn.Sequential(*[torch.nn.Linear(8, 8)] * 5), torch.ones(16, 8)
+        optimizer = torch.optim.SGD(model.parameters(), lr=0)
+        for call, batches in (model, x.chunk(4)), (model.forward, [x]), (model, [x, x]):
+            start = time.time()
+            for batch in batches:
+                call(batch).sum().backward()
+            optimizer.step()
+            print("=", time.time() - start)
+    """
+    assert printed(launch_code(sandbox, source, ALONE)) == approx([0.03, 0.03, 0.06], abs=1e-5)
+    assert sandbox.metrics()[-1]["step"] == "3"
+
+
+def test_peak_rate_charges_flops(sandbox):
+    source = """
+        def show(layer, *shape):
+            start = time.time()
+            result = layer(torch.ones(shape, requires_grad=True))[0]
+            result.requires_grad and result.sum().backward()
+            print("=", time.time() - start)
+        show(torch.nn.Linear(3, 5), 2, 3)
+        show(torch.nn.Conv2d(2, 4, 3), 1, 2, 7, 7)
+        with torch.inference_mode():
+            show(torch.nn.LSTM(3, 5), 7, 1, 3)
+    """
+    one_flop_per_second = "compute={peak_tflops=4e-12, mfu=0.5, slowdown=2}"
+    products = [3 * 2 * 3 * 5, 7 * 4 * 5 * (3 + 5), 3 * 25 * 4 * 2 * 9]
+    output = launch_code(sandbox, source, ALONE, one_flop_per_second)
+    assert printed(output) == approx([2 * x for x in products])
+
+
+@needs_current
+def test_tensor_parallel_all_reduce_follows_its_product(sandbox):
+    source = """
+        from torch.distributed.tensor.parallel import RowwiseParallel, parallelize_module
+        mesh = dist.init_device_mesh("cpu", (2,))
+        layer = parallelize_module(torch.nn.Linear(4, 4), mesh, RowwiseParallel())
+        for _ in range(3):
+            start = time.time()
+            layer(torch.ones(1, 2)).sum().item()
+        print("=", time.time() - start)
+    """
+    settings = "nodes.count=2", "link.latency=5s", "compute={peak_tflops=1e-12, mfu=1}"
+    assert printed(launch_code(sandbox, source, *settings)) == approx([2 * 2 * 4 + 2 * 5] * 2)
+
+
+def test_reduce_scatter_sends_the_bytes_of_its_backend(sandbox):
+    source = """
+        for backend in "nccl", "gloo":
+            group, start = dist.new_group(backend=backend), time.time()
+            parts = [torch.full([250_000], float(i)) for i in range(3)]
+            dist.reduce_scatter(own := torch.empty(250_000), parts, group=group)
+            assert own[0] == 3 * rank
+            rank or print("=", time.time() - start)
+    """
+    assert printed(launch_code(sandbox, source, SLOW)) == approx([2, 4], rel=0.1)
+
+
+# -- patches
+
+
+@long
+def test_a_missing_hook_is_refused_at_the_start(sandbox):
+    (sandbox.path / "sitecustomize.py").write_text(
+        "import torch.distributed\ndel torch.distributed.Reducer._delay_all_reduce"
+    )
+    sandbox.environment["PYTHONPATH"] = str(sandbox.path)
+    output = launch_code(sandbox, "print('= 1')", ALONE, code=1)
+    assert re.search("needs Reducer._delay_all_reduce.* tested with PyTorch 1.13", output)
+    assert not printed(output)
