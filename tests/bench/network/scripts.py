@@ -16,11 +16,14 @@ from testbed import Links, Network, caps_runtime, shape
 SCRIPT = Path(__file__).parents[2] / "runtime/python/tasks/scripts/train.py"
 HOSTS = ["h0", "h1", "h2"]
 METHODS = ["ddp", "buckets", "float16", "powersgd", "zero", "gossip"]
+METHODS += ["fsdp2"] * (torch.__version__ >= "2.6")
 
 
 def on_gloo(network, arguments):
     variables = ["MASTER_ADDR=h0", "MASTER_PORT=29500", f"WORLD_SIZE={len(HOSTS)}"]
-    command = ["OMP_NUM_THREADS=1", "GLOO_SOCKET_IFNAME=eth0", sys.executable, SCRIPT, *arguments]
+    variables += ["OMP_NUM_THREADS=1", "GLOO_SOCKET_IFNAME=eth0"]
+    # Each message would otherwise wait for a core if the machine is busy.
+    command = ["chrt", "--rr", "1", sys.executable, SCRIPT, *arguments]
     ranks = [
         network.start(host, "env", *variables, f"RANK={rank}", *command, log="gloo.log")
         for rank, host in enumerate(HOSTS)
