@@ -128,7 +128,7 @@ class WorkMeter:
             ratio = self._training_flops / self.steps / self.step_flops
             if not 1 / _DEVIATION_MAX <= ratio <= _DEVIATION_MAX:
                 change = "more" if ratio > 1 else "less"
-                self._assume(f"later steps had much {change} work than the first, which took it")
+                self._assume(f"it is the time of the first step, but others had much {change} work")
         if self.steps and not self._flops and self._settings.seconds_per_flop:
             self.warn(
                 "no operator had a FLOP formula, so steps took no time; set compute.step_time"

@@ -43,9 +43,9 @@ class Library:
         setattr(owner, name, patched)
 
 
-PYTHON = Library("Python", "3.11 and 3.12")
-PYTORCH = Library("PyTorch", "1.13, 2.13 and 2.16")
-NUMPY = Library("NumPy", "1.24 to 2.5")
+PYTHON = Library("Python", "3.11")
+PYTORCH = Library("PyTorch", "1.13 and 2.16")
+NUMPY = Library("NumPy", "1.24 and 2.4")
 FLOWER = Library("Flower", "1.23 and 1.42")
 
 
