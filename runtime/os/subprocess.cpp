@@ -149,8 +149,13 @@ capture_subprocess(const std::vector<std::string>& arguments,
                    const std::vector<std::string>& environment,
                    std::string_view input, std::string_view package) {
   stream_buffer in{input}, out, err;
-  auto status = reap_program(spawn_program(
-    arguments, {in.fd(), out.fd(), err.fd()}, environment, package));
+  auto lifeline = make_pipe("start " + arguments[0]);
+  auto pid = spawn_program(
+    arguments, {in.fd(), out.fd(), err.fd(), lifeline.read_end.get()},
+    environment, package);
+  kill_group_on_hangup(lifeline.read_end.get(), pid);
+  lifeline.read_end = {};
+  auto status = reap_program(pid);
   if (WIFSIGNALED(status))
     throw error(fmt::format("{} {}", arguments[0], wait_status_text(status)));
   return {WEXITSTATUS(status), out.content(), err.content()};

@@ -18,13 +18,13 @@ TEST_CASE("a subprocess gets its input and arguments verbatim",
         == "$(id); 'x'\n");
 }
 
-TEST_CASE("a subprocess inherits only the standard streams", "[subprocess]") {
+TEST_CASE("a subprocess inherits no open files", "[subprocess]") {
   std::vector<unique_fd> files;
   for (int i = 0; i < 12; ++i)
     files.emplace_back(::dup(STDERR_FILENO));
-  // Descriptor 3 is the directory being listed.
+  // Descriptor 3 ends it with its parent, and 4 is the directory being listed.
   CHECK(run_subprocess({"ls", "/proc/self/fd"}, "coreutils", "")
-        == "0\n1\n2\n3\n");
+        == "0\n1\n2\n3\n4\n");
 }
 
 TEST_CASE("subprocess errors name the cause", "[subprocess]") {
