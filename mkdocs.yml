@@ -79,6 +79,7 @@ nav:
           - Protocols in Python: runtime/python/protocols.md
       - Simulate:
           - Networks: actors/network/README.md
+          - Host costs: actors/network/host_costs.md
           - Crashes and membership: actors/membership/README.md
           - Large models: scenarios/large_models.md
           - Calibration: runtime/experiments/calibration/README.md

@@ -15,6 +15,32 @@ namespace {
 
 using duration = compute_model::duration;
 
+struct gpu_model {
+  std::string_view name;
+  double tflops;
+  double gigabytes;
+};
+
+/// From the vendors' data sheets: dense 16-bit products with 32-bit sums, and
+/// the SXM version where there are several.
+constexpr gpu_model gpu_models[]{
+  {"none", 0, 0},         {"T4", 65, 16},       {"V100-16GB", 125, 16},
+  {"V100-32GB", 125, 32}, {"A10", 125, 24},     {"A100-40GB", 312, 40},
+  {"A100-80GB", 312, 80}, {"L4", 121, 24},      {"L40S", 362, 48},
+  {"H100", 989, 80},      {"H200", 989, 141},   {"B200", 2250, 180},
+  {"RTX3090", 71, 24},    {"RTX4090", 165, 24}, {"MI300X", 1307, 192}};
+
+const gpu_model& gpu_named(std::string_view name) {
+  return *std::ranges::find(gpu_models, name, &gpu_model::name);
+}
+
+std::vector<std::string_view> gpu_names() {
+  std::vector<std::string_view> result;
+  for (const auto& x : gpu_models)
+    result.push_back(x.name);
+  return result;
+}
+
 duration draw(duration mean, duration deviation, random_stream& stream) {
   if (deviation.count() == 0)
     return mean;
@@ -39,15 +65,25 @@ void compute_model::describe(option_visitor& visitor) {
     "trace", trace,
     "file of step times in seconds, one per line, used cyclically instead of "
     "step_time; nodes that share a file start at different offsets");
+  auto inherited = std::pair{gpu, peak_tflops};
+  visitor.choice("gpu", gpu, gpu_names(),
+                 "the simulated GPU, which sets the 16-bit peak rate in place "
+                 "of peak_tflops, and the memory that a target must fit in");
+  visitor.integer("gpus", gpus, at_least(1), "number of these GPUs in a node");
   visitor.real("peak_tflops", peak_tflops, non_negative(),
                "peak rate of the device in TFLOP/s; a mini-batch then takes "
                "flops / (peak rate x mfu) instead of step_time; 0: off");
+  // The device of a [[node]] replaces that of [compute].
+  if (gpu != inherited.first && peak_tflops == inherited.second)
+    peak_tflops = 0;
+  else if (gpu == inherited.first && peak_tflops != inherited.second)
+    gpu = "none";
   visitor.real("mfu", mfu, {.min = 0, .max = 1, .min_open = true},
                "model FLOPs utilization: the fraction of peak_tflops that "
                "forward and backward passes reach");
   visitor.real("flops", flops, non_negative(),
-               "FLOPs per mini-batch; 0: 6 x parameters x tokens, of [target] "
-               "or of a model on text");
+               "FLOPs per mini-batch; 0: those of [target], or 6 x parameters "
+               "x tokens of a model on text");
   visitor.boolean("measure", measure,
                   "measure a mini-batch on this machine before the run, and "
                   "use that time instead of step_time");
@@ -58,11 +94,15 @@ void compute_model::describe(option_visitor& visitor) {
                "simulated time of their memory traffic");
   if (!trace.empty())
     visitor.mark_ineffective("step_time", "step times come from the trace");
-  else if (peak_tflops > 0)
-    visitor.mark_ineffective("step_time", "step times follow from peak_tflops");
+  else if (total_tflops() > 0)
+    visitor.mark_ineffective(
+      "step_time", peak_tflops > 0 ? "step times follow from peak_tflops"
+                                   : "step times follow from gpu");
   else if (measure)
     visitor.mark_ineffective("step_time", "measure is true");
-  if (peak_tflops == 0)
+  if (gpu == "none")
+    visitor.mark_ineffective("gpus", "gpu is not set");
+  if (total_tflops() == 0)
     for (auto name : {"mfu", "flops"})
       visitor.mark_ineffective(name, "peak_tflops is 0");
   if (!measure)
@@ -75,19 +115,31 @@ void compute_model::check() const {
       fmt::format("trace = \"{}\" already determines the variation of step "
                   "times, but step_time_std is {}; remove one of them",
                   trace, to_text(step_time_std)));
-  if (int{!trace.empty()} + int{peak_tflops > 0} + int{measure} > 1)
-    throw input_error("trace, peak_tflops and measure each determine the step "
-                      "time; set only one of them");
+  if (int{!trace.empty()} + int{peak_tflops > 0} + int{gpu != "none"}
+        + int{measure}
+      > 1)
+    throw input_error(
+      "gpu, trace, peak_tflops and measure each determine the step "
+      "time; set only one of them");
 }
 
 std::string_view compute_model::source() const {
   if (!trace.empty())
     return "trace";
-  if (peak_tflops > 0)
+  if (total_tflops() > 0)
     return "flops";
   if (measure)
     return "measured";
   return step_time == compute_model{}.step_time ? "default" : "given";
+}
+
+double compute_model::total_tflops() const {
+  return peak_tflops > 0 ? peak_tflops
+                         : gpu_named(gpu).tflops * static_cast<double>(gpus);
+}
+
+double compute_model::memory_bytes() const {
+  return gpu_named(gpu).gigabytes * 1e9 * static_cast<double>(gpus);
 }
 
 void compute_model::read_trace() {
@@ -111,8 +163,10 @@ duration compute_model::draw_delay(random_stream& stream) const {
   return draw(delay, delay_std, stream);
 }
 
-duration compute_model::memory_time(double bytes) const {
-  return bounded_duration(bytes * seconds_per_byte * slowdown);
+duration compute_model::work_time(double bytes, double compressed_bytes) const {
+  return bounded_duration(
+    (bytes * seconds_per_byte + compressed_bytes * seconds_per_compressed_byte)
+    * slowdown);
 }
 
 } // namespace caps

@@ -39,7 +39,7 @@ struct compute_model {
   double peak_tflops = 0;
   /// Model FLOPs utilization (Chowdhery et al., "PaLM", 2022, section 4.1).
   double mfu = 0.4;
-  /// FLOPs per mini-batch; 0 for 6 x parameters x tokens.
+  /// FLOPs per mini-batch; 0 for those of the target or of a model on text.
   double flops = 0;
   /// Whether to measure the step time, and the result; 0 until it is measured.
   bool measure = false;
@@ -49,6 +49,12 @@ struct compute_model {
   /// Simulated time per byte of memory traffic, scaled to the target model.
   /// Planning derives it from `memory_bandwidth`.
   double seconds_per_byte = 0;
+  /// The same per byte that is compressed, from `network.compression_rates`.
+  double seconds_per_compressed_byte = 0;
+  /// The name and number of the node's GPUs, in place of `peak_tflops`, which
+  /// planning then derives.
+  std::string gpu = "none";
+  int64_t gpus = 1;
 
   void describe(option_visitor& visitor);
 
@@ -58,6 +64,12 @@ struct compute_model {
   /// Returns where the step time comes from: "default", "given", "trace",
   /// "measured" or "flops".
   std::string_view source() const;
+
+  /// Returns `peak_tflops`, or that of all the node's GPUs.
+  double total_tflops() const;
+
+  /// Returns the memory of all the node's GPUs; 0 if they are not named.
+  double memory_bytes() const;
 
   /// Loads the trace file, if any.
   /// @throws input_error see `read_times`
@@ -72,8 +84,9 @@ struct compute_model {
   /// Draws the additional delay of one gradient.
   duration draw_delay(random_stream& stream) const;
 
-  /// Returns the simulated time to read or write `bytes` of memory.
-  duration memory_time(double bytes) const;
+  /// Returns the simulated time to read or write `bytes` of memory, and to
+  /// compress `compressed_bytes`.
+  duration work_time(double bytes, double compressed_bytes) const;
 };
 
 } // namespace caps

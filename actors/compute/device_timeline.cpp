@@ -15,7 +15,8 @@ constexpr device_timeline::duration latest_work = std::chrono::years{100};
 } // namespace
 
 device_timeline::duration device_timeline::backlog(duration now) {
-  auto work = speed_.memory_time(std::exchange(bytes_, 0));
+  auto work = speed_.work_time(std::exchange(bytes_, 0),
+                               std::exchange(compressed_bytes_, 0));
   if (work.count() > 0) {
     busy_until_ = std::min(std::max(busy_until_, now) + work, latest_work);
     preempted_ = std::min(preempted_ + work, latest_work);

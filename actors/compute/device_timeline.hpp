@@ -23,7 +23,9 @@ public:
   explicit device_timeline(const compute_model& speed) : speed_(speed) {}
 
   /// Collects the memory traffic of a handler while the result exists.
-  memory_traffic_scope collect() { return memory_traffic_scope{&bytes_}; }
+  memory_traffic_scope collect() {
+    return memory_traffic_scope{&bytes_, &compressed_bytes_};
+  }
 
   /// Schedules the work collected since the last call.
   /// @returns the time from `now` until the device has done all such work
@@ -41,6 +43,7 @@ public:
 private:
   const compute_model& speed_;
   double bytes_ = 0;
+  double compressed_bytes_ = 0;
   duration busy_until_{0};
   duration gradient_start_{0};
   /// The work scheduled since the last `begin_gradient`.

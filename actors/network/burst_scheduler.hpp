@@ -35,8 +35,10 @@ class burst_scheduler {
 public:
   using duration = flow_model::duration;
 
-  explicit burst_scheduler(const std::vector<link_properties>& links)
-    : flows_(links) {}
+  /// @param is_exact see `flow_model`
+  explicit burst_scheduler(const std::vector<link_properties>& links,
+                           bool is_exact = true)
+    : flows_(links, is_exact) {}
 
   /// Starts a transmission, which has no rate until `update_rates`.
   /// @param route, reverse the limited links of the data and of its

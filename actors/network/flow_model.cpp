@@ -4,6 +4,7 @@
 #include "messages/base/checked_arithmetic.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <functional>
 
@@ -18,9 +19,21 @@ constexpr double fairness_tolerance = 1e-9;
 /// Keeps the clock from overflowing after 292 years.
 constexpr std::chrono::nanoseconds latest_finish = std::chrono::years{200};
 
+/// An inexact model rounds the ends of flows if a change affects more of them.
+constexpr size_t exact_flows_max = 512;
+
+/// Rounds to a power of two, which flows of different lengths have in common.
+std::chrono::nanoseconds rounded_finish(std::chrono::nanoseconds finish,
+                                        std::chrono::nanoseconds length) {
+  std::chrono::nanoseconds unit{
+    std::bit_floor(static_cast<uint64_t>(length.count() / 64 + 1))};
+  return (finish + unit / 2) / unit * unit;
+}
+
 } // namespace
 
-flow_model::flow_model(const std::vector<link_properties>& links) {
+flow_model::flow_model(const std::vector<link_properties>& links, bool is_exact)
+  : is_exact_(is_exact) {
   links_.reserve(links.size());
   for (const auto& x : links)
     links_.push_back({.capacity = x.capacity});
@@ -29,7 +42,7 @@ flow_model::flow_model(const std::vector<link_properties>& links) {
 void flow_model::start(flow_id id, std::span<const link_id> route, double bytes,
                        double max_rate, double weight) {
   changed_links_.insert(changed_links_.end(), route.begin(), route.end());
-  add(id, route, {weight, bytes / weight, max_rate / weight});
+  add(id, route, {weight, bytes / weight, bytes / weight, max_rate / weight});
   flows_[id].is_affected = true;
   affected_.push_back(id);
 }
@@ -102,9 +115,10 @@ void flow_model::update_rates(duration now) {
   for (auto id : affected_) {
     auto& x = flows_[id].state;
     x.updated = now;
-    x.finish
-      = std::max(now, std::min(now + bounded_duration(x.remaining / x.rate),
-                               latest_finish));
+    x.finish = now + bounded_duration(x.remaining / x.rate);
+    if (!is_exact_ && affected_.size() > exact_flows_max)
+      x.finish = rounded_finish(x.finish, bounded_duration(x.size / x.rate));
+    x.finish = std::max(now, std::min(x.finish, latest_finish));
     finishes_.emplace(x.finish, id);
     flows_[id].is_affected = false;
   }
@@ -235,8 +249,8 @@ void flow_model::visit_state(state_visitor& visitor) {
     if (x.rate == 0)
       continue;
     check_network_state(x.rate > 0 && x.max_rate > 0 && x.remaining >= 0
-                        && x.weight > 0
-                        && std::isfinite(x.remaining + x.weight));
+                        && x.weight > 0 && x.size >= 0
+                        && std::isfinite(x.size + x.remaining + x.weight));
     add(id, routes[id], x);
     finishes_.emplace(x.finish, id);
   }

@@ -31,7 +31,11 @@ public:
   /// Chosen by the caller; the model keeps a table up to the largest id.
   using flow_id = size_t;
 
-  explicit flow_model(const std::vector<link_properties>& links);
+  /// @param is_exact if false, a change that affects hundreds of flows rounds
+  ///   their ends by less than 1 % of their durations. They then end in groups,
+  ///   so that not every single end needs another such change.
+  explicit flow_model(const std::vector<link_properties>& links,
+                      bool is_exact = true);
 
   /// Starts a flow. It has no rate until `update_rates`.
   /// @param route links with a limited capacity, each at most once
@@ -89,7 +93,8 @@ private:
   /// rates are equal.
   struct progress {
     double weight = 1;
-    /// Bytes that were left at `updated`.
+    /// All bytes, and those that were left at `updated`.
+    double size = 0;
     double remaining = 0;
     /// Bytes per second.
     double max_rate = unlimited;
@@ -147,6 +152,7 @@ private:
   /// Marks the flows on a link for which the new rates are not max-min fair.
   void mark_unfair_flows(link_id id, duration now);
 
+  bool is_exact_;
   std::vector<link> links_;
   std::vector<flow> flows_;
   /// The running flows that are not affected, by finish time.

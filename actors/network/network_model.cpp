@@ -16,22 +16,32 @@ double seconds_of(std::chrono::nanoseconds x) {
   return std::chrono::duration<double>(x).count();
 }
 
+burst_scheduler scheduler_for(const network_topology& x) {
+  return burst_scheduler{x.links(), x.description().transport.is_fair_queueing};
+}
+
+/// A smaller part of a message is not worth simulating as a burst.
+constexpr double burst_fraction_min = 0.005;
+
+/// @param max_rate see `tcp_conditions`
 /// @param can_queue whether the route has a limited link
 transmission_plan plan_of(const packetized_size& size,
-                          const tcp_transmission& sent, bool can_queue) {
+                          const tcp_transmission& sent, double max_rate,
+                          bool can_queue) {
   auto bytes = size.wire_bytes
                + static_cast<double>(sent.retransmissions) * packet_bytes;
   transmission_plan result{
     .share = sent.share, .acknowledgment_bytes = bytes * acknowledgment_ratio};
-  if (can_queue)
-    result.burst_bytes = std::min(
-      bytes, static_cast<double>(sent.burst_segments) * packet_bytes);
+  auto burst = static_cast<double>(sent.burst_segments) * packet_bytes;
+  if (can_queue && max_rate == unlimited && burst >= burst_fraction_min * bytes)
+    result.burst_bytes = std::min(bytes, burst);
   result.stream_bytes = bytes - result.burst_bytes;
   if (sent.window_limited_time > 0) {
     // The stream must not be empty, since it carries the wait for the window.
     result.stream_bytes = std::max(result.stream_bytes, 1.0);
     result.stream_rate = result.stream_bytes / sent.window_limited_time;
   }
+  result.stream_rate = std::min(result.stream_rate, max_rate);
   return result;
 }
 
@@ -39,8 +49,10 @@ transmission_plan plan_of(const packetized_size& size,
 
 network_model::network_model(std::shared_ptr<const network_topology> topology,
                              uint64_t seed)
-  : topology_(std::move(topology)), seed_(seed), flows_(topology_->links()),
-    busy_until_(topology_->description().hosts.size()) {}
+  : topology_(std::move(topology)), seed_(seed),
+    flows_(scheduler_for(*topology_)),
+    busy_until_(topology_->description().hosts.size()),
+    rounds_(topology_->description().host_of_node.size(), no_round) {}
 
 uint64_t network_model::send(duration now, const transfer_request& request) {
   // Messages that are sent at the same time share one update of the rates.
@@ -50,10 +62,32 @@ uint64_t network_model::send(duration now, const transfer_request& request) {
                                   topology_->host_of(request.to));
   auto& queue = connections_[index].queue;
   queue.push_back({next_ticket_, request.from, request.to, request.bytes,
-                   now + request.edge_time});
+                   now + request.edge_time, prepare(request)});
   if (queue.size() == 1)
-    start_transmission(index);
+    start_when_ready(index);
   return next_ticket_++;
+}
+
+network_model::duration
+network_model::prepare(const transfer_request& request) {
+  const auto& costs = topology_->description().costs;
+  auto start = now_;
+  auto& round = rounds_[static_cast<size_t>(request.from)];
+  if (request.round != no_round
+      && std::exchange(round, request.round) != request.round)
+    start += costs.per_synchronization;
+  auto& busy_until = busy_until_[topology_->host_of(request.from)];
+  busy_until
+    = std::min(std::max(busy_until, start) + costs.time_of(request.bytes),
+               now_ + duration_max);
+  return busy_until;
+}
+
+void network_model::start_when_ready(size_t index) {
+  if (auto ready = connections_[index].queue.front().ready; ready > now_)
+    preparing_.emplace(ready, index);
+  else
+    start_transmission(index);
 }
 
 void network_model::advance(duration now) {
@@ -64,7 +98,11 @@ void network_model::advance(duration now) {
       break;
     now_ = *next;
     if (next != flows_.next_finish()) {
-      end_stall(timeouts_.begin()->second, now_);
+      if (!timeouts_.empty() && timeouts_.begin()->first == now_)
+        end_stall(timeouts_.begin()->second, now_);
+      while (!preparing_.empty() && preparing_.begin()->first == now_)
+        start_transmission(
+          preparing_.extract(preparing_.begin()).value().second);
       continue;
     }
     auto finished = flows_.finish_next();
@@ -80,10 +118,12 @@ void network_model::advance(duration now) {
 std::optional<network_model::duration> network_model::next_event() const {
   if (!is_settled())
     return now_;
-  auto finish = flows_.next_finish();
-  if (timeouts_.empty())
-    return finish;
-  return std::min(timeouts_.begin()->first, finish.value_or(duration::max()));
+  auto result = flows_.next_finish();
+  for (const auto* timers : {&timeouts_, &preparing_})
+    if (!timers->empty())
+      result
+        = std::min(timers->begin()->first, result.value_or(duration::max()));
+  return result;
 }
 
 size_t network_model::connection_between(size_t from_host, size_t to_host) {
@@ -102,14 +142,9 @@ void network_model::update_route(connection& x) const {
 }
 
 std::span<tcp_window> network_model::streams_for(connection& x,
-                                                 int64_t segments,
-                                                 const tcp_path& path) const {
+                                                 int64_t count) const {
   auto& state = x.state;
-  // Without latency or loss, one stream fills the path.
-  auto limit = path.round_trip > 0 || path.packet_loss > 0
-                 ? topology_->description().transport.connections
-                 : 1;
-  state.streams_in_use = static_cast<size_t>(std::min(limit, segments));
+  state.streams_in_use = static_cast<size_t>(count);
   for (; state.streams < state.streams_in_use; ++state.streams) {
     auto name = fmt::format("connection {}", state.to_host);
     if (state.streams > 0)
@@ -122,17 +157,17 @@ std::span<tcp_window> network_model::streams_for(connection& x,
 
 void network_model::start_transmission(size_t index) {
   auto& x = connections_[index];
-  const auto& total = x.forward.total;
-  tcp_path path{seconds_of(total.latency + x.reverse.total.latency),
-                total.packet_loss, packet_bytes / total.capacity};
+  auto [path, settings, max_rate] = conditions_of(
+    x.forward.total, x.reverse.total, topology_->description().transport);
   end_stall(index, now_ + bounded_duration(path.round_trip));
   auto size = packetize(x.queue.front().bytes);
   x.state.started = now_;
-  x.state.transmission
-    = send_striped(streams_for(x, size.segments, path), seconds_of(now_),
-                   size.segments, path, topology_->description().transport);
-  flows_.start(index, x.forward.links, x.reverse.links,
-               plan_of(size, x.state.transmission, !x.forward.links.empty()));
+  x.state.transmission = send_striped(
+    streams_for(x, std::min(settings.connections, size.segments)),
+    seconds_of(now_), size.segments, path, settings);
+  flows_.start(
+    index, x.forward.links, x.reverse.links,
+    plan_of(size, x.state.transmission, max_rate, !x.forward.links.empty()));
 }
 
 void network_model::finish_transmission(size_t index) {
@@ -156,7 +191,7 @@ void network_model::finish_transmission(size_t index) {
     deliver(x, message, done);
   }
   if (!x.queue.empty())
-    start_transmission(index);
+    start_when_ready(index);
 }
 
 void network_model::end_stall(size_t index, duration time) {
@@ -170,12 +205,9 @@ void network_model::end_stall(size_t index, duration time) {
 
 void network_model::deliver(connection& x, const queued_message& message,
                             duration time) {
-  auto& busy_until = busy_until_[x.state.from_host];
-  busy_until = std::max(busy_until, now_)
-               + topology_->description().transport.message_overhead;
   // TCP delivers in order.
-  x.state.last_arrival = std::max(
-    x.state.last_arrival, time + (busy_until - now_) + x.forward.total.latency);
+  x.state.last_arrival
+    = std::max(x.state.last_arrival, time + x.forward.total.latency);
   arrivals_.push_back(
     {message.ticket, std::max(x.state.last_arrival,
                               message.edge_finish + x.forward.total.latency)});
@@ -192,12 +224,12 @@ void network_model::change(std::shared_ptr<const network_topology> topology,
 }
 
 void network_model::reroute() {
-  auto before = std::exchange(flows_, burst_scheduler{topology_->links()});
+  auto before = std::exchange(flows_, scheduler_for(*topology_));
   busy_until_.resize(topology_->description().hosts.size());
   for (size_t i = 0; i < connections_.size(); ++i) {
     auto& x = connections_[i];
     update_route(x);
-    if (!x.queue.empty())
+    if (before.is_running(i))
       flows_.start(i, x.forward.links, x.reverse.links,
                    before.remainder(i, now_));
   }
@@ -217,6 +249,7 @@ void network_model::visit_state(state_visitor& visitor, duration now) {
   visit_value(visitor, "now", now_);
   visit_value(visitor, "next_ticket", next_ticket_);
   visit_records(visitor, "busy_until", busy_until_);
+  visit_records(visitor, "rounds", rounds_);
   visit_records(visitor, "connections", states);
   visit_records(visitor, "streams", streams);
   visit_records(visitor, "messages", messages);
@@ -238,6 +271,8 @@ void network_model::restore_connections(
   connections_.clear();
   connection_index_.clear();
   timeouts_.clear();
+  preparing_.clear();
+  check_network_state(rounds_.size() == network.host_of_node.size());
   check_network_state(std::ranges::all_of(streams, &tcp_window::is_valid));
   for (const auto& state : states) {
     check_network_state(
@@ -262,8 +297,15 @@ void network_model::restore_connections(
     connections_[index].queue.push_back(message);
   }
   check_network_state(flows_.id_limit() <= connections_.size());
-  for (size_t i = 0; i < connections_.size(); ++i)
-    check_network_state(flows_.is_running(i) != connections_[i].queue.empty());
+  for (size_t i = 0; i < connections_.size(); ++i) {
+    const auto& queue = connections_[i].queue;
+    if (queue.empty()) {
+      check_network_state(!flows_.is_running(i));
+    } else if (!flows_.is_running(i)) {
+      check_network_state(queue.front().ready >= now_);
+      preparing_.emplace(queue.front().ready, i);
+    }
+  }
 }
 
 } // namespace caps

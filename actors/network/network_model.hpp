@@ -11,14 +11,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include <set>
-
 namespace caps {
 
-/// Computes when messages arrive. Each ordered pair of hosts has one TCP
+/// Computes when messages arrive. A message first waits for its `host_costs`.
+/// Each ordered pair of hosts has one TCP
 /// connection of one or more parallel streams, which sends its messages one
 /// after another. `tcp_window` limits the rate of the message in transmission,
 /// which shares its links with others through `burst_scheduler` and
@@ -78,6 +78,8 @@ private:
     uint64_t bytes = 0;
     /// When the message has passed the limit of its edge.
     duration edge_finish{0};
+    /// When its host has prepared it.
+    duration ready{0};
   };
 
   struct connection_state {
@@ -99,7 +101,7 @@ private:
     connection_state state;
     /// Opened when a message first needs them.
     std::vector<tcp_window> streams{};
-    /// The first message is in transmission.
+    /// The first message is in transmission, once it is ready.
     std::list<queued_message> queue{};
     network_route forward{};
     /// The route of the acknowledgments.
@@ -110,8 +112,11 @@ private:
   size_t connection_between(size_t from_host, size_t to_host);
   void update_route(connection& x) const;
   /// Returns the streams for a message, and opens those that are new.
-  std::span<tcp_window> streams_for(connection& x, int64_t segments,
-                                    const tcp_path& path) const;
+  std::span<tcp_window> streams_for(connection& x, int64_t count) const;
+  /// Queues a message at its host, and returns when it is ready.
+  duration prepare(const transfer_request& request);
+  /// Transmits a connection's first message once it is ready.
+  void start_when_ready(size_t index);
   /// Starts and ends the transmission of a connection's first message.
   void start_transmission(size_t index);
   void finish_transmission(size_t index);
@@ -130,8 +135,12 @@ private:
   burst_scheduler flows_;
   std::vector<connection> connections_;
   std::map<std::pair<size_t, size_t>, size_t> connection_index_;
-  /// When each host has worked off its `message_overhead`.
+  /// When each host has prepared all its messages.
   std::vector<duration> busy_until_;
+  /// The last `transfer_request::round` of each node.
+  std::vector<int64_t> rounds_;
+  /// The connections whose first message is not ready, by that time.
+  std::set<std::pair<duration, size_t>> preparing_;
   /// The connections with a stalled message, by timeout.
   std::set<std::pair<duration, size_t>> timeouts_;
   std::vector<arrival> arrivals_;

@@ -1,5 +1,6 @@
 #include "actors/network/network_topology.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/checksums.hpp"
 
 #include <fmt/format.h>
@@ -20,7 +21,7 @@ uint64_t digest_of(const network_description& x,
     static_cast<uint64_t>(x.transport.is_fair_queueing),
     static_cast<uint64_t>(x.transport.max_window),
     static_cast<uint64_t>(x.transport.connections),
-    static_cast<uint64_t>(x.transport.message_overhead.count())};
+    checksum(std::as_bytes(std::span{&x.costs, 1}))};
   for (const auto& host : x.hosts)
     words.insert(words.end(), {host.site.value_or(SIZE_MAX), host.place});
   words.insert(words.end(), x.host_of_node.begin(), x.host_of_node.end());
@@ -28,6 +29,10 @@ uint64_t digest_of(const network_description& x,
 }
 
 } // namespace
+
+std::chrono::nanoseconds host_costs::time_of(uint64_t bytes) const {
+  return per_message + bounded_duration(static_cast<double>(bytes) / rate);
+}
 
 network_topology::network_topology(network_description description)
   : description_(std::move(description)),
@@ -40,7 +45,7 @@ network_topology::network_topology(network_description description)
                 description_.paths.end());
   for (auto host : description_.host_of_node)
     ++nodes_of_host_[host];
-  is_ideal_ = description_.transport.message_overhead.count() == 0
+  is_ideal_ = description_.costs == host_costs{}
               && std::ranges::all_of(links_, [](const link_properties& x) {
                    return x == link_properties{};
                  });
@@ -79,6 +84,8 @@ network_route network_topology::route(size_t from_host, size_t to_host) const {
     if (link.capacity != unlimited)
       result.links.push_back(id);
     total.capacity = std::min(total.capacity, link.capacity);
+    total.connection_rate
+      = std::min(total.connection_rate, link.connection_rate);
     total.latency += link.latency;
     total.packet_loss += (1 - total.packet_loss) * link.packet_loss;
   };

@@ -20,6 +20,9 @@ struct link_properties {
   std::chrono::nanoseconds latency{0};
   /// Probability that a packet is lost and has to be retransmitted.
   double packet_loss = 0;
+  /// The measured goodput of one TCP stream in bytes per second, which replaces
+  /// the limits of its window and of packet loss.
+  double connection_rate = unlimited;
 
   bool operator==(const link_properties&) const = default;
 };
@@ -55,10 +58,24 @@ struct transport_settings {
   bool is_fair_queueing = false;
   /// Limit of the unacknowledged bytes of a connection (its socket buffers).
   int64_t max_window = int64_t{3} << 20;
-  /// Time for which a message occupies its sending host.
-  std::chrono::nanoseconds message_overhead{0};
   /// Parallel TCP streams from one host to another.
   int64_t connections = 1;
+};
+
+/// The time that a host's software takes before a message enters the network. A
+/// host works on one message at a time, and the sender also pays for the work
+/// of the receiver.
+struct host_costs {
+  /// Precedes the first tensors that a training node sends in a round.
+  std::chrono::nanoseconds per_synchronization{0};
+  std::chrono::nanoseconds per_message{0};
+  /// Bytes per second.
+  double rate = unlimited;
+
+  /// Returns the time for which a message occupies its host.
+  std::chrono::nanoseconds time_of(uint64_t bytes) const;
+
+  bool operator==(const host_costs&) const = default;
 };
 
 struct network_description {
@@ -71,6 +88,7 @@ struct network_description {
   /// The links between places, row-major with shape [places, places].
   std::vector<link_properties> paths{{}};
   transport_settings transport;
+  host_costs costs{};
 };
 
 /// Index of one direction of a link in a `network_topology`.
@@ -80,7 +98,7 @@ using link_id = size_t;
 struct network_route {
   /// The links on the way that have a limited capacity.
   std::vector<link_id> links;
-  /// The smallest capacity, the total latency and the end-to-end packet loss.
+  /// The smallest rates, the total latency and the end-to-end packet loss.
   link_properties total;
 };
 

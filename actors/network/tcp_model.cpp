@@ -25,9 +25,13 @@ constexpr double reno_increase
 
 constexpr double window_min = 2;
 
-/// TCP is fair only in the long run. The logarithm of a message's share has
-/// this standard deviation, which is fitted to measurements.
-constexpr double share_deviation = 0.2;
+/// TCP is fair only in the long run. Returns the standard deviation of the
+/// logarithm of a message's share. It is fitted to measurements, and constant
+/// beyond their sizes.
+double share_deviation(int64_t segments) {
+  auto bytes = static_cast<double>(segments) * segment_payload_bytes;
+  return 0.2 * std::cbrt(2e6 / std::clamp(bytes, 2e6, 32e6));
+}
 
 /// Simulating a round and drawing a loss each count as one unit of work. After
 /// this much, `send` skips to the last window if enough segments are left.
@@ -61,6 +65,32 @@ packetized_size packetize(uint64_t message_bytes) {
           bytes + segments * packet_header_bytes};
 }
 
+tcp_conditions conditions_of(const link_properties& forward,
+                             const link_properties& reverse,
+                             const transport_settings& settings) {
+  std::chrono::duration<double> round_trip = forward.latency + reverse.latency;
+  tcp_conditions result{{round_trip.count(), forward.packet_loss}, settings};
+  if (forward.connection_rate != unlimited) {
+    result.max_rate = forward.connection_rate * packet_bytes
+                      / segment_payload_bytes
+                      * static_cast<double>(settings.connections);
+    result.path.packet_loss = 0;
+    result.settings.max_window = int64_t{1} << 36;
+  } else if (result.path.round_trip == 0 && forward.packet_loss == 0) {
+    result.settings.connections = 1; // it fills the path
+  }
+  result.path.packet_time
+    = packet_bytes / std::min(forward.capacity, result.max_rate);
+  return result;
+}
+
+bool tcp_window::is_steady(const tcp_path& path,
+                           const transport_settings& settings) const {
+  return path.packet_loss == 0 && sent_in_round_ == 0
+         && window_ >= static_cast<double>(settings.max_window)
+                         / segment_payload_bytes;
+}
+
 tcp_transmission tcp_window::send(double now, int64_t segments,
                                   const tcp_path& path,
                                   const transport_settings& settings) {
@@ -71,11 +101,13 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
   }
   tcp_transmission result;
   if (!settings.is_fair_queueing)
-    result.share = std::exp(share_deviation * stream_.normal());
+    result.share = std::exp(share_deviation(segments) * stream_.normal());
   auto has_waited = false;
   int64_t work = 0;
   for (auto time = now;; next_round(time, path, settings)) {
-    if (work > work_per_message && segments > skipped_segments_min) {
+    if (is_steady(path, settings)
+          ? static_cast<double>(segments) > 2 * window_
+          : work > work_per_message && segments > skipped_segments_min) {
       auto mean = long_run_of(path, settings);
       auto rest = (segments - 1) % static_cast<int64_t>(window_) + 1;
       auto skipped = static_cast<double>(std::exchange(segments, rest) - rest);
@@ -257,7 +289,9 @@ tcp_transmission send_striped(std::span<tcp_window> streams, double now,
     = std::ranges::max(parts, {}, &tcp_transmission::window_limited_time);
   result.retransmissions = result.burst_segments = 0;
   result.segments_after_loss *= count;
+  result.share = 0;
   for (const auto& part : parts) {
+    result.share += part.share;
     result.retransmissions += part.retransmissions;
     result.burst_segments += part.burst_segments;
     auto head_start = result.window_limited_time - part.window_limited_time;
@@ -266,6 +300,7 @@ tcp_transmission send_striped(std::span<tcp_window> streams, double now,
       result.segments_after_loss = part.segments_after_loss * count;
     }
   }
+  result.share /= static_cast<double>(count);
   return result;
 }
 

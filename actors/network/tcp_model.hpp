@@ -38,6 +38,19 @@ struct tcp_path {
   double packet_time = 0;
 };
 
+/// What the streams of a connection run on.
+struct tcp_conditions {
+  tcp_path path;
+  transport_settings settings;
+  /// The limit that a measured rate sets, in bytes per second on the wire.
+  double max_rate = unlimited;
+};
+
+/// @param forward, reverse the totals of the two routes
+tcp_conditions conditions_of(const link_properties& forward,
+                             const link_properties& reverse,
+                             const transport_settings& settings);
+
 /// The course of one message on an otherwise idle path. Times are in seconds.
 struct tcp_transmission {
   int64_t retransmissions = 0;
@@ -94,6 +107,9 @@ private:
     bool waits = false;
   };
 
+  /// Whether a round begins, and all further ones will be like it.
+  bool is_steady(const tcp_path& path,
+                 const transport_settings& settings) const;
   /// Depends only on its arguments.
   static long_run long_run_of(const tcp_path& path,
                               const transport_settings& settings);

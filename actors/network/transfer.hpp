@@ -13,6 +13,8 @@
 
 namespace caps {
 
+inline constexpr int64_t no_round = -1;
+
 /// A message between two nodes, as the network sees it.
 struct transfer_request {
   node_id from = 0;
@@ -22,6 +24,9 @@ struct transfer_request {
   /// Time until the message has passed the edge's own limit (`link.bandwidth`).
   /// It overlaps with the transmission, and holds up no other edge.
   std::chrono::nanoseconds edge_time{0};
+  /// The sender's round, if it is a training node and sends tensors; see
+  /// `host_costs::per_synchronization`.
+  int64_t round = no_round;
 };
 
 /// Delays after which copies of a message are delivered: none if it is lost,

@@ -79,8 +79,14 @@ template <class Message>
 void node_messenger::transmit(node_id to, Message content) {
   constexpr auto is_transfer = std::is_same_v<Message, state_transfer>;
   auto is_versioned = false;
-  if constexpr (!is_transfer)
+  auto round = no_round;
+  if constexpr (!is_transfer) {
     is_versioned = content.has(protocol_message::versioned);
+    if (const auto& body = content.body;
+        config_.duties.has_data
+        && !(body.tensors.empty() && body.compressed.empty()))
+      round = content.stamp.step / environment_.protocol->local_steps();
+  }
   // A refusal must end the run, even if the sending handler would catch it.
   payload_sizes payload;
   if (environment_.projection)
@@ -113,7 +119,8 @@ void node_messenger::transmit(node_id to, Message content) {
   if (environment_.is_elastic && !events_.is_traced())
     message = caf::make_message(sent_in_view{stamp, std::move(message)});
   // Like the views that call for them, state transfers are reliable.
-  outbox_.deliver(*link, std::move(message), bytes, repeated, !is_transfer);
+  outbox_.deliver(*link, std::move(message), bytes, repeated, !is_transfer,
+                  round);
 }
 
 void node_messenger::send(node_id to, protocol_message content) {

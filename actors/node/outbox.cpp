@@ -67,12 +67,13 @@ size_t outbox::repeated_bytes(
 }
 
 void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
-                     size_t repeated, bool may_be_lost) {
+                     size_t repeated, bool may_be_lost, int64_t round) {
   if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
   if (network_.carries(target.to)) {
-    transfer transfer{
-      {id_, target.to, bytes - repeated}, target.handle, std::move(content)};
+    transfer transfer{{id_, target.to, bytes - repeated, {}, round},
+                      target.handle,
+                      std::move(content)};
     if (target.injector)
       caf::anon_send(target.injector, std::move(transfer), bytes, may_be_lost,
                      network_.injector());

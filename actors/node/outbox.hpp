@@ -91,8 +91,9 @@ public:
   /// Sends an already counted message. Its stamp identifies the sender.
   /// @param repeated the result of `repeated_bytes`
   /// @param may_be_lost whether the link's `message_loss` applies
+  /// @param round see `transfer_request::round`
   void deliver(const link& target, caf::message&& content, size_t bytes,
-               size_t repeated, bool may_be_lost);
+               size_t repeated, bool may_be_lost, int64_t round);
 
   /// Sends an uncounted control message over all links without a delay
   /// injector, ordered after earlier messages.

@@ -72,6 +72,7 @@ stream_compressor::encode_parameters(const at::Tensor& weights,
 void stream_compressor::count(const at::Tensor& whole,
                               const compressed_vector& sent) {
   count_passes(3, whole); // reads it, and updates the error or the replica
+  count_compression(whole);
   record_.bytes += whole.nbytes();
   record_.bytes_sent += size_bytes(sent);
 }

@@ -7,19 +7,28 @@ namespace caps {
 namespace {
 
 thread_local double* counted_bytes = nullptr;
+thread_local double* counted_compression = nullptr;
 
 } // namespace
 
-memory_traffic_scope::memory_traffic_scope(double* bytes) noexcept
-  : outer_(std::exchange(counted_bytes, bytes)) {}
+memory_traffic_scope::memory_traffic_scope(double* bytes,
+                                           double* compressed_bytes) noexcept
+  : outer_(std::exchange(counted_bytes, bytes)),
+    outer_compressed_(std::exchange(counted_compression, compressed_bytes)) {}
 
 memory_traffic_scope::~memory_traffic_scope() {
   counted_bytes = outer_;
+  counted_compression = outer_compressed_;
 }
 
 void count_memory_traffic(double bytes) noexcept {
   if (counted_bytes != nullptr)
     *counted_bytes += bytes;
+}
+
+void count_compression(const at::Tensor& vector) {
+  if (counted_compression != nullptr)
+    *counted_compression += static_cast<double>(vector.nbytes());
 }
 
 } // namespace caps

@@ -13,7 +13,9 @@ namespace caps {
 class memory_traffic_scope {
 public:
   /// @param bytes is increased by each report; null discards the reports
-  explicit memory_traffic_scope(double* bytes) noexcept;
+  /// @param compressed_bytes the same for `count_compression`
+  explicit memory_traffic_scope(double* bytes,
+                                double* compressed_bytes = nullptr) noexcept;
   ~memory_traffic_scope();
 
   memory_traffic_scope(const memory_traffic_scope&) = delete;
@@ -21,6 +23,7 @@ public:
 
 private:
   double* outer_;
+  double* outer_compressed_;
 };
 
 /// Reports bytes that were read or written. Does nothing outside a scope.
@@ -30,5 +33,9 @@ void count_memory_traffic(double bytes) noexcept;
 inline void count_passes(double passes, const at::Tensor& vector) {
   count_memory_traffic(passes * static_cast<double>(vector.nbytes()));
 }
+
+/// Reports that `vector` was compressed, which takes the time that
+/// `network.compression_rates` sets.
+void count_compression(const at::Tensor& vector);
 
 } // namespace caps

@@ -72,6 +72,9 @@ void declare_topology(CLI::App& app, topology_options& options) {
 
 void declare_calibrate(CLI::App& app, calibrate_options& options) {
   add_recording_argument(app, "recording", options.recording);
+  app.get_option("recording")
+    ->description(
+      "Recording (run.caps), run directory, or CSV file of measured times");
   app
     .add_option("--out", options.out,
                 "Scenario file to write [only print the fitted values]")
@@ -200,8 +203,8 @@ void add_experiment_commands(command_line& cli) {
           "Compare topologies by edge count, spectral gap and mixing time.",
           declare_topology, compare_topologies);
   cli.add("calibrate",
-          "Fit the simulator's step time, link capacities, latency and message "
-          "overhead to a recorded run.",
+          "Fit the simulator's step time, link capacities, latency and host "
+          "costs to a recorded run, or the host costs to a table of times.",
           declare_calibrate, calibrate_run);
   cli.add("test-protocol",
           "Run the conformance suite on a protocol: unreliable links, "

@@ -27,6 +27,7 @@ caps_sources(engine GROUP planning
   planning/result_plan.cpp
   planning/ring_plan.cpp
   planning/run_facts.cpp
+  planning/run_length.cpp
   planning/run_outline.cpp
   planning/scenario_change.cpp
   planning/step_probe.cpp

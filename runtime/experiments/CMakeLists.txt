@@ -7,6 +7,8 @@ caps_sources(experiments GROUP experiments
   calibration/calibrate_run.cpp
   calibration/calibration.cpp
   calibration/compute_fit.cpp
+  calibration/host_cost_fit.cpp
+  calibration/measured_rounds.cpp
   calibration/recorded_traffic.cpp
   chaos/chaos.cpp
   chaos/fault_sampler.cpp

@@ -17,6 +17,7 @@ caps_sources(reporting GROUP outputs
   outputs/metrics_csv.cpp
   outputs/output_directory.cpp
   outputs/run_log.cpp
+  outputs/run_totals.cpp
   outputs/sample.cpp
   outputs/status_tracker.cpp
   outputs/straggler_bias.cpp
@@ -31,10 +32,13 @@ caps_sources(reporting GROUP outputs
 
 caps_sources(reporting GROUP report
   timing/event_index.cpp
+  timing/improvements.cpp
   timing/link_load.cpp
   timing/node_time.cpp
   timing/recorded_network.cpp
+  timing/speedups.cpp
   timing/time_breakdown.cpp
+  timing/timing_run.cpp
   landscape/export_landscape.cpp
   landscape/grid_file.cpp
   landscape/landscape.cpp

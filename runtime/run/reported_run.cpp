@@ -6,6 +6,7 @@
 #include "models/kernels/norms.hpp"
 #include "runtime/cluster/pki/certificate.hpp"
 #include "runtime/engine/planning/client_data.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
@@ -25,20 +26,19 @@
 #include "runtime/reporting/outputs/run_log.hpp"
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
+#include "runtime/reporting/outputs/throughput.hpp"
+#include "runtime/reporting/timing/timing_run.hpp"
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/final_diagnosis.hpp"
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/shard_merging.hpp"
 #include "runtime/scenario/source_files.hpp"
-#include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "runtime/engine/planning/compute_plan.hpp"
-#include "runtime/reporting/outputs/throughput.hpp"
 #include <cmath>
 #include <cstdio>
 #include <ranges>
@@ -56,7 +56,7 @@ std::optional<target_description> describe_target(const run_plan& plan) {
                             .dtype = x.dtype,
                             .tokens_per_step = x.tokens_per_step,
                             .timing_only = x.timing_only,
-                            .note = projection_note(x)};
+                            .note = plan.facts.outline.target_note};
 }
 
 run_description describe_run(const run_plan& plan,
@@ -82,13 +82,25 @@ run_description describe_run(const run_plan& plan,
           .result = plan.result};
 }
 
-throughput::config describe_throughput(const run_plan& plan) {
-  auto tokens = count_tokens(plan);
-  return {.nodes = plan.scenario.nodes,
-          .tokens_per_batch = tokens.per_batch,
-          .tokens_per_sample = tokens.per_sample,
-          .sites = sites_of_nodes(*plan.training.network),
-          .step_time_source = std::string{step_time_source(plan)}};
+/// Simulates the runs from which this one is extrapolated, besides itself.
+std::vector<run_totals> time_longer_runs(const run_plan& plan,
+                                         const run_settings& settings,
+                                         const report_options& options) {
+  if (!plan.facts.extrapolation)
+    return {};
+  if (options.parent || options.caught_up || settings.from != nullptr)
+    throw input_error(
+      "an extrapolated run cannot be forked, resumed or extended; run its "
+      "scenario again, with any changes as --set");
+  std::vector<run_totals> result;
+  for (auto length : plan.facts.extrapolation->lengths | std::views::drop(1)) {
+    if (settings.setup != nullptr)
+      settings.setup->begin(fmt::format("simulating {} {} to extrapolate from",
+                                        length,
+                                        unit_plural(plan.training.unit)));
+    result.push_back(time_run(plan, length, settings));
+  }
+  return result;
 }
 
 client_report_config describe_clients(const run_plan& plan) {
@@ -404,6 +416,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   load_client_test_sets(plan);
   output_directory results{out, options.force};
   check_space_for_weights(plan, out);
+  auto longer_runs = time_longer_runs(plan, settings, options);
   results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
     results.claim(shard_file_names(settings.parts, settings.processes));
@@ -477,7 +490,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
       checkpointing.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               checkpointing, plan.model, run_metadata);
-  const auto& rates = all.add<throughput>(describe_throughput(plan));
+  const auto& rates = all.add<throughput>(plan, std::move(longer_runs));
   auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   outcome.attach(rates);
   if (privacy)

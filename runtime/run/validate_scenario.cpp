@@ -3,6 +3,7 @@
 #include "models/data/partition.hpp"
 #include "models/data/private_data.hpp"
 #include "models/tensor/memory.hpp"
+#include "models/tensor/target_model.hpp"
 #include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
@@ -19,7 +20,6 @@
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/node_count.hpp"
-#include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/topology/degrees.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -198,7 +198,7 @@ void print_cost(const run_plan& plan) {
           ? fmt::format(", {} multiply-adds per sample", multiply_adds)
           : "");
   if (x.target.is_set())
-    print("# target: {}\n", projection_note(x.target));
+    print("# target: {}\n", plan.facts.outline.target_note);
   if (const auto& rounds = plan.facts.rounds)
     print_rounds(plan, *rounds);
   else
@@ -434,7 +434,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     {"scenario", scenario_json(plan.scenario)}};
   if (const auto& target = plan.training.target)
     result["target"] = {{"parameters", target->layout.numel()},
-                        {"note", projection_note(plan.scenario.target)}};
+                        {"note", plan.facts.outline.target_note}};
   if (const auto& inner = plan.optimizers.inner)
     result["task_optimizer"] = inner->name;
   if (const auto& outer = plan.optimizers.outer)
@@ -546,7 +546,7 @@ exit_code validate_scenario(const run_options& options,
     validate_without_code(std::move(loaded), skipped, options);
     return exit_code::success;
   }
-  const auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
+  auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
   if (!plan.facts.has_model) {
     setup.end();
     print_program(plan, options);
@@ -564,6 +564,12 @@ exit_code validate_scenario(const run_options& options,
   // The estimate computes a gradient, which can still reject the scenario.
   auto costs
     = estimate_resources(plan, options.thread_count(), options.processes);
+  if (const auto& extrapolation = plan.facts.extrapolation) {
+    const auto& lengths = extrapolation->lengths;
+    costs.wall_seconds *= std::reduce(lengths.begin(), lengths.end(), 0.0)
+                          / static_cast<double>(lengths.front());
+    plan.training.steps = extrapolation->full_length; // for the traffic
+  }
   if (options.json) {
     print_json(plan_json(plan, classes, costs, warnings, options));
     return exit_code::success;

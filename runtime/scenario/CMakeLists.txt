@@ -5,6 +5,7 @@ caps_library(scenario OPTIMIZE -Og PRECOMPILE
 caps_sources(scenario GROUP scenario
   access_policy.cpp
   documentation.cpp
+  host_cost_options.cpp
   network_options.cpp
   overrides.cpp
   plugin/loader.cpp

@@ -35,8 +35,19 @@ void network_options::describe(option_visitor& visitor) {
                "CSV file with the latency, bandwidth and packet loss between "
                "pairs of hosts or sites");
   matrix_digest.describe(visitor, "matrix_digest", "network.matrix", matrix);
-  visitor.time("message_overhead", message_overhead,
-               "processing time per message at the sending host");
+  visitor.real("matrix_bandwidth_scale", matrix_bandwidth_scale,
+               between(1e-3, 1e6),
+               "factor on the bandwidths in network.matrix");
+  visitor.real("matrix_latency_scale", matrix_latency_scale, between(0, 1e3),
+               "factor on the latencies in network.matrix");
+  if (matrix.empty())
+    for (auto key : {"matrix_bandwidth_scale", "matrix_latency_scale"})
+      visitor.mark_ineffective(key, "there is no network.matrix");
+  costs.describe(visitor);
+  visitor.text(
+    "connection_rate", connection_rate,
+    "measured rate of one TCP connection, as iperf prints it; replaces the "
+    "limits of max_window and packet loss, and is no capacity");
   visitor.choice("congestion_control", congestion_control, {"cubic", "bbr"},
                  "TCP algorithm; cubic, the default of Linux, shrinks its "
                  "window after a loss or an idle period, and bbr does not");
@@ -51,6 +62,9 @@ void network_options::describe(option_visitor& visitor) {
                   "parallel TCP streams per pair of hosts, over which each "
                   "message is striped; each has its own window, and all share "
                   "the links");
+  if (connection_rate != "unlimited")
+    for (auto key : {"max_window", "packet_loss"})
+      visitor.mark_ineffective(key, "connection_rate replaces it");
 }
 
 void network_options::visit(scenario_visitor& visitor) {

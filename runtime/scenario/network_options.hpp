@@ -2,6 +2,7 @@
 
 #include "messages/base/file_digest.hpp"
 #include "messages/base/options.hpp"
+#include "runtime/scenario/host_cost_options.hpp"
 
 #include <chrono>
 #include <string>
@@ -43,7 +44,10 @@ struct network_options {
   double packet_loss = 0;
   std::string matrix;
   file_digest matrix_digest;
-  std::chrono::nanoseconds message_overhead{0};
+  double matrix_bandwidth_scale = 1;
+  double matrix_latency_scale = 1;
+  host_cost_options costs;
+  std::string connection_rate = "unlimited";
   std::string congestion_control = "cubic";
   std::string queueing = "fifo";
   int64_t max_window = int64_t{3} << 20;

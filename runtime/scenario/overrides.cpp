@@ -2,14 +2,95 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
+#include <iterator>
+#include <set>
 #include <sstream>
 
 namespace caps {
 
 namespace {
+
+std::string toml_text(const toml::node& value) {
+  std::ostringstream text;
+  text << toml::toml_formatter{value};
+  return text.str();
+}
+
+/// Like `toml_text`, but as a person would write it.
+/// @param is_nested whether a string needs its quotes
+std::string setting_text(const toml::node& value, bool is_nested = false) {
+  if (auto text = value.value_exact<std::string>())
+    return is_nested ? toml_string(*text) : *text;
+  if (const auto* items = value.as_array()) {
+    std::vector<std::string> texts;
+    for (const auto& item : *items)
+      texts.push_back(setting_text(item, true));
+    return fmt::format("[{}]", fmt::join(texts, ","));
+  }
+  return value.is_floating_point() ? to_text(value.value_or(0.0))
+                                   : toml_text(value);
+}
+
+/// Returns the defaults of the entries of the array of tables `name`.
+toml::table entry_defaults(const toml::table& scenario, std::string_view name) {
+  if (name == "node" || name == "edge")
+    return *scenario[name == "node" ? "compute" : "link"].as_table();
+  toml::table result{{"latency", "0s"}, {"packet_loss", 0.0}};
+  for (auto key : {"uplink", "downlink"})
+    result.insert(key, name == "host" ? scenario["network"][key].value_or("")
+                                      : "unlimited");
+  return result;
+}
+
+/// Returns the setting that replaces an array of tables, without the keys that
+/// have their defaults.
+std::string array_setting(const toml::table& scenario, std::string_view name) {
+  std::vector<std::string> entries;
+  const auto defaults = entry_defaults(scenario, name);
+  if (const auto* tables = scenario[name].as_array())
+    for (const auto& table : *tables) {
+      std::vector<std::string> keys;
+      for (const auto& [key, value] : *table.as_table())
+        if (const auto* common = defaults.get(key);
+            setting_text(value) != (common ? setting_text(*common) : ""))
+          keys.push_back(
+            fmt::format("{}={}", key.str(), setting_text(value, true)));
+      entries.push_back(fmt::format("{{{}}}", fmt::join(keys, ",")));
+    }
+  return fmt::format("{}=[{}]", name, fmt::join(entries, ","));
+}
+
+/// Returns one setting per changed key if all tables get the same value, and
+/// otherwise the whole array.
+std::set<std::string> array_settings(const toml::table& before,
+                                     const toml::table& after,
+                                     std::string_view name) {
+  const auto* old_tables = before[name].as_array();
+  const auto* tables = after[name].as_array();
+  if (tables == nullptr || old_tables->size() != tables->size())
+    return {array_setting(after, name)};
+  std::set<std::string> result;
+  for (const auto& [key, first] : *tables->front().as_table()) {
+    auto has_changed = false, is_uniform = true;
+    for (size_t i = 0; i < tables->size(); ++i) {
+      auto text = setting_text(*after[name][i][key].node());
+      has_changed |= text != setting_text(*before[name][i][key].node());
+      is_uniform &= text == setting_text(first);
+    }
+    if (has_changed && !is_uniform)
+      return {array_setting(after, name)};
+    if (has_changed)
+      result.insert(
+        fmt::format("{}.{}={}", name, key.str(), setting_text(first)));
+  }
+  return result;
+}
 
 void flatten_table(const toml::table& table, const std::string& prefix,
                    std::map<std::string, std::string>& result) {
@@ -18,9 +99,7 @@ void flatten_table(const toml::table& table, const std::string& prefix,
     if (auto nested = value.as_table()) {
       flatten_table(*nested, key + ".", result);
     } else {
-      std::ostringstream text;
-      text << toml::toml_formatter{value};
-      result[key] = text.str();
+      result[key] = toml_text(value);
     }
   }
 }
@@ -67,6 +146,25 @@ void reject_settings(const std::vector<std::string>& settings,
     for (const auto& key : keys)
       if (assigned == key || assigned.starts_with(key + "."))
         throw input_error(fmt::format("--set {}: {}", assigned, reason));
+}
+
+std::vector<std::string> settings_between(std::string_view before,
+                                          std::string_view after) {
+  const auto old_tables = parse_toml(before, "scenario");
+  const auto tables = parse_toml(after, "scenario");
+  std::vector<std::string> result;
+  for (const auto& [name, old] : old_tables) {
+    if (old.is_array_of_tables())
+      std::ranges::copy(array_settings(old_tables, tables, name),
+                        std::back_inserter(result));
+    if (!old.is_table())
+      continue;
+    for (const auto& [key, value] : *old.as_table())
+      if (auto text = setting_text(*tables[name][key].node());
+          text != setting_text(value))
+        result.push_back(fmt::format("{}.{}={}", name.str(), key.str(), text));
+  }
+  return result;
 }
 
 } // namespace caps

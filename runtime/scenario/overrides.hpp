@@ -27,4 +27,11 @@ void reject_settings(const std::vector<std::string>& settings,
                      const std::vector<std::string>& keys,
                      std::string_view reason);
 
+/// Returns the settings that turn one resolved scenario into another, also if
+/// they are applied to the files from which the first was read.
+/// @param before, after results of `to_toml` that have the same keys; only the
+///   entries of arrays of tables may be missing from `after`
+std::vector<std::string> settings_between(std::string_view before,
+                                          std::string_view after);
+
 } // namespace caps

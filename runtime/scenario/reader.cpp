@@ -175,16 +175,25 @@ void erase_stale_digests(toml::table& base, const toml::table& layer) {
     table->erase("compressor_digest");
 }
 
-/// Removes the description of a target model that `layer` replaces.
-void erase_replaced_target(toml::table& base, const toml::table& layer) {
-  auto table = base["target"].as_table();
-  constexpr std::array keys{"parameters", "config", "python", "shapes"};
-  auto is_set = [&](auto key) { return bool{layer["target"][key]}; };
-  if (table == nullptr || std::ranges::none_of(keys, is_set))
-    return;
-  for (auto key : keys)
-    table->erase(key);
-  table->erase("name");
+/// Removes the keys of `base` whose values follow from a key that `layer` sets.
+void erase_replaced_keys(toml::table& base, const toml::table& layer) {
+  using keys = std::initializer_list<const char*>;
+  auto erase = [&](const char* name, keys replacing, keys replaced) {
+    auto is_set = [&](auto key) { return bool{layer[name][key]}; };
+    if (auto table = base[name].as_table();
+        table && std::ranges::any_of(replacing, is_set))
+      for (auto key : replaced)
+        table->erase(key);
+  };
+  erase(
+    "target", {"parameters", "config", "python", "shapes"},
+    {"parameters", "config", "python", "shapes", "name", "flops_per_token"});
+  erase("target", {"sequence_length"}, {"flops_per_token"});
+  erase(
+    "network", {"host_profile"},
+    {"sync_overhead", "message_overhead", "host_rate", "compression_rates"});
+  erase("compute", {"gpu"}, {"peak_tflops"});
+  erase("compute", {"peak_tflops"}, {"gpu", "gpus"});
 }
 
 /// Returns the chain of included files, innermost first, then `content`.
@@ -441,7 +450,7 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
       set_in_every_table(source, layer, settings[i - file_count]);
     erase_alternatives(source, layer);
     erase_stale_digests(source, layer);
-    erase_replaced_target(source, layer);
+    erase_replaced_keys(source, layer);
     select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }

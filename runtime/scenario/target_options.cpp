@@ -33,11 +33,25 @@ void target_options::describe(option_visitor& visitor) {
                   {.min = 0, .max = 1'000'000'000'000},
                   "tokens of one node in one optimizer step, for "
                   "compute.peak_tflops and tokens per second; 0: unknown");
+  visitor.integer("sequence_length", sequence_length,
+                  {.min = 0, .max = 100'000'000},
+                  "tokens per sequence, at which the FLOPs of config or python "
+                  "are counted; 0: so few that attention is free");
+  visitor.real("flops_per_token", flops_per_token, non_negative(),
+               "FLOPs of a forward and a backward pass; 0: counted by PyTorch "
+               "for config and python, and otherwise 6 x parameters");
   visitor.boolean("timing_only", timing_only,
                   "compute no gradients and evaluate nothing; the run predicts "
                   "only time and traffic");
+  visitor.choice(
+    "extrapolate", extrapolate, {"auto", "always", "never"},
+    "whether a timing-only run without faults simulates a few rounds and "
+    "extrapolates; auto: if it is long and its protocol is built in");
+  if (!timing_only)
+    visitor.mark_ineffective("extrapolate", "timing_only is false");
   if (!is_set())
-    for (auto key : {"name", "dtype", "tokens_per_step", "timing_only"})
+    for (auto key : {"name", "dtype", "tokens_per_step", "sequence_length",
+                     "flops_per_token", "timing_only"})
       visitor.mark_conflicting(key, "it requires target.parameters, config, "
                                     "python or shapes");
 }

@@ -23,7 +23,11 @@ struct target_options {
   std::string name;
   std::string dtype = "float32";
   int64_t tokens_per_step = 0;
+  int64_t sequence_length = 0;
+  /// Reading a scenario counts these for `config` and `python`; 0 if unknown.
+  double flops_per_token = 0;
   bool timing_only = false;
+  std::string extrapolate = "auto";
 
   /// Whether the scenario has a target model.
   bool is_set() const;

@@ -1,12 +1,11 @@
 #include "runtime/scenario/target_reader.hpp"
 
 #include "runtime/os/python_command.hpp"
-#include "runtime/scenario/table_reader.hpp"
-#include "runtime/scenario/toml_file.hpp"
 
 #include <boost/algorithm/string.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <bit>
@@ -71,23 +70,67 @@ parameter_layout layout_of_count(int64_t numel) {
   return result;
 }
 
-/// Returns the name of the model's class, and then its shapes. A process asks
-/// Python once, although it may read a scenario many times.
-std::vector<std::string> inspect_in_python(const std::string& key,
-                                           const std::string& source) {
+/// Returns the answer of _target.py. A process asks Python once, although it
+/// may read a scenario many times.
+nlohmann::json inspect_in_python(const std::vector<std::string>& arguments) {
   static std::mutex mutex;
-  static std::map<std::pair<std::string, std::string>, std::string> answers;
+  static std::map<std::vector<std::string>, std::string> answers;
   std::scoped_lock lock{mutex};
-  auto& text = answers[{key, source}];
+  auto& text = answers[arguments];
   try {
     if (text.empty())
-      text = run_python_command("target-shapes", {key, source});
-  } catch (const error& e) {
-    throw input_error(fmt::format("target.{}: {}", key, e.what()));
+      text = run_python_command("describe-target", arguments);
+    return nlohmann::json::parse(text);
+  } catch (const std::exception& e) {
+    throw input_error(
+      fmt::format("target.{}: {}", arguments.front(), e.what()));
   }
-  std::vector<std::string> lines;
-  boost::split(lines, boost::trim_copy(text), boost::is_any_of("\n"));
-  return lines;
+}
+
+/// Whether a node's step time follows from the target's FLOPs.
+bool charges_target_flops(const scenario& x) {
+  auto charges = [](const compute_model& node) {
+    return node.total_tflops() > 0 && node.flops == 0;
+  };
+  return charges(x.compute)
+         || std::ranges::any_of(x.node_overrides, charges,
+                                &node_override::compute);
+}
+
+/// Replaces `key`, "config" or "python", by what Python finds in the model.
+void inspect_target(const std::string& key, loaded_scenario& loaded) {
+  constexpr int64_t short_sequence = 4;
+  auto& target = loaded.scenario.target;
+  auto has_length = target.sequence_length > 0;
+  auto counts = target.flops_per_token == 0
+                && (has_length || charges_target_flops(loaded.scenario));
+  std::vector arguments{
+    key, std::exchange(key == "config" ? target.config : target.python, {})};
+  if (counts)
+    arguments.push_back(
+      std::to_string(has_length ? target.sequence_length : short_sequence));
+  auto model = inspect_in_python(arguments);
+  if (target.name.empty())
+    model.at("name").get_to(target.name);
+  model.at("shapes").get_to(target.shapes);
+  if (counts)
+    model.at("flops_per_token").get_to(target.flops_per_token);
+  if (counts && !has_length)
+    loaded.locations.warn(
+      "target." + key,
+      "the FLOPs of attention are left out; set target.sequence_length");
+}
+
+/// Returns a sentence on the source of the step time, if that is the target.
+std::string flops_note(const scenario& x) {
+  const auto& target = x.target;
+  if (!charges_target_flops(x))
+    return {};
+  if (target.flops_per_token == 0)
+    return "A token is assumed to take 6 FLOPs per parameter, which omits "
+           "attention and counts all experts. ";
+  return fmt::format("A token takes {:.4g} GFLOP. ",
+                     target.flops_per_token / 1e9);
 }
 
 /// Returns the one key that describes the model.
@@ -123,16 +166,17 @@ void resolve_target(loaded_scenario& loaded) {
   const auto& locations = loaded.locations;
   auto key = locations.locate("target", [&] { return describing_key(target); });
   locations.locate("target." + key, [&] {
-    if (key == "config" || key == "python") {
-      auto& source = key == "config" ? target.config : target.python;
-      auto lines = inspect_in_python(key, std::exchange(source, {}));
-      if (target.name.empty())
-        target.name = lines.front();
-      target.shapes.assign(lines.begin() + 1, lines.end());
-    }
+    if (key == "config" || key == "python")
+      inspect_target(key, loaded);
     make_target(target); // validates the shapes
     frozen_parameters(target);
   });
+  if (target.sequence_length > 0 && target.flops_per_token == 0)
+    throw input_error(
+      fmt::format("{}: target.sequence_length: FLOPs cannot be counted from "
+                  "target.{}; describe the model by target.config or "
+                  "target.python, or set target.flops_per_token instead",
+                  locations.location("target.sequence_length"), key));
 }
 
 target_model make_target(const target_options& options) {
@@ -164,32 +208,19 @@ int64_t frozen_parameters(const target_options& options) {
   return frozen.numel();
 }
 
-std::string projection_note(const target_options& options) {
+std::string projection_note(const scenario& x) {
+  const auto& options = x.target;
   if (!options.is_set())
     return {};
   return fmt::format(
-    "Times and traffic are projected to {} with {} parameters in {}. {}",
+    "Times and traffic are projected to {} with {} parameters in {}, with {} "
+    "host costs. {}{}",
     options.name.empty() ? "a target model" : options.name,
     parameter_count_text(make_target(options).layout.numel()), options.dtype,
+    x.network.costs.name(), flops_note(x),
     options.timing_only
       ? "No gradients are computed, so the run says nothing about convergence."
       : "Convergence is that of the proxy model, not of the target.");
-}
-
-std::string recorded_projection_note(std::string_view scenario) {
-  try {
-    auto source = parse_toml(scenario, "scenario");
-    const auto* table = source["target"].as_table();
-    if (table == nullptr)
-      return {};
-    source_map unused;
-    table_reader reader{*table, "target", "", unused};
-    target_options options;
-    options.describe(reader);
-    return projection_note(options);
-  } catch (const input_error&) {
-    return {};
-  }
 }
 
 } // namespace caps

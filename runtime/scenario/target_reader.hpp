@@ -4,13 +4,12 @@
 #include "runtime/scenario/reader.hpp"
 
 #include <string>
-#include <string_view>
 
 namespace caps {
 
 /// Completes a scenario that has a target. Replaces `target.config` or
-/// `target.python` by `target.shapes`, so that a recorded scenario needs
-/// neither the file nor Python.
+/// `target.python` by `target.shapes` and `target.flops_per_token`, so that a
+/// recorded scenario needs neither the file nor Python.
 /// @throws input_error with the source location of an invalid key
 void resolve_target(loaded_scenario& loaded);
 
@@ -24,10 +23,6 @@ int64_t frozen_parameters(const target_options& options);
 
 /// Returns the sentences that tell which results of a run are projected; empty
 /// without a target.
-std::string projection_note(const target_options& options);
-
-/// Like `projection_note`, for a resolved scenario in TOML. Empty if the text
-/// is invalid.
-std::string recorded_projection_note(std::string_view scenario);
+std::string projection_note(const scenario& x);
 
 } // namespace caps

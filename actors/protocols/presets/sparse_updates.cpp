@@ -22,6 +22,7 @@ sparse_updates::sparse_updates(parameter_vector& parameters,
 named_values sparse_updates::compress(const at::Tensor& update, double factor) {
   auto unsent = error_.writable();
   count_passes(3, unsent);
+  count_compression(unsent);
   unsent.mul_(options_.error_decay).add_(update, factor);
   auto packed = compressor_.pack(unsent);
   auto sent = compressor_.unpack(packed);

@@ -48,8 +48,8 @@ template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, remote_transfer& x) {
   auto& request = x.request;
   return f(caf::meta::type_name("remote_transfer"), x.ticket, request.from,
-           request.to, request.bytes, request.edge_time, x.outcome.delays,
-           x.outcome.copies);
+           request.to, request.bytes, request.edge_time, request.round,
+           x.outcome.delays, x.outcome.copies);
 }
 
 template <class Inspector>

@@ -2,13 +2,16 @@
 
 #include "actors/network/network_topology.hpp"
 #include "actors/node/message_projection.hpp"
+#include "models/optim/optimizer_size.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/step_probe.hpp"
 #include "runtime/scenario/target_reader.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <set>
@@ -37,17 +40,21 @@ compute_model::duration step_time_of(double seconds) {
   if (!(seconds <= step_seconds_max))
     throw input_error(
       fmt::format("a mini-batch would take {:.3g} s, but the limit is {:g} s; "
-                  "check flops, target.tokens_per_step, mfu and peak_tflops, "
+                  "check flops, target.flops_per_token, "
+                  "target.tokens_per_step, mfu and peak_tflops, "
                   "which is in units of 10^12 FLOP/s",
                   seconds, step_seconds_max));
   return compute_model::duration{
     std::max<int64_t>(1, std::llround(seconds * 1e9))};
 }
 
-/// A forward pass takes 2 FLOPs per parameter and token, and a backward pass 4
-/// (Kaplan et al., "Scaling laws for neural language models", 2020). A frozen
-/// parameter needs no gradient of its own, which saves 2.
+/// Unless they are counted or given, a forward pass takes 2 FLOPs per parameter
+/// and token, and a backward pass 4 (Kaplan et al., "Scaling laws for neural
+/// language models", 2020). A frozen parameter needs no gradient of its own,
+/// which saves 2.
 double flops_per_token(const scenario& x, double trained_parameters) {
+  if (x.target.flops_per_token > 0)
+    return x.target.flops_per_token;
   return 6 * trained_parameters
          + 4 * static_cast<double>(frozen_parameters(x.target));
 }
@@ -66,15 +73,97 @@ double flops_per_batch(const run_plan& plan) {
   return flops_per_token(plan.scenario, charged_parameters(plan)) * per_batch;
 }
 
-double seconds_per_byte(const run_plan& plan, const std::string& text) {
-  auto bandwidth = parse_bandwidth(text);
-  if (bandwidth < memory_bandwidth_min)
-    throw input_error(fmt::format(
-      "memory_bandwidth: expected at least 1MB/s, found '{}'", text));
+/// Returns bytes per second.
+double parse_work_rate(std::string_view key, const std::string& text) {
+  auto result = parse_bandwidth(text);
+  if (result < memory_bandwidth_min)
+    throw input_error(
+      fmt::format("{}: expected at least 1MB/s, found '{}'", key, text));
+  return result;
+}
+
+/// Returns the time per byte of the proxy, for work on the target at `rate`.
+double seconds_per_byte(const run_plan& plan, double rate) {
   if (plan.scenario.clock != "virtual")
     return 0;
   auto own = static_cast<double>(plan.training.layout().numel());
-  return charged_parameters(plan) / std::max(1.0, own) / bandwidth;
+  return charged_parameters(plan) / std::max(1.0, own) / rate;
+}
+
+/// The protocols that have a compressor of their own.
+constexpr std::array compressing_protocols{"demo", "sparseloco"};
+
+void check_compression_rates(const host_cost_options& costs) {
+  auto names = all_stream_compressors().names();
+  std::erase(names, "none");
+  names.insert(names.end(), compressing_protocols.begin(),
+               compressing_protocols.end());
+  auto table = parse_toml("rates = " + costs.compression_rates, "scenario");
+  for (const auto& [name, rate] : *table["rates"].as_table()) {
+    auto key = fmt::format("network.compression_rates.{}", name.str());
+    if (std::ranges::count(names, name.str()) == 0)
+      throw input_error(
+        fmt::format("{}: unknown compressor; known: {}", key, join(names)));
+    if (!rate.is_string())
+      throw input_error(fmt::format(
+        "{}: expected a rate such as \"2GB/s\", found {}", key, found(rate)));
+    parse_work_rate(key, rate.as_string()->get());
+  }
+}
+
+/// Returns the bytes per second of the scenario's compressor.
+double compression_rate(const scenario& x, const source_map& locations) {
+  const auto& costs = x.network.costs;
+  if (costs.name() == "ideal")
+    return unlimited;
+  locations.locate("network.compression_rates",
+                   [&] { check_compression_rates(costs); });
+  auto text = costs.compression_rate(charged_compressor(x));
+  return text.empty() ? unlimited : parse_bandwidth(text);
+}
+
+/// Otherwise a comparison would favor the methods that compress.
+void warn_of_free_compression(run_plan& plan) {
+  const auto& costs = plan.scenario.network.costs;
+  if (costs.name() == "ideal" || plan.scenario.clock != "virtual")
+    return;
+  if (auto name = charged_compressor(plan.scenario);
+      !name.empty() && costs.compression_rate(name).empty())
+    plan.warn_of_scenario(fmt::format(
+      "the {} host costs have no time for compression by {}; set "
+      "network.compression_rates.{} to its measured rate, or to \"unlimited\"",
+      costs.name(), name, name));
+}
+
+/// Mixed precision needs as much memory as float32: 8 bytes per parameter and 4
+/// per vector of optimizer state (Rajbhandari et al., "ZeRO", 2020,
+/// section 3.1).
+void warn_of_device_memory(run_plan& plan) {
+  auto memory_of = [](const node_config& node) {
+    auto bytes = node.compute.memory_bytes();
+    return bytes > 0 ? bytes : unlimited;
+  };
+  const auto& training = plan.training;
+  const auto& node = *std::ranges::min_element(plan.nodes, {}, memory_of);
+  if (!training.target || memory_of(node) == unlimited)
+    return;
+  double state = 0;
+  if (const auto& own = plan.optimizers.inner; node.duties.applies_optimizer)
+    state = own ? own->state_vectors
+                : optimizer_vectors_of(*training.optimizer,
+                                       training.describe_model().layout);
+  auto per_parameter = 8 + 4 * std::round(state);
+  auto needed
+    = per_parameter * charged_parameters(plan)
+      + static_cast<double>(training.target->element_bytes
+                            * frozen_parameters(plan.scenario.target));
+  if (needed > memory_of(node))
+    plan.warn_of_scenario(
+      fmt::format("target: the training state takes {:.0f} GB without "
+                  "activations, at {:.0f} bytes per trained parameter, but "
+                  "node {} has {:.0f} GB in {} x {}; raise compute.gpus",
+                  needed / 1e9, per_parameter, node.id, memory_of(node) / 1e9,
+                  node.compute.gpus, node.compute.gpu));
 }
 
 /// Validates the keys of table `key`, and derives the other members.
@@ -82,6 +171,7 @@ compute_model make_compute(compute_model x, const std::string& key,
                            const run_plan& plan, const source_map& locations) {
   locations.locate(key, [&] { x.check(); });
   locations.locate(key + ".trace", [&] { x.read_trace(); });
+  x.peak_tflops = x.total_tflops();
   locations.locate(key + ".peak_tflops", [&] {
     if (x.peak_tflops > 0 && plan.facts.has_model)
       x.step_time = step_time_of((x.flops > 0 ? x.flops : flops_per_batch(plan))
@@ -90,7 +180,8 @@ compute_model make_compute(compute_model x, const std::string& key,
   if (x.measure)
     x.step_time = x.measured_step_time;
   x.seconds_per_byte = locations.locate(key + ".memory_bandwidth", [&] {
-    return seconds_per_byte(plan, x.memory_bandwidth);
+    return seconds_per_byte(
+      plan, parse_work_rate("memory_bandwidth", x.memory_bandwidth));
   });
   return x;
 }
@@ -159,11 +250,11 @@ node_pace pace_of(compute_model node, const scenario& x,
   auto parameters = static_cast<double>(target.layout.numel());
   auto batches = static_cast<double>(x.accumulation_steps);
   auto mean = batches * to_seconds(node.step_time);
-  if (node.peak_tflops > 0)
+  if (node.total_tflops() > 0)
     mean = (node.flops > 0 ? batches * node.flops
                            : flops_per_token(x, parameters)
                                * static_cast<double>(target.tokens_per_step))
-           / (node.peak_tflops * 1e12 * node.mfu);
+           / (node.total_tflops() * 1e12 * node.mfu);
   auto spread = deviations * batches * to_seconds(node.step_time_std);
   locations.locate(key + ".trace", [&] { node.read_trace(); });
   if (node.trace_times) {
@@ -198,8 +289,21 @@ double straggler_seconds(const scenario& x, const target_model& target,
            std::max(all.longest_step, own.longest_step),
            std::max(all.pass, own.pass)};
   }
+  // A server may compress a reply for each node.
+  auto compressed_bytes = 4 * static_cast<double>(target.layout.numel())
+                          * static_cast<double>(1 + x.nodes);
   return static_cast<double>(steps) * (all.longest_step - all.shortest_step)
-         + passes * all.pass;
+         + passes * all.pass
+         + compressed_bytes / compression_rate(x, locations);
+}
+
+std::string charged_compressor(const scenario& x) {
+  if (std::ranges::count(compressing_protocols, x.protocol.name()) > 0)
+    return x.protocol.name();
+  if (protocol_choice(x, "allreduce_dtype") == "int8")
+    return "quantize8";
+  auto name = protocol_choice(x, "compressor");
+  return name == "none" ? "" : name;
 }
 
 bool measures_step_time(const scenario& x) {
@@ -220,9 +324,16 @@ void plan_compute(run_plan& plan, const source_map& locations) {
       plan.nodes[i].compute = std::move(models[i]);
     else // a server or a site computes no gradients
       plan.nodes[i].compute.seconds_per_byte = common.seconds_per_byte;
-  if (const auto& projection = plan.training.projection)
-    for (auto& node : plan.nodes)
-      node.compute.seconds_per_byte *= projection->relative_share(node.id);
+  auto compression
+    = seconds_per_byte(plan, compression_rate(plan.scenario, locations));
+  const auto& projection = plan.training.projection;
+  for (auto& node : plan.nodes) {
+    auto share = projection ? projection->relative_share(node.id) : 1;
+    node.compute.seconds_per_byte *= share;
+    node.compute.seconds_per_compressed_byte = compression * share;
+  }
+  warn_of_free_compression(plan);
+  warn_of_device_memory(plan);
 }
 
 std::string_view step_time_source(const run_plan& plan) {

@@ -17,6 +17,10 @@ bool measures_step_time(const scenario& x);
 /// @throws input_error with the source location of an invalid key
 void plan_compute(run_plan& plan, const source_map& locations);
 
+/// Returns the key of `network.compression_rates` that applies to a scenario;
+/// empty if it compresses nothing.
+std::string charged_compressor(const scenario& x);
+
 /// Estimates how far a node may fall behind the fastest one within `steps`
 /// steps of a target model and one exchange. Needs no data.
 /// @throws input_error with the source location of an invalid key

@@ -288,8 +288,9 @@ ineffective_network_keys(const run_plan& plan) {
                           "all hosts are in this site");
   if (!any_link([](const auto& x) { return x.capacity != unlimited; }))
     result.emplace_back("network.queueing", "no link has a limited bandwidth");
-  if (!has_latency
-      && !any_link([](const auto& x) { return x.packet_loss > 0; }))
+  if (!has_latency && !any_link([](const auto& x) {
+        return x.packet_loss > 0 || x.connection_rate != unlimited;
+      }))
     for (auto key : {"network.congestion_control", "network.max_window",
                      "network.connections"})
       result.emplace_back(key, "[network] has no latency or packet loss");
@@ -480,7 +481,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
         "recording.snapshots_per_epoch", "recording.snapshot_every_steps"})
     warn_ineffective(key, x.recording == "off" || x.recording == "metrics",
                      level);
-  for (std::string key : {"step_time", "step_time_std", "peak_tflops",
+  for (std::string key : {"step_time", "step_time_std", "gpu", "peak_tflops",
                           "measure", "memory_bandwidth"}) {
     auto real = x.clock == "real";
     auto reason = "the real clock uses the actual compute time";
@@ -491,6 +492,9 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   for (size_t i = 0; i < x.link_overrides.size(); ++i)
     warn_ineffective(fmt::format("edge[{}].bidirectional", i),
                      plan.topology.directed, "the topology is directed");
+  warn_ineffective("network.compression_rates",
+                   x.clock == "real" || !plan.facts.has_model,
+                   "only the simulator's own compressors take this time");
   for (const auto& [key, why] : ineffective_network_keys(plan))
     warn_ineffective(key, true, why);
   const auto& ring = plan.training.communication.ring;

@@ -1,5 +1,6 @@
 #include "runtime/engine/planning/network_matrix.hpp"
 
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/csv_records.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/file_digest.hpp"
@@ -17,7 +18,8 @@ namespace caps {
 namespace {
 
 const std::vector<std::string> matrix_columns{
-  "from", "to", "latency", "rtt", "bandwidth", "packet_loss"};
+  "from",       "to", "latency", "rtt", "bandwidth", "connection_rate",
+  "packet_loss"};
 
 struct matrix_row {
   link_properties link;
@@ -57,8 +59,9 @@ void check_matrix_header(const std::vector<std::string>& header) {
 /// Parses the rows of a matrix file. Errors have no location.
 class matrix_parser {
 public:
-  explicit matrix_parser(const network_description& network)
-    : defaults_(network.paths.front()) {
+  matrix_parser(const network_options& options,
+                const network_description& network)
+    : options_(options), defaults_(network.paths.front()) {
     for (const auto& x : network.hosts)
       hosts_.insert(x.name);
     for (const auto& x : network.sites)
@@ -83,11 +86,13 @@ public:
       else if (column == "to")
         ends.second = checked_name(text);
       else if (column == "latency")
-        link.latency = checked_delay(parse_duration(text));
+        link.latency = delay_of(text);
       else if (column == "rtt")
-        link.latency = checked_delay(parse_duration(text)) / 2;
+        link.latency = delay_of(text) / 2;
       else if (column == "bandwidth")
-        link.capacity = parse_bandwidth(text);
+        link.capacity = parse_bandwidth(text) * options_.matrix_bandwidth_scale;
+      else if (column == "connection_rate")
+        link.connection_rate = parse_bandwidth(text);
       else
         link.packet_loss = parse_packet_loss(text);
     }
@@ -105,6 +110,11 @@ public:
   matrix_rows rows;
 
 private:
+  std::chrono::nanoseconds delay_of(const std::string& text) const {
+    return checked_delay(
+      bounded_duration(parse_duration(text) * options_.matrix_latency_scale));
+  }
+
   const std::string& checked_name(const std::string& name) const {
     if (hosts_.contains(name) || sites_.contains(name))
       return name;
@@ -117,16 +127,18 @@ private:
       name, close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close)));
   }
 
+  const network_options& options_;
   link_properties defaults_;
   std::set<std::string> hosts_;
   std::set<std::string> sites_;
   std::vector<std::string> header_;
 };
 
-matrix_rows read_matrix(const std::string& file, const file_digest& digest,
+matrix_rows read_matrix(const network_options& options,
                         const network_description& network) {
-  auto text = read_pinned_file(file, digest, "a CSV file");
-  matrix_parser parser{network};
+  const auto& file = options.matrix;
+  auto text = read_pinned_file(file, options.matrix_digest, "a CSV file");
+  matrix_parser parser{options, network};
   for (csv_records records{text, file}; records.next();) {
     try {
       parser.add(records.fields(), records.line());
@@ -173,9 +185,10 @@ void assign_places(const std::map<std::string, int64_t>& named,
 
 } // namespace
 
-void apply_network_matrix(const std::string& file, const file_digest& digest,
+void apply_network_matrix(const network_options& options,
                           network_description& network) {
-  auto rows = read_matrix(file, digest, network);
+  const auto& file = options.matrix;
+  auto rows = read_matrix(options, network);
   auto named = first_lines(rows);
   assign_places(named, network);
   for (const auto& [name, line] : named)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/network/network_topology.hpp"
-#include "messages/base/file_digest.hpp"
+#include "runtime/scenario/network_options.hpp"
 
 #include <chrono>
 #include <string>
@@ -11,12 +11,13 @@ namespace caps {
 /// Reads the file of `network.matrix` and sets the network's places and paths.
 ///
 /// The file is CSV with the columns `from` and `to`, which name hosts or sites,
-/// and at least one of `latency` or `rtt`, `bandwidth` and `packet_loss`. A row
-/// also describes the reverse direction unless that has its own row.
+/// and at least one of `latency` or `rtt`, `bandwidth`, `connection_rate` and
+/// `packet_loss`. A row also describes the reverse direction unless that has
+/// its own row.
 /// @param network has all hosts and sites; its only path supplies the values
 ///   for missing columns and for hosts of one site
 /// @throws input_error with file and line
-void apply_network_matrix(const std::string& file, const file_digest& digest,
+void apply_network_matrix(const network_options& options,
                           network_description& network);
 
 /// Returns `x`.

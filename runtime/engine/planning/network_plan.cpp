@@ -29,18 +29,21 @@ public:
       add_host(options_.hosts[i], fmt::format("host[{}]", i));
     check_sites_have_hosts();
     add_remaining_hosts();
-    result_.paths = {{unlimited, delay(options_.latency, "network.latency"),
-                      options_.packet_loss}};
-    result_.transport
-      = {options_.congestion_control == "bbr" ? congestion_control::bbr
-                                              : congestion_control::cubic,
-         options_.queueing == "fair", options_.max_window,
-         delay(options_.message_overhead, "network.message_overhead"),
-         options_.connections};
+    result_.paths
+      = {{unlimited, delay(options_.latency, "network.latency"),
+          options_.packet_loss,
+          rate(options_.connection_rate, "network.connection_rate")}};
+    result_.transport = {
+      options_.congestion_control == "bbr" ? congestion_control::bbr
+                                           : congestion_control::cubic,
+      options_.queueing == "fair", options_.max_window, options_.connections};
+    const auto& costs = options_.costs;
+    result_.costs = {delay(costs.sync_overhead, "network.sync_overhead"),
+                     delay(costs.message_overhead, "network.message_overhead"),
+                     rate(costs.rate, "network.host_rate")};
     if (!options_.matrix.empty())
-      locations_.locate("network.matrix", [&] {
-        apply_network_matrix(options_.matrix, options_.matrix_digest, result_);
-      });
+      locations_.locate("network.matrix",
+                        [&] { apply_network_matrix(options_, result_); });
     return std::move(result_);
   }
 
@@ -66,12 +69,16 @@ private:
     return checked(key, [&] { return checked_delay(x); });
   }
 
+  double rate(const std::string& text, const std::string& key) const {
+    return checked(key, [&] { return parse_bandwidth(text); });
+  }
+
   access_link access_link_of(const access_options& options,
                              const std::string& table) const {
     auto direction = [&](const std::string& capacity, const char* key) {
-      return link_properties{
-        checked(table + key, [&] { return parse_bandwidth(capacity); }),
-        delay(options.latency, table + ".latency"), options.packet_loss};
+      return link_properties{rate(capacity, table + key),
+                             delay(options.latency, table + ".latency"),
+                             options.packet_loss};
     };
     return {direction(options.uplink, ".uplink"),
             direction(options.downlink, ".downlink")};

@@ -25,6 +25,7 @@
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/program_plan.hpp"
 #include "runtime/engine/planning/result_plan.hpp"
+#include "runtime/engine/planning/run_length.hpp"
 #include "runtime/engine/planning/target_plan.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/setup_phase.hpp"
@@ -739,9 +740,25 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   if (result.facts.has_model)
     add_data_warnings(result, partitioned);
   add_thread_warnings(result, locations);
+  plan_extrapolation(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);
   return result;
+}
+
+run_plan with_speeds_of(run_plan plan, const scenario& changed) {
+  const source_map unknown;
+  plan.scenario = changed;
+  plan.training.network
+    = plan_network(changed.network, plan.training.nodes, unknown);
+  for (auto& node : make_nodes(plan, unknown)) {
+    auto& own = plan.nodes[static_cast<size_t>(node.id)];
+    own.links = std::move(node.links);
+    own.new_link = node.new_link;
+  }
+  plan.training.communication.loses_messages = loses_messages(plan);
+  plan_compute(plan, unknown);
+  return plan;
 }
 
 } // namespace caps

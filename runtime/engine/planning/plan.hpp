@@ -89,4 +89,10 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
 /// @throws data_error if data is missing or corrupt
 run_plan make_plan(loaded_scenario loaded, setup_phase* setup = nullptr);
 
+/// Returns the plan of `changed` without loading its data and code again.
+/// @param changed differs from `plan.scenario` only in the speed of its nodes,
+///   hosts and links
+/// @throws input_error if one of these is invalid
+run_plan with_speeds_of(run_plan plan, const scenario& changed);
+
 } // namespace caps

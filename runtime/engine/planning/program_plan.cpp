@@ -56,10 +56,10 @@ private:
       refuse_changed(table + key, "the runtime does not know the model");
     if (x.measure != scenario_.compute.measure)
       refuse(table + ".measure", "it must be the same for all nodes");
-    if (x.peak_tflops > 0
+    if (x.total_tflops() > 0
         && (x.step_time_std + x.delay + x.delay_std).count() > 0)
       refuse(
-        table + ".peak_tflops",
+        table + (x.peak_tflops > 0 ? ".peak_tflops" : ".gpu"),
         "it charges operators, while step_time_std and delay apply to steps");
     if (!x.measure)
       return;

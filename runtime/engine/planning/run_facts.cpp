@@ -3,6 +3,7 @@
 #include "actors/protocols/groups/ring/ring_options.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/plan.hpp"
+#include "runtime/scenario/target_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -34,10 +35,16 @@ run_facts derive_facts(const run_plan& plan) {
                  .training_nodes = scenario.nodes,
                  .servers = needs.servers,
                  .sites = needs.rounds ? needs.rounds->sites : 0},
-       .local_steps = protocol.local_steps()};
+       .local_steps = protocol.local_steps(),
+       .target_note = projection_note(scenario),
+       .host_profile = scenario.network.costs.name()};
   result.has_model = result.can_save_state = !runs_program;
   result.has_weights = !runs_program && !scenario.target.timing_only;
   result.measures_each_step = runs_program && scenario.compute.measure;
+  result.timing_needs_gradients
+    = !protocol.data_independent()
+      || !protocol.compression_traits().value_or(no_compression).fixed_size
+      || training.describe_model().has_custom_step;
   result.parameters = training.layout().numel();
   if (!runs_program) {
     result.length = training.length();

@@ -6,10 +6,19 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace caps {
 
 struct run_plan;
+
+/// The short runs from which a long one is extrapolated. Lengths are in the
+/// unit of `training_config::steps_total`.
+struct extrapolation_plan {
+  int64_t full_length = 0;
+  /// At least two, ascending and evenly spaced.
+  std::vector<int64_t> lengths;
+};
 
 /// The properties of a run that planning derives from its protocol and task.
 /// Code above the engine reads these instead of asking the protocol.
@@ -24,6 +33,10 @@ struct run_facts {
   bool can_save_state = true;
   /// Whether each computation's time is measured, so a replay must look it up.
   bool measures_each_step = false;
+  /// Whether its messages or steps may depend on the values of gradients.
+  bool timing_needs_gradients = false;
+  /// If set, the run itself has the first of the lengths.
+  std::optional<extrapolation_plan> extrapolation;
 
   /// Number of shared parameters; 0 without a model.
   int64_t parameters = 0;

@@ -41,7 +41,9 @@ std::string run_outline::json() const {
                         {"training_nodes", roles.training_nodes},
                         {"servers", roles.servers},
                         {"sites", roles.sites},
-                        {"local_steps", local_steps}};
+                        {"local_steps", local_steps},
+                        {"target_note", target_note},
+                        {"host_profile", host_profile}};
   return fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -75,7 +77,9 @@ run_outline run_outline::parse(std::string_view text,
           name("dataset"),
           name("topology"),
           {role, count("training_nodes"), count("servers"), count("sites")},
-          steps.get<int64_t>()};
+          steps.get<int64_t>(),
+          name("target_note"),
+          name("host_profile")};
 }
 
 } // namespace caps

@@ -40,6 +40,10 @@ struct run_outline {
   node_roles roles;
   /// Local updates per round of communication.
   int64_t local_steps = 1;
+  /// Which results are projected to a target model; empty without one.
+  std::string target_note{};
+  /// The name of the host costs that the simulated network charges.
+  std::string host_profile{};
 
   /// Returns a text such as "8 nodes (ring)" or "6 clients, 2 sites, 1 server".
   std::string describe_nodes() const;

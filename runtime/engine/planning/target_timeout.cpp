@@ -49,22 +49,24 @@ double exchange_seconds(const network_topology& network, const graph& topology,
                 network.host_of(static_cast<node_id>(to))}] += participation;
   double result = 0;
   std::vector<double> messages_of_link(network.links().size());
+  std::vector<double> messages_of_host(network.description().hosts.size());
   for (auto [hosts, count] : messages) {
     auto route = network.route(hosts.first, hosts.second);
     for (auto link : route.links)
       messages_of_link[link] += count;
-    tcp_path path{
-      to_seconds(route.total.latency
-                 + network.route(hosts.second, hosts.first).total.latency),
-      route.total.packet_loss, packet_bytes / route.total.capacity};
-    auto sending = wire_bytes / approximate_throughput(path, transport)
-                   + to_seconds(transport.message_overhead);
+    messages_of_host[hosts.first] += count;
+    auto [path, settings, max_rate] = conditions_of(
+      route.total, network.route(hosts.second, hosts.first).total, transport);
+    auto sending = wire_bytes / approximate_throughput(path, settings);
     result = std::max(result, path.round_trip + std::max(1.0, count) * sending);
   }
   for (link_id link = 0; link < messages_of_link.size(); ++link)
     result = std::max(result, messages_of_link[link] * wire_bytes
                                 / network.links()[link].capacity);
-  return result;
+  const auto& costs = network.description().costs;
+  return result + to_seconds(costs.per_synchronization)
+         + std::ranges::max(messages_of_host)
+             * to_seconds(costs.time_of(static_cast<uint64_t>(bytes)));
 }
 
 /// Returns the time to send `bytes` over the slowest [link] or [[edge]].

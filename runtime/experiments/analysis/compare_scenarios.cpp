@@ -21,7 +21,6 @@
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/run/run_scenario.hpp"
-#include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
@@ -155,6 +154,8 @@ struct compared_scenario {
   std::string directory{};
   /// Which results are projected; empty without a target model.
   std::string target_note{};
+  /// Empty unless a network is simulated.
+  std::string host_profile{};
   /// By field of summary.json, over the runs that succeeded.
   std::map<std::string, sample> results{};
   size_t finished = 0;
@@ -247,9 +248,12 @@ comparison_plan plan_comparison(const compare_options& options,
       for (const auto& setting : varied)
         row.values.push_back(value_of_setting(setting));
       row.directory = unused_name(directory_of(name, row.values), directories);
-      row.target_note = projection_note(loaded.scenario.target);
       auto measures = measures_step_time(loaded.scenario);
       auto plan = make_plan(std::move(loaded), &setup);
+      row.target_note = plan.facts.outline.target_note;
+      if (plan.scenario.clock == "virtual"
+          && !plan.training.network->is_ideal())
+        row.host_profile = plan.facts.outline.host_profile;
       if (measures)
         row.settings.push_back(measurements.setting_for(plan));
       result.rows.push_back(std::move(row));
@@ -296,17 +300,23 @@ json_object comparison_json(const std::vector<compared_metric>& columns,
     result[column.json_key] = json_sample(row.values_of(column.summary_key));
   if (!row.target_note.empty())
     result["target_note"] = row.target_note;
+  if (!row.host_profile.empty())
+    result["host_profile"] = row.host_profile;
   result["degraded"] = row.degraded;
   result["error"] = row.last_error.empty() ? json_object(nullptr)
                                            : json_object(row.last_error);
   return result;
 }
 
-std::set<std::string> target_notes(const std::vector<compared_scenario>& rows) {
+std::set<std::string>
+assumptions_of(const std::vector<compared_scenario>& rows) {
   std::set<std::string> result;
   for (const auto& row : rows)
     if (!row.target_note.empty())
       result.insert(row.target_note);
+    else if (!row.host_profile.empty())
+      result.insert(fmt::format("Times are simulated with {} host costs.",
+                                row.host_profile));
   return result;
 }
 
@@ -342,7 +352,8 @@ std::string utilization_svg(const compare_options& options,
                                            : json_object(utilization.mean())}});
   }
   const auto& varied = options.varied.back();
-  auto title = target_notes(rows).empty()
+  auto title = std::ranges::all_of(
+                 rows, [](const auto& row) { return row.target_note.empty(); })
                  ? "Compute utilization by bandwidth"
                  : "Projected compute utilization by bandwidth";
   json_object plot{{"title", title},
@@ -408,7 +419,7 @@ exit_code compare_scenarios(const compare_options& options,
       rows.push_back(comparison_json(plan.columns, row));
     }
   }
-  for (const auto& note : target_notes(plan.rows))
+  for (const auto& note : assumptions_of(plan.rows))
     append("\n" + note + "\n");
   write_file(out / "table.md", markdown);
   if (interrupted)

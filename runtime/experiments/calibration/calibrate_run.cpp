@@ -2,14 +2,19 @@
 
 #include "messages/base/atomic_file.hpp"
 #include "runtime/experiments/calibration/calibration.hpp"
+#include "runtime/experiments/calibration/host_cost_fit.hpp"
+#include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+
+#include <cmath>
 
 namespace caps {
 
@@ -102,15 +107,20 @@ void print_calibration(const fs::path& recording, const calibration& all) {
     print("note: {}\n", x);
 }
 
-void write_scenario(scenario& scenario, const fs::path& file,
-                    const fs::path& recording) {
+void write_result(const fs::path& file, const std::string& text) {
   std::error_code reported_below;
   fs::create_directories(file.parent_path(), reported_below);
-  write_file(file, fmt::format(
-                     "# Virtual-clock scenario with [compute] and [network] "
-                     "fitted to\n#   {}\n#\n#   caps_runtime --scenario {}\n{}",
-                     printable(recording.string()), printable(file.string()),
-                     to_toml(scenario)));
+  write_file(file, text);
+}
+
+void write_scenario(scenario& scenario, const fs::path& file,
+                    const fs::path& recording) {
+  write_result(
+    file,
+    fmt::format("# Virtual-clock scenario with [compute] and [network] "
+                "fitted to\n#   {}\n#\n#   caps_runtime --scenario {}\n{}",
+                printable(recording.string()), printable(file.string()),
+                to_toml(scenario)));
 }
 
 void check_options(const calibrate_options& options) {
@@ -150,11 +160,60 @@ loaded_scenario scenario_to_calibrate(recording_file& file,
                                  with_kept_sources(registry, path));
 }
 
+/// Writes the fitted and the given keys, for a scenario to include.
+void write_host_costs(const host_cost_fit& fit,
+                      const calibrate_options& options) {
+  auto text = fmt::format("# Host costs fitted to {}\n",
+                          printable(options.recording.string()));
+  for (const auto& [key, value] : assigned_values(options.settings))
+    text += fmt::format("{} = {}\n", key, value);
+  for (const auto& [key, value] : fit.values)
+    text += fmt::format("network.{} = {}\n", key, toml_string(value));
+  write_result(options.out, text);
+}
+
+void calibrate_to_table(const calibrate_options& options,
+                        const components& registry) {
+  if (options.pooled)
+    throw input_error(
+      "--pooled: all hosts of a table have the same costs; remove this option");
+  auto rows
+    = read_measured_rounds(options.recording, options.settings, registry);
+  auto fit = fit_host_costs(rows, options.settings,
+                            {.interrupted = &watch_interrupts()});
+  for (size_t i = 0; i < rows.size(); ++i)
+    if (auto ratio = fit.predicted_seconds[i] / rows[i].seconds;
+        std::abs(ratio - 1) > 0.25)
+      print_diagnostic("warning: {}:{}: the best fit gives {:.2g} times the "
+                       "measured time, so host costs do not explain this row; "
+                       "check the step time and the links of its scenario\n",
+                       options.recording.string(), rows[i].line, ratio);
+  if (!options.out.empty())
+    write_host_costs(fit, options);
+  if (options.json)
+    return print_json(
+      {{"network", std::map(fit.values.begin(), fit.values.end())},
+       {"predicted_seconds", fit.predicted_seconds}});
+  for (const auto& [key, value] : fit.values)
+    print("{:26} {:13} fitted\n", "network." + key, value);
+  for (size_t i = 0; i < rows.size(); ++i)
+    print("line {}: measured {:.4g} s, simulated {:.4g} s ({:+.1f} %)\n",
+          rows[i].line, rows[i].seconds, fit.predicted_seconds[i],
+          100 * (fit.predicted_seconds[i] / rows[i].seconds - 1));
+  if (!options.out.empty())
+    print("{}: host costs to include in a scenario\n", options.out.string());
+  flush_standard_output();
+}
+
 } // namespace
 
 exit_code calibrate_run(const calibrate_options& options,
                         const components& registry) {
   check_options(options);
+  if (options.recording.extension() == ".csv") {
+    calibrate_to_table(options, registry);
+    return exit_code::success;
+  }
   recording_file file{options.recording};
   auto result = calibrate(file, scenario_to_calibrate(file, options, registry),
                           options.settings, options.pooled);

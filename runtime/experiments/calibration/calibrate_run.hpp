@@ -11,6 +11,7 @@
 namespace caps {
 
 struct calibrate_options : common_options {
+  /// A recording, or a CSV file for `read_measured_rounds`.
   std::filesystem::path recording;
   /// Scenario file to write; empty to print the fitted values only.
   std::filesystem::path out;
@@ -23,7 +24,7 @@ struct calibrate_options : common_options {
 };
 
 /// Fits [compute] and [network] to a recorded run, prints the values and writes
-/// a scenario for the virtual clock.
+/// a scenario for the virtual clock. From a table, fits only the host costs.
 /// @throws input_error if `out` exists or does not end in .toml
 exit_code calibrate_run(const calibrate_options& options,
                         const components& registry);

@@ -57,10 +57,15 @@ initial_parameters(const network_options& network,
     {network_key::uplink, 1 / parse_bandwidth(network.uplink)},
     {network_key::downlink, 1 / parse_bandwidth(network.downlink)},
     {network_key::latency, seconds{network.latency}.count()},
-    {network_key::message_overhead, seconds{network.message_overhead}.count()}};
+    {network_key::message_overhead,
+     seconds{network.costs.message_overhead}.count()},
+    {network_key::sync_overhead, seconds{network.costs.sync_overhead}.count()},
+    {network_key::host_rate, 1 / parse_bandwidth(network.costs.rate)}};
   auto assigned = assigned_values(settings);
   for (auto& x : result)
     if (assigned.contains(fmt::format("network.{}", name_of(x.key)))
+        || (x.key >= network_key::message_overhead
+            && assigned.contains("network.host_profile"))
         || (x.key == network_key::latency && !network.matrix.empty()))
       x.status = fit_status::given;
     else
@@ -106,7 +111,12 @@ void set_network(network_options& options, const network_description& network,
     if (parameter.key == network_key::latency) {
       options.latency = rounded_time(parameter);
     } else if (parameter.key == network_key::message_overhead) {
-      options.message_overhead = rounded_time(parameter);
+      options.costs.message_overhead = rounded_time(parameter);
+    } else if (parameter.key == network_key::sync_overhead) {
+      options.costs.sync_overhead = rounded_time(parameter);
+    } else if (parameter.key == network_key::host_rate) {
+      if (parameter.status != fit_status::given)
+        options.costs.rate = value_text(parameter);
     } else if (parameter.host) {
       set_capacity(table_of(options, network, *parameter.host).link);
     } else {
@@ -192,13 +202,14 @@ calibration calibrate(recording_file& file, loaded_scenario run,
 }
 
 std::string_view name_of(network_key key) {
-  constexpr std::string_view names[]{"uplink", "downlink", "latency",
-                                     "message_overhead"};
+  constexpr std::string_view names[]{"uplink",        "downlink",
+                                     "latency",       "message_overhead",
+                                     "sync_overhead", "host_rate"};
   return names[static_cast<size_t>(key)];
 }
 
 std::string value_text(const network_parameter& x) {
-  if (!x.is_capacity())
+  if (!x.is_rate())
     return to_text(rounded_time(x));
   return bandwidth_text(x.value > 0 ? 1 / x.value : unlimited);
 }

@@ -16,7 +16,17 @@ namespace {
 using parameter_list = std::vector<network_parameter>;
 
 /// Indices of the parameters that all hosts share.
-enum shared_parameter : size_t { uplink, downlink, latency, overhead };
+enum shared_parameter : size_t {
+  uplink,
+  downlink,
+  latency,
+  per_message,
+  per_synchronization,
+  per_byte
+};
+
+const std::vector<size_t> host_parameters{per_message, per_synchronization,
+                                          per_byte};
 
 /// The search for hosts that differ takes time quadratic in this number.
 constexpr size_t searched_hosts_max = 32;
@@ -24,10 +34,17 @@ constexpr size_t searched_hosts_max = 32;
 /// Differences in the error below this are rounding.
 constexpr double error_resolution = 1e-3;
 
+/// A fit with a smaller error needs no further host cost.
+constexpr double host_cost_error_min = 5e-3;
+
 void set_parameter(network_description& network,
                    const network_parameter& parameter) {
   if (parameter.key == network_key::message_overhead) {
-    network.transport.message_overhead = bounded_duration(parameter.value);
+    network.costs.per_message = bounded_duration(parameter.value);
+  } else if (parameter.key == network_key::sync_overhead) {
+    network.costs.per_synchronization = bounded_duration(parameter.value);
+  } else if (parameter.key == network_key::host_rate) {
+    network.costs.rate = parameter.value > 0 ? 1 / parameter.value : unlimited;
   } else if (parameter.key == network_key::latency) {
     if (parameter.status
         != fit_status::given) // otherwise a matrix may override it
@@ -79,14 +96,14 @@ public:
       bytes += packetize(message.request.bytes).wire_bytes;
     }
     seconds_per_byte_ = seconds / bytes;
+    mean_delay_ = seconds / static_cast<double>(traffic.messages.size());
   }
 
   network_fit fit(const parameter_list& start, bool per_host) const {
-    auto best = fit_links(scan(start, {uplink, downlink}), {overhead});
+    auto best = fit_links(scan(start, {uplink, downlink}), host_parameters);
     // A clock offset looks like a message overhead or like a slow host.
     if (traffic_.has_aligned_clocks()) {
-      if (auto x = with_overhead(best, start); x.fits_far_better_than(best))
-        best = x;
+      add_host_costs(best, start);
       while (per_host && add_host(best)) {}
     }
     simplify(best);
@@ -129,8 +146,8 @@ private:
   /// Returns the best point of a coarse grid over the latency and one common
   /// value of the parameters `which`.
   candidate scan(const parameter_list& start, const indices& which) const {
-    auto highest = start[which.front()].is_capacity() ? 2 * seconds_per_byte_
-                                                      : 2 * shortest_delay_;
+    auto highest = start[which.front()].is_rate() ? 2 * seconds_per_byte_
+                                                  : 2 * shortest_delay_;
     auto best = evaluate(start);
     for (auto fraction : {0.05, 0.5, 0.95}) {
       auto x = with(start, {latency}, fraction * shortest_delay_);
@@ -152,7 +169,7 @@ private:
         continue;
       free.push_back(i);
       position.push_back(x.value);
-      auto typical = x.is_capacity() ? seconds_per_byte_ / 20 : shortest_delay_;
+      auto typical = x.is_rate() ? seconds_per_byte_ / 20 : shortest_delay_;
       steps.push_back(0.25 * std::max(x.value, typical / 4));
     }
     auto at = [&](const std::vector<double>& values) {
@@ -184,9 +201,11 @@ private:
     return best;
   }
 
-  /// A message overhead of 0 stays 0 once it has been rejected.
+  /// A host cost of 0 stays 0 once it has been rejected.
   static indices unused_in(const candidate& x) {
-    return x.parameters[overhead].value == 0 ? indices{overhead} : indices{};
+    auto result = host_parameters;
+    std::erase_if(result, [&](size_t i) { return x.parameters[i].value > 0; });
+    return result;
   }
 
   /// Optimizes with equal capacities, unless one of them is given.
@@ -206,20 +225,42 @@ private:
     return asymmetric.fits_far_better_than(symmetric) ? asymmetric : symmetric;
   }
 
-  candidate with_overhead(const candidate& best,
-                          const parameter_list& start) const {
-    if (start[overhead].status == fit_status::given
-        || best.error < error_resolution)
-      return best;
-    auto result = scan(start, {overhead});
+  /// Fits with the host cost `which`, besides those that `best` has.
+  candidate with_host_cost(const candidate& best, parameter_list start,
+                           size_t which) const {
+    auto fixed = unused_in(best);
+    std::erase(fixed, which);
+    for (auto i : host_parameters)
+      start[i] = best.parameters[i];
+    auto result = scan(start, {which});
+    auto scale = which == per_byte      ? seconds_per_byte_ / 2
+                 : which == per_message ? shortest_delay_
+                                        : 2 * mean_delay_;
     for (auto fraction : {0.2, 0.6}) {
-      auto x = with(start, {overhead}, fraction * shortest_delay_);
-      keep_better(result, optimize_symmetric(scan(x, {uplink, downlink}), {}));
+      auto x = with(start, {which}, fraction * scale);
+      keep_better(result,
+                  optimize_symmetric(scan(x, {uplink, downlink}), fixed));
     }
     if (result.error < 0.9 * best.error)
-      result = fit_links(result, {});
-    keep_better(result, optimize(best.parameters, {}));
+      result = fit_links(result, fixed);
+    keep_better(result, optimize(best.parameters, fixed));
     return result;
+  }
+
+  /// Adds host costs one by one, and keeps those that fit far better. Two may
+  /// do so only together.
+  void add_host_costs(candidate& best, const parameter_list& start) const {
+    for (auto last = best; last.error >= host_cost_error_min;) {
+      auto next = last;
+      for (auto i : unused_in(last))
+        if (start[i].status != fit_status::given)
+          keep_better(next, with_host_cost(last, start, i));
+      if (last.fits_as_well_as(next))
+        return;
+      last = next;
+      if (last.fits_far_better_than(best))
+        best = last;
+    }
   }
 
   /// Returns the best of a few faster and slower links for each host that has
@@ -274,13 +315,14 @@ private:
       if (x.fits_as_well_as(best))
         best = std::move(x);
     };
-    for (auto i = std::ssize(best.parameters) - 1; i > std::ptrdiff_t{overhead};
+    for (auto i = std::ssize(best.parameters) - 1; i > std::ptrdiff_t{per_byte};
          --i) {
       auto all = best.parameters;
       all.erase(all.begin() + i);
       accept(evaluate(all));
     }
-    accept(evaluate(with(best.parameters, {overhead}, 0)));
+    for (auto i : host_parameters)
+      accept(evaluate(with(best.parameters, {i}, 0)));
     // Noise must not hide a limit, so these have to fit no worse at all.
     auto accept_unless_worse = [&](candidate x) {
       if (x.error <= best.error + error_resolution / 10)
@@ -297,7 +339,7 @@ private:
   /// Sets the status of `result[i]`, and lowers a capacity to its bound.
   void assess(const candidate& best, parameter_list& result, size_t i) const {
     const auto& x = best.parameters[i];
-    if (x.is_capacity() && x.value == 0)
+    if (x.is_rate() && x.value == 0)
       return;
     if (x.is_capacity()
         && evaluate(with(best.parameters, {i}, 0)).fits_as_well_as(best)) {
@@ -311,7 +353,7 @@ private:
   /// Whether the other parameters cannot make up for a change of this one.
   bool is_determined(const candidate& best, size_t i) const {
     const auto& x = best.parameters[i];
-    auto change = std::max(0.2 * x.value, x.is_capacity() ? 0 : 0.5e-3);
+    auto change = std::max(0.2 * x.value, x.is_rate() ? 0 : 0.5e-3);
     auto fixed = unused_in(best);
     fixed.push_back(i);
     for (auto other : {x.value - change, x.value + change})
@@ -339,6 +381,7 @@ private:
   traffic_replay replay_;
   /// The scales of the search.
   double shortest_delay_ = unlimited;
+  double mean_delay_ = 0;
   double seconds_per_byte_ = 0;
 };
 

@@ -12,7 +12,9 @@ enum class network_key : uint8_t {
   uplink,
   downlink,
   latency,
-  message_overhead
+  message_overhead,
+  sync_overhead,
+  host_rate
 };
 
 /// How well a recording determines a value.
@@ -28,7 +30,7 @@ enum class fit_status : uint8_t {
 
 struct network_parameter {
   network_key key = network_key::uplink;
-  /// Seconds, or seconds per byte for a capacity, so that delays are about
+  /// Seconds, or seconds per byte for a rate, so that delays are about
   /// linear in it and 0 means no delay.
   double value = 0;
   fit_status status = fit_status::undetermined;
@@ -37,6 +39,10 @@ struct network_parameter {
 
   bool is_capacity() const noexcept {
     return key == network_key::uplink || key == network_key::downlink;
+  }
+
+  bool is_rate() const noexcept {
+    return is_capacity() || key == network_key::host_rate;
   }
 };
 

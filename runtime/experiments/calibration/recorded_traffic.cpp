@@ -1,6 +1,8 @@
 #include "runtime/experiments/calibration/recorded_traffic.hpp"
 
+#include "actors/network/tcp_model.hpp"
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/scenario/scenario.hpp"
@@ -28,10 +30,13 @@ public:
   message_reader(recording_file& file, const network_topology& network,
                  nanoseconds clock_uncertainty)
     : file_(file), network_(network), clock_uncertainty_(clock_uncertainty),
-      rows_(file, "SELECT source, destination, bytes, sent, time, cause, "
-                  "digest, message, kind FROM event WHERE kind = 'start' OR "
-                  "(source >= 0 AND source <> destination AND sent IS NOT "
-                  "NULL) ORDER BY sequence") {}
+      outline_(run_outline::parse(file.meta(outline_key).value_or(""),
+                                  file.path().string())),
+      rows_(file,
+            "SELECT source, destination, bytes, sent, time, cause, "
+            "digest, message, kind, step FROM event WHERE kind = 'start' OR "
+            "(source >= 0 AND source <> destination AND sent IS NOT "
+            "NULL) ORDER BY sequence") {}
 
   std::optional<recorded_message> next() {
     while (rows_.next()) {
@@ -53,10 +58,18 @@ public:
                          && network_.is_shared(host);
       auto bytes = is_repeated ? 0 : bounded(2, 0, int64_t{1} << 36);
       auto sent = std::max(time(3), nanoseconds{0});
-      return recorded_message{{from, to, static_cast<uint64_t>(bytes)},
-                              sent,
-                              time(4),
-                              starts_[to] - sent <= clock_uncertainty_};
+      // A recording tells messages with tensors only by their size.
+      auto synchronizes
+        = from<outline_.roles.training_nodes&& static_cast<double>(bytes)>
+          segment_payload_bytes;
+      auto round = synchronizes
+                     ? bounded(9, 0, INT64_MAX) / outline_.local_steps
+                     : no_round;
+      return recorded_message{
+        {from, to, static_cast<uint64_t>(bytes), {}, round},
+        sent,
+        time(4),
+        starts_[to] - sent <= clock_uncertainty_};
     }
     return std::nullopt;
   }
@@ -84,6 +97,7 @@ private:
   recording_file& file_;
   const network_topology& network_;
   nanoseconds clock_uncertainty_;
+  run_outline outline_;
   query rows_;
   std::map<node_id, nanoseconds> starts_;
   /// Identifies the copies that `link.duplicate` makes.

@@ -32,7 +32,7 @@ _COMMANDS = {
     "draw-topologies": (".figures.graph", ["matplotlib"]),
     "draw-utilization": (".figures.utilization", ["matplotlib"]),
     "accountant": ("._accountant", ["dp_accounting"]),
-    "target-shapes": ("._target", ["torch"]),
+    "describe-target": ("._target", ["torch"]),
 }
 _INTERRUPTED = 130
 

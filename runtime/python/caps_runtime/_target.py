@@ -1,7 +1,7 @@
-"""Lists the tensors of a scenario's target model, which is built on the meta device.
+"""Describes a scenario's target model, which is built on the meta device.
 
-`target-shapes config FILE` and `target-shapes python ENTRY_POINT` print the name of the model's
-class, and then one entry of `target.shapes` per line.
+`describe-target config FILE [LENGTH]` and `describe-target python ENTRY_POINT [LENGTH]` print a
+JSON object with the keys of [target]: name, shapes, and for a sequence length, flops_per_token.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from typing import Any
 import torch
 
 from ._errors import InputError
+from ._target_flops import flops_per_token
 from ._worker.errors import format_error
 from ._worker.loading import import_source, may_be_entry_point
 
@@ -24,10 +25,13 @@ _CODE_KEYS = ("auto_map", "attn_implementation", "experts_implementation", "quan
 
 
 def main(arguments: list[str]) -> None:
-    key, source = arguments
+    key, source, *length = arguments
     with contextlib.redirect_stdout(sys.stderr):
         model = _from_config(Path(source)) if key == "config" else _from_function(source)
-    print(type(model).__name__, *_shapes_of(model), sep="\n")
+        result = {"name": type(model).__name__, "shapes": _shapes_of(model)}
+        if length:
+            result["flops_per_token"] = flops_per_token(model, int(length[0]))
+    print(json.dumps(result))
 
 
 def _from_config(file: Path) -> torch.nn.Module:
@@ -37,6 +41,7 @@ def _from_config(file: Path) -> torch.nn.Module:
         raise InputError(f"cannot read {file} as JSON: {error}") from None
     if not isinstance(fields, dict) or "model_type" not in fields:
         raise InputError(f"{file}: has no model_type; expected a Hugging Face config.json")
+    is_untied = fields.get("tie_word_embeddings") is False
     os.environ["HF_HUB_OFFLINE"] = "1"
     try:
         import transformers
@@ -56,9 +61,13 @@ def _from_config(file: Path) -> torch.nn.Module:
         raise InputError(f"{file}: invalid configuration: {error}") from None
     try:
         with _meta_device():
-            return _build_architecture(transformers, config)
+            model = _build_architecture(transformers, config)
     except Exception as error:
         raise InputError(f"{file}: cannot build the model: {error}") from None
+    if is_untied and (head := model.get_output_embeddings()) is not None:
+        # Without a checkpoint, transformers ties some models whatever their configuration says.
+        head.weight = torch.nn.Parameter(torch.empty_like(head.weight))
+    return model
 
 
 def _without_code(fields: dict[str, Any]) -> dict[str, Any]:

@@ -78,6 +78,8 @@ std::string human_bytes(double bytes) {
 std::string human_seconds(double seconds) {
   if (seconds < 60)
     return fmt::format("{:.1f} s", seconds);
+  if (constexpr double day = 86400; seconds >= 100 * day)
+    return fmt::format("{:.0f} days", seconds / day);
   auto whole = static_cast<int64_t>(seconds + 0.5);
   if (whole < 3600)
     return fmt::format("{} min {:02} s", whole / 60, whole % 60);

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 
 #include "runtime/reporting/outputs/privacy_report.hpp"
@@ -103,12 +104,34 @@ void add_recording(json_object& out, const recording_outcome& outcome) {
     out["warnings"].push_back("the recording: " + text);
 }
 
+/// An extrapolated count may exceed 64 bits.
+json_object count_json(double count) {
+  return count < 0x1p63 ? json_object(std::llround(count)) : json_object(count);
+}
+
+void add_extrapolation(json_object& out, const extrapolated_totals& x) {
+  out["steps"] = count_json(x.totals.steps);
+  out["bytes_sent"] = count_json(x.totals.bytes);
+  out["messages_sent"] = count_json(x.totals.messages);
+  out["virtual_seconds"] = x.totals.seconds;
+  out["extrapolated_seconds_min"] = x.seconds_min;
+  out["extrapolated_seconds_max"] = x.seconds_max;
+  if (x.seconds_max - x.seconds_min > 0.1 * x.totals.seconds)
+    out["warnings"].push_back(
+      "the short runs differ in pace by over 10 %, so the extrapolated time is "
+      "uncertain; set target.extrapolate = \"never\"");
+}
+
 void add_throughput(json_object& out, const throughput::results& x) {
+  if (x.extrapolated)
+    add_extrapolation(out, *x.extrapolated);
+  if (!x.host_profile.empty())
+    out["host_profile"] = x.host_profile;
   out["step_time_source"] = x.step_time_source;
   out["compute_utilization"] = to_json(x.compute_utilization);
   out["tokens_per_second"] = to_json(x.tokens_per_second);
   out["bytes_between_sites"] = x.bytes_between_sites
-                                 ? json_object(*x.bytes_between_sites)
+                                 ? count_json(*x.bytes_between_sites)
                                  : json_object(nullptr);
 }
 

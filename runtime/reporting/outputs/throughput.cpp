@@ -1,6 +1,7 @@
 #include "runtime/reporting/outputs/throughput.hpp"
 
 #include "actors/network/network_topology.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
 #include <fmt/format.h>
@@ -9,15 +10,24 @@
 
 namespace caps {
 
+throughput::throughput(const run_plan& plan,
+                       std::vector<run_totals> longer_runs)
+  : plan_(plan), longer_runs_(std::move(longer_runs)),
+    sites_(sites_of_nodes(*plan.training.network)) {}
+
 void throughput::notify(const run_event& event) {
   match(
     event, [&](const metrics_row& x) { add(x); },
-    [&](const edge_row& x) { add(x); });
+    [&](const edge_row& x) { add(x); },
+    [&](const run_end& x) { has_succeeded_ = x.code == exit_code::success; });
 }
 
 void throughput::add(const metrics_row& row) {
   seconds_ = std::max(seconds_, row.time);
-  if (row.node >= run_.nodes)
+  auto trains = row.node < plan_.scenario.nodes;
+  counters_[row.node]
+    = {trains ? row.step : 0, row.bytes_sent, row.messages_sent};
+  if (!trains)
     return;
   compute_nanoseconds_ += static_cast<double>(row.compute_time.count());
   batches_ += row.batches;
@@ -25,30 +35,50 @@ void throughput::add(const metrics_row& row) {
 }
 
 void throughput::add(const edge_row& row) {
-  const auto& sites = run_.sites;
   auto from = static_cast<size_t>(row.from);
   auto to = static_cast<size_t>(row.to);
-  if (std::max(from, to) < sites.size() && sites[from] != sites[to])
+  if (std::max(from, to) < sites_.size() && sites_[from] != sites_[to])
     bytes_[{row.from, row.to}] = row.bytes_sent;
 }
 
-throughput::results throughput::conclude() const {
-  results result{.seconds = seconds_,
-                 .step_time_source = run_.step_time_source};
-  if (!run_.sites.empty()) {
-    result.bytes_between_sites = 0;
-    for (const auto& [edge, bytes] : bytes_)
-      *result.bytes_between_sites += bytes;
+run_totals throughput::totals() const {
+  auto tokens = count_tokens(plan_);
+  run_totals result{.seconds = seconds_,
+                    .compute_seconds = compute_nanoseconds_ / 1e9,
+                    .tokens
+                    = static_cast<double>(batches_) * tokens.per_batch
+                      + static_cast<double>(samples_) * tokens.per_sample};
+  for (const auto& [node, counters] : counters_) {
+    result.steps += static_cast<double>(counters.steps);
+    result.bytes += static_cast<double>(counters.bytes);
+    result.messages += static_cast<double>(counters.messages);
   }
-  if (seconds_ <= 0)
+  for (const auto& [edge, bytes] : bytes_)
+    result.bytes_between_sites += static_cast<double>(bytes);
+  return result;
+}
+
+throughput::results throughput::conclude() const {
+  results result{.step_time_source = std::string{step_time_source(plan_)}};
+  if (plan_.scenario.clock == "virtual")
+    result.host_profile = plan_.facts.outline.host_profile;
+  auto sums = totals();
+  if (has_succeeded_ && !longer_runs_.empty()) {
+    auto runs = longer_runs_;
+    runs.insert(runs.begin(), sums);
+    result.extrapolated = extrapolate(plan_.facts.extrapolation.value(), runs);
+    sums = result.extrapolated->totals;
+  }
+  result.seconds = sums.seconds;
+  if (!sites_.empty())
+    result.bytes_between_sites = sums.bytes_between_sites;
+  if (sums.seconds <= 0)
     return result;
-  auto compute_seconds = compute_nanoseconds_ / 1e9;
   result.compute_utilization = std::min(
-    1.0, compute_seconds / (static_cast<double>(run_.nodes) * seconds_));
-  auto tokens = static_cast<double>(batches_) * run_.tokens_per_batch
-                + static_cast<double>(samples_) * run_.tokens_per_sample;
-  if (tokens > 0)
-    result.tokens_per_second = tokens / seconds_;
+    1.0, sums.compute_seconds
+           / (static_cast<double>(plan_.scenario.nodes) * sums.seconds));
+  if (sums.tokens > 0)
+    result.tokens_per_second = sums.tokens / sums.seconds;
   return result;
 }
 
@@ -64,14 +94,19 @@ std::vector<size_t> sites_of_nodes(const network_topology& network) {
 
 std::string to_text(const throughput::results& x) {
   auto result = "time to train " + human_seconds(x.seconds);
+  if (const auto& full = x.extrapolated)
+    result += fmt::format(
+      " (extrapolated; {} to {}), {} sent", human_seconds(full->seconds_min),
+      human_seconds(full->seconds_max), human_bytes(full->totals.bytes));
   if (x.compute_utilization)
     result += fmt::format(", compute utilization {:.1f} %",
                           100 * *x.compute_utilization);
   if (x.tokens_per_second)
     result += fmt::format(", {:.0f} tokens/s", *x.tokens_per_second);
   if (auto bytes = x.bytes_between_sites)
-    result += fmt::format(", {} between sites",
-                          human_bytes(static_cast<double>(*bytes)));
+    result += fmt::format(", {} between sites", human_bytes(*bytes));
+  if (!x.host_profile.empty())
+    result += fmt::format(", with {} host costs", x.host_profile);
   if (x.step_time_source == "default")
     result += " (assuming the default compute.step_time)";
   return result;

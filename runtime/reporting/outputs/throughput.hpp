@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_observer.hpp"
+#include "runtime/reporting/outputs/run_totals.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,24 +14,12 @@
 namespace caps {
 
 class network_topology;
+struct run_plan;
 
 /// Measures how well a run uses its devices and the links between its sites.
 /// Unlike the time breakdown, it needs no recording.
 class throughput final : public run_observer {
 public:
-  struct config {
-    /// Number of training nodes; parameter servers have higher ids.
-    int64_t nodes = 0;
-    /// Tokens per mini-batch of a target model, or else per sample of a text
-    /// dataset. Both are 0 if the data has no tokens.
-    double tokens_per_batch = 0;
-    double tokens_per_sample = 0;
-    /// See `sites_of_nodes`.
-    std::vector<size_t> sites{};
-    /// See `step_time_source`.
-    std::string step_time_source{};
-  };
-
   struct results {
     /// Simulated or elapsed time until the last node has finished.
     double seconds = 0;
@@ -40,13 +29,25 @@ public:
     /// Of all nodes together; empty if the data has no tokens.
     std::optional<double> tokens_per_second{};
     /// Empty if the network has no sites.
-    std::optional<uint64_t> bytes_between_sites{};
+    std::optional<double> bytes_between_sites{};
+    /// See `step_time_source`.
     std::string step_time_source{};
+    /// Empty on the real clock.
+    std::string host_profile{};
+    /// If set, the other members follow from it.
+    std::optional<extrapolated_totals> extrapolated{};
   };
 
-  explicit throughput(config run) : run_(std::move(run)) {}
+  /// @param plan must outlive this object
+  /// @param longer_runs the totals at all lengths of `run_facts::extrapolation`
+  ///   but the first
+  explicit throughput(const run_plan& plan,
+                      std::vector<run_totals> longer_runs = {});
 
   void notify(const run_event& event) override;
+
+  /// Returns the totals so far, which are not extrapolated.
+  run_totals totals() const;
 
   results conclude() const;
 
@@ -54,7 +55,18 @@ private:
   void add(const metrics_row& row);
   void add(const edge_row& row);
 
-  config run_;
+  struct node_counters {
+    int64_t steps = 0;
+    uint64_t bytes = 0;
+    uint64_t messages = 0;
+  };
+
+  const run_plan& plan_;
+  std::vector<run_totals> longer_runs_;
+  /// See `sites_of_nodes`.
+  std::vector<size_t> sites_;
+  bool has_succeeded_ = false;
+  std::map<node_id, node_counters> counters_;
   double seconds_ = 0;
   /// Sums over the training nodes.
   double compute_nanoseconds_ = 0;

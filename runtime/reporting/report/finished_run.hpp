@@ -78,8 +78,9 @@ struct finished_run {
   /// Those of compute_utilization, tokens_per_second and bytes_between_sites
   /// that summary.json has.
   std::map<std::string, double> throughput;
-  /// Which results are projected to a target model; empty without one.
-  std::string target_note;
+  /// The virtual_seconds and bytes_sent of summary.json, if they are
+  /// extrapolated beyond the rows.
+  std::map<std::string, double> extrapolated;
   /// The guarantee of a private run, if it was computed.
   std::optional<double> epsilon;
   /// Whether settings changed during the run, as in a fork.

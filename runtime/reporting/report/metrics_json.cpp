@@ -64,6 +64,10 @@ json_object final_json(const finished_run& run, const final_metrics& x) {
                      {"bytes_sent", x.bytes_sent},
                      {unit_plural(run.unit), x.length},
                      {"virtual_seconds", json_real(x.seconds)}};
+  for (const auto& [key, value] : run.extrapolated)
+    result[key] = value;
+  if (!run.extrapolated.empty() && run.length > 0)
+    result[unit_plural(run.unit)] = run.length;
   for (const auto& [key, value] : x.metrics.fields(run.selection))
     result[key] = json_real(value);
   return result;
@@ -224,7 +228,8 @@ json_object metrics_json(const finished_run& run) {
           {"final", final_json(run, results)},
           {"throughput", run.throughput},
           {"epsilon", json_real(run.epsilon)},
-          {"target_note", run.target_note},
+          {"target_note", run.outline.target_note},
+          {"host_profile", run.outline.host_profile},
           {"rows", rows_json(run)},
           {"means", means_json(run)},
           {"rounds", rounds_json(run)},

@@ -9,10 +9,12 @@
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_graph.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
+#include "runtime/reporting/timing/speedups.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -106,6 +108,32 @@ json_object classified_model_json(const classified_model& x) {
           {"confusion", std::move(confusion)}};
 }
 
+json_object speedups_json(const speedup_table& table) {
+  auto rows = json_object::array();
+  for (const auto& x : table.rows)
+    rows.push_back({{"change", x.name},
+                    {"settings", x.settings},
+                    {"saved_seconds", x.saved_seconds},
+                    {"saved_fraction", x.saved_fraction}});
+  return {{"rows", std::move(rows)}, {"notes", table.notes}};
+}
+
+measured_run measured_run_of(const finished_run& run, const run_plan& plan) {
+  measured_run result{plan.training.steps_total(), 0,
+                      run.wall_seconds.value_or(0)};
+  int64_t position = 1;
+  for (const auto& row : run.rows) {
+    result.simulated_seconds = std::max(result.simulated_seconds, row.time);
+    position = std::max(position, row.position);
+  }
+  if (position < plan.training.length()) // it stopped early
+    result.length = position * plan.training.steps_per_unit();
+  if (plan.facts.extrapolation && !run.extrapolated.empty())
+    return {plan.facts.extrapolation->full_length,
+            run.extrapolated.at("virtual_seconds")};
+  return result;
+}
+
 /// Analyzes one run, and collects remarks on the parts that are unavailable.
 class run_analyzer {
 public:
@@ -150,6 +178,7 @@ public:
         models.push_back(classified_model_json(x));
     analysis_["models"] = std::move(models);
     analysis_["findings"] = findings(plan);
+    analysis_["speedups"] = speedups_json(speedups(plan));
     analysis_["remarks"] = remarks_;
     auto result = metrics_json(run);
     result["analysis"] = std::move(analysis_);
@@ -182,6 +211,25 @@ private:
       remarks_.push_back(fmt::format("{}. To try again, run: {}", result.remark,
                                      result.command("diagnose")));
     return result.json()["findings"];
+  }
+
+  speedup_table speedups(const run_plan* plan) {
+    const auto& run = reader_->run();
+    if (run.clock != "virtual")
+      return without_speedups(
+        "it used the real clock; `calibrate` turns it into a simulation");
+    if (!run.problem.empty())
+      return without_speedups("it is incomplete");
+    if (run.has_scenario_changes)
+      return without_speedups("its settings changed midway");
+    if (plan == nullptr)
+      return without_speedups("its code or data is unavailable");
+    if (!plan->facts.has_model)
+      return without_speedups("a report does not run a launched program again");
+    progress_.begin("simulating the run with faster resources");
+    return find_speedups(
+      *plan, measured_run_of(run, *plan),
+      {.threads = options_.thread_count(), .interrupted = &watch_interrupts()});
   }
 
   std::vector<classified_model> classify_test_set(const run_plan& plan) {

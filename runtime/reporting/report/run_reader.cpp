@@ -10,7 +10,6 @@
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/scenario/node_count.hpp"
 #include "runtime/scenario/table_reader.hpp"
-#include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
@@ -136,7 +135,6 @@ void read_late_joiners(const toml::table& table, finished_run& to) {
 
 /// Fills in the scenario fields from `to.scenario`.
 void read_scenario_metadata(const std::string& origin, finished_run& to) {
-  to.target_note = recorded_projection_note(to.scenario);
   toml::table table;
   try {
     table = parse_toml(to.scenario, origin);
@@ -191,6 +189,9 @@ void read_summary(const fs::path& folder, finished_run& to) {
        {"compute_utilization", "tokens_per_second", "bytes_between_sites"})
     if (auto value = x->number(key))
       to.throughput[key] = *value;
+  if (x->number("extrapolated_seconds_min"))
+    for (auto key : {"virtual_seconds", "bytes_sent"})
+      to.extrapolated[key] = x->number(key).value_or(0);
 }
 
 void exclude_all_but(const std::vector<node_id>& members, finished_run& to) {

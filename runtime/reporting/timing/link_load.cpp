@@ -32,42 +32,25 @@ public:
     if (sent < begin) // partly transferred before the network changed
       bytes
         *= static_cast<double>(end - begin) / static_cast<double>(end - sent);
-    for (auto link : route.links) {
-      auto& sum = sums_[link];
-      sum.message_bytes += bytes;
-      sum.active
-        += std::max<int64_t>(0, end - std::max(begin, sum.active_until));
-      sum.active_until = std::max(sum.active_until, end);
-    }
+    for (auto link : route.links)
+      bytes_[link] += bytes;
     for (auto link : route.reverse_links)
-      sums_[link].acknowledgment_bytes += bytes * acknowledgment_ratio;
+      bytes_[link] += bytes * acknowledgment_ratio;
   }
 
   std::vector<link_load> loads() const {
     std::vector<link_load> result;
-    for (const auto& [link, sum] : sums_) {
+    auto seconds = static_cast<double>(events_.end() - start_) / 1e9;
+    for (auto [link, bytes] : bytes_) {
       auto capacity = network_.capacity(link);
-      auto used = [&](double bytes, int64_t time) {
-        auto available = capacity * static_cast<double>(time) / 1e9;
-        return time > 0 ? std::min(1., bytes / available) : 0;
-      };
-      auto bytes = sum.message_bytes + sum.acknowledgment_bytes;
-      result.push_back({network_.link_name(link), capacity, bytes,
-                        used(bytes, events_.end() - start_),
-                        used(sum.message_bytes, sum.active)});
+      result.push_back(
+        {network_.link_name(link), capacity, bytes,
+         seconds > 0 ? std::min(1., bytes / (capacity * seconds)) : 0});
     }
     return result;
   }
 
 private:
-  struct link_sum {
-    double message_bytes = 0;
-    double acknowledgment_bytes = 0;
-    /// Length and end of the union of all transfer intervals.
-    int64_t active = 0;
-    int64_t active_until = 0;
-  };
-
   double wire_bytes(const indexed_event& event, const edge_route& route) {
     if (std::exchange(cause_, event.cause) != event.cause)
       delivered_.clear();
@@ -87,7 +70,7 @@ private:
   const event_index& events_;
   recorded_network& network_;
   int64_t start_;
-  std::map<link_id, link_sum> sums_;
+  std::map<link_id, double> bytes_;
   uint32_t cause_ = indexed_event::no_event;
   /// The messages of `cause_` so far: receiving host or node, and digest.
   std::set<std::tuple<int64_t, node_id, uint32_t>> delivered_;

@@ -17,9 +17,6 @@ struct link_load {
   double bytes = 0;
   /// The fraction of the capacity that was used.
   double utilization = 0;
-  /// The fraction of the capacity that messages used while at least one of them
-  /// was being transferred. Near 1 if the link limits these transfers.
-  double active_utilization = 0;
 };
 
 /// Measures the delivered messages from the time at which `network` applies to

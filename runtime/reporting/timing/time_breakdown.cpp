@@ -13,15 +13,6 @@ namespace caps {
 
 namespace {
 
-/// A link is a bottleneck if it is saturated throughout, or if it limits its
-/// transfers and both it and some node spend significant time on transfers.
-constexpr double saturated_utilization = 0.9;
-constexpr double limiting_utilization = 0.7;
-constexpr double significant_fraction = 0.1;
-
-/// The ratio of utilizations above which two links are about equally busy.
-constexpr double similar_ratio = 0.95;
-
 /// The overview of a large run has this many nodes from each group.
 constexpr size_t overview_group_max = 8;
 
@@ -43,32 +34,6 @@ node_time mean_time(const std::vector<node_time>& nodes) {
       if (!x.is_server)
         result.*part.seconds += x.*part.seconds / static_cast<double>(count);
   return result;
-}
-
-/// Whether the nodes spend most of their time on latency.
-bool is_latency_bound(const time_breakdown& x) {
-  return fraction_of(mean_time(x.nodes), &node_time::latency) > 0.5;
-}
-
-/// Returns null if there is none.
-const link_load* find_bottleneck(const time_breakdown& breakdown) {
-  double transfer = 0;
-  for (const auto& node : breakdown.nodes)
-    if (!node.is_server)
-      transfer = std::max(transfer, fraction_of(node, &node_time::transfer));
-  auto is_link_bound = !is_latency_bound(breakdown);
-  auto result = std::ranges::find_if(breakdown.links, [&](
-                                                        const link_load& link) {
-    return link.utilization >= saturated_utilization
-           || (is_link_bound && link.active_utilization >= limiting_utilization
-               && std::min(link.utilization, transfer) >= significant_fraction);
-  });
-  return result != breakdown.links.end() ? &*result : nullptr;
-}
-
-std::string link_text(const link_load& x) {
-  return fmt::format("the {} ({}), with a utilization of {}", x.name,
-                     bandwidth_text(x.capacity), percent_text(x.utilization));
 }
 
 std::string mean_time_text(const node_time& mean) {
@@ -165,33 +130,6 @@ std::vector<node_time> overview_of(const time_breakdown& breakdown) {
   return result;
 }
 
-std::string bottleneck_text(const time_breakdown& breakdown) {
-  auto bottleneck = find_bottleneck(breakdown);
-  if (bottleneck == nullptr)
-    return fmt::format("No link is a bottleneck{}. The busiest is {}.",
-                       is_latency_bound(breakdown) ? ", but latency is" : "",
-                       link_text(breakdown.links.front()));
-  auto similar
-    = std::ranges::count_if(breakdown.links, [&](const link_load& link) {
-        return &link != bottleneck
-               && link.utilization >= similar_ratio * bottleneck->utilization;
-      });
-  auto result = fmt::format("The bottleneck is {}.", link_text(*bottleneck));
-  if (similar > 0)
-    result += fmt::format(" {} other {} about as busy.", similar,
-                          similar == 1 ? "link is" : "links are");
-  return result;
-}
-
-std::vector<std::string> findings_of(const time_breakdown& breakdown) {
-  std::vector<std::string> result;
-  if (!breakdown.nodes.empty())
-    result.push_back(mean_time_text(mean_time(breakdown.nodes)));
-  if (!breakdown.links.empty())
-    result.push_back(bottleneck_text(breakdown));
-  return result;
-}
-
 nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown) {
   using json = nlohmann::ordered_json;
   auto links = json::array();
@@ -199,16 +137,15 @@ nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown) {
     links.push_back({{"name", link.name},
                      {"capacity", link.capacity},
                      {"bytes", link.bytes},
-                     {"utilization", link.utilization},
-                     {"active_utilization", link.active_utilization}});
-  auto bottleneck = find_bottleneck(breakdown);
-  return {
-    {"findings", findings_of(breakdown)},
-    {"notes", breakdown.notes},
-    {"bottleneck", bottleneck != nullptr ? json(bottleneck->name) : json()},
-    {"overview", times_json(overview_of(breakdown))},
-    {"nodes", times_json(breakdown.nodes)},
-    {"links", std::move(links)}};
+                     {"utilization", link.utilization}});
+  auto findings = json::array();
+  if (!breakdown.nodes.empty())
+    findings.push_back(mean_time_text(mean_time(breakdown.nodes)));
+  return {{"findings", std::move(findings)},
+          {"notes", breakdown.notes},
+          {"overview", times_json(overview_of(breakdown))},
+          {"nodes", times_json(breakdown.nodes)},
+          {"links", std::move(links)}};
 }
 
 } // namespace caps

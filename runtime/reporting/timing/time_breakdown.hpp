@@ -33,14 +33,6 @@ time_breakdown read_time_breakdown(recording_file& file);
 /// nodes, or for a large run the servers and the busiest and most idle nodes.
 std::vector<node_time> overview_of(const time_breakdown& breakdown);
 
-/// Returns a sentence that names the bottleneck link, or says that there is
-/// none.
-/// @pre `breakdown.links` is not empty
-std::string bottleneck_text(const time_breakdown& breakdown);
-
-/// Returns the findings as sentences, without the notes.
-std::vector<std::string> findings_of(const time_breakdown& breakdown);
-
 /// See runtime/reporting/report/README.md for the fields.
 nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown);
 

@@ -3,7 +3,6 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/scenario/target_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <toml++/toml.h>
@@ -42,10 +41,9 @@ json scenario_overview(recording_file& file) {
     result["topology"] = outline.topology;
     result["model"] = outline.model;
     result["data"] = outline.dataset;
+    if (!outline.target_note.empty())
+      result["target_note"] = outline.target_note;
   }
-  if (auto note = recorded_projection_note(file.meta("scenario").value_or(""));
-      !note.empty())
-    result["target_note"] = note;
   return result;
 }
 

@@ -34,7 +34,8 @@ double rate_of(const flow_model& model, size_t id, duration now = 0s) {
 
 std::shared_ptr<const network_topology>
 network_of(size_t hosts, double capacity, duration latency = 0s,
-           double packet_loss = 0, transport_settings transport = {}) {
+           double packet_loss = 0, transport_settings transport = {},
+           host_costs costs = {}) {
   network_description x;
   for (size_t i = 0; i < hosts; ++i) {
     x.hosts.push_back({std::to_string(i), {{capacity}, {capacity}}});
@@ -42,6 +43,7 @@ network_of(size_t hosts, double capacity, duration latency = 0s,
   }
   x.paths = {{unlimited, latency, packet_loss}};
   x.transport = transport;
+  x.costs = costs;
   return std::make_shared<const network_topology>(std::move(x));
 }
 
@@ -202,8 +204,43 @@ TEST_CASE("small messages leave a host one after another", "[network_model]") {
   }
 }
 
+TEST_CASE("a host prepares one message at a time", "[network_model]") {
+  network_model model{network_of(3, unlimited, 0s, 0, {}, {4s, 1s, 1e3}), 1};
+  model.send(0s, {.from = 0, .to = 1, .bytes = 2000, .round = 0});
+  model.send(0s, {.from = 0, .to = 2, .bytes = 1000, .round = 0});
+  model.send(0s, {.from = 1, .to = 2, .bytes = 1000});
+  model.send(20s, {.from = 0, .to = 1, .bytes = 1000, .round = 0});
+  model.send(30s, {.from = 0, .to = 1, .bytes = 1000, .round = 1});
+  std::vector<double> times;
+  for (auto [ticket, time] : drain(model))
+    times.push_back(seconds(time));
+  CHECK(times == std::vector<double>{7, 9, 2, 22, 36});
+}
+
+TEST_CASE("rounded ends stay close to exact ones", "[network_model]") {
+  constexpr size_t hosts = 26;
+  auto last_finish = [](bool is_exact) {
+    flow_model model{std::vector<link_properties>(2 * hosts, {1e6}), is_exact};
+    random_stream stream{1};
+    for (size_t i = 0; i < hosts * hosts; ++i)
+      model.start(i, route{i / hosts, hosts + i % hosts}, 1e6, unlimited,
+                  1 + stream.uniform());
+    duration now{0};
+    for (model.update_rates(now); model.next_finish();
+         model.update_rates(now)) {
+      now = *model.next_finish();
+      model.finish_next();
+    }
+    return seconds(now);
+  };
+  auto exact = last_finish(true), rounded = last_finish(false);
+  CHECK(rounded != exact);
+  CHECK(is_close(rounded, exact, 0.01));
+}
+
 TEST_CASE("a snapshot continues exactly", "[network_model]") {
-  auto network = network_of(5, 1e6, 5ms, 0.05, {.message_overhead = 1ms});
+  auto network
+    = network_of(5, 1e6, 5ms, 0.05, {}, {.per_message = 1ms, .rate = 5e5});
   auto changes = GENERATE(false, true);
   auto next = changes ? network_of(5, 3e6, 1ms) : network;
   auto now = GENERATE(300ms, 450ms, 700ms);

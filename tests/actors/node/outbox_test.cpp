@@ -32,7 +32,8 @@ TEST_CASE("a link added at run time follows a change of the default model",
         links->extend({2, 3}, [&](node_id) { return handle; }, {}, {});
         links->change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});
         for (node_id to : {1, 2, 3})
-          links->deliver(*links->find(to), caf::make_message(to), 4, 0, true);
+          links->deliver(*links->find(to), caf::make_message(to), 4, 0, true,
+                         no_round);
         // Keep the outbox alive: unreferenced injectors exit and stop their
         // owner.
         return {[&, links](node_id to) {

@@ -87,6 +87,9 @@ const std::map<std::string, words> other_values{
   {"communication.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
   {"network.uplink", {"\"5Mbit/s\""}},
   {"network.downlink", {"\"5Mbit/s\""}},
+  {"network.host_rate", {"\"5Mbit/s\""}},
+  {"network.connection_rate", {"\"1Mbit/s\""}},
+  {"network.compression_rates", {"{half=\"1MB/s\"}"}},
   {"host[0].uplink", {"\"5Mbit/s\""}},
   {"host[0].downlink", {"\"5Mbit/s\""}},
   {"site[0].uplink", {"\"5Mbit/s\""}},
@@ -105,6 +108,8 @@ const std::map<std::string, words> prerequisites{
   {"compute.trace", {"compute.step_time_std=0ms"}},
   {"node[0].trace", {"compute.step_time_std=0ms"}},
   {"compute.peak_tflops", {"compute.flops=1e9"}},
+  {"compute.gpu", {"compute.flops=1e9"}},
+  {"network.compression_rates", {"protocol.compressor=half"}},
   {"compute.mfu", {"compute.flops=1e9", "compute.peak_tflops=1"}},
   {"link.trace", {"link.latency=0ms", "link.jitter=0ms"}},
   {"edge[0].trace", {"link.latency=0ms", "link.jitter=0ms"}},
@@ -433,7 +438,7 @@ TEST_CASE("no key of a target is silently ignored", "[every_key]") {
   check_keys(
     {{"target={parameters=1e6, tokens_per_step=1000}", "compute.peak_tflops=1"},
      {"target.parameters", "target.dtype", "target.tokens_per_step",
-      "target.timing_only"}});
+      "target.flops_per_token", "target.timing_only"}});
 }
 
 TEST_CASE("no key of a parameter server run is silently ignored",

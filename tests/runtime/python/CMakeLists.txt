@@ -53,8 +53,8 @@ endfunction()
 caps_pytest_folder(commands
   bootstrap client download install new_protocol python_commands)
 caps_pytest_folder(costs
-  calibrate compute_time field_sizes memory target target_scale time_breakdown
-  traffic)
+  calibrate compute_time field_sizes memory prediction speedups target
+  target_scale time_breakdown traffic)
 caps_pytest_folder(extensions
   capabilities compressors edge_compression example_protocols launch
   launch_idioms

@@ -128,6 +128,8 @@ named_values chunk_codec::encode(const at::Tensor& chunk,
     return result;
   auto head = chunk.slice(0, 0, rounded).contiguous();
   count_passes(error_.defined() ? 3 : 1, head);
+  if (quantizes() || options_.allreduce.dtype == "int8")
+    count_compression(head);
   set_rounded(result, "rounded", head, owner_.node().stream());
   if (error_.defined())
     error_.narrow(0, place.range.offset, rounded)

@@ -130,6 +130,7 @@ void compressed_allreduce::reduce_first_factors() {
   const auto& term = pending_->term;
   auto update = term.values.slice(0, 0, term.proper_numel());
   count_passes(1, update);
+  count_compression(update);
   auto previous = warm_starts_.find(pending_->quantity);
   buckets_.start(term_of_factors(
     1, iteration().first_factors(update, previous ? *previous : at::Tensor{},

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Any
 from .. import _files, _program
 from .._commands import ArgumentParser
 from .._errors import InputError, printable
-from .formats import size
+from .formats import duration, size
+from .tables import speedup_table
 
 if TYPE_CHECKING:
     from .contents import Report
@@ -189,12 +190,25 @@ def _run_json(run: RunData) -> dict[str, Any]:
         **run.throughput,
         "epsilon": run.epsilon,
         "target_note": run.target_note or None,
+        "host_profile": run.host_profile,
         "assumes_step_time": run.assumes_step_time,
         "findings": run.analysis.findings,
         "classification": classification,
         "time_breakdown": run.analysis.time_breakdown,
+        "speedups": run.analysis.speedups,
         "remarks": run.analysis.remarks,
     }
+
+
+def _time_lines(run: RunData) -> list[str]:
+    """Rank the changes that save time, or else show where the time of a networked run went."""
+    breakdown, notes = run.analysis.time_breakdown, run.analysis.speedups["notes"]
+    if (table := speedup_table(run.analysis)).rows:
+        seconds = duration(run.final["virtual_seconds"])
+        title = f"{run.source}: {seconds} with {run.host_profile} host costs. Each change saves:"
+        rows = ["  {1:>12} {2:>4} %  {0}: {3}".format(*cells) for cells in table.cells()]
+        return [title, *rows, *notes]
+    return [f"{run.source}: {x}" for x in breakdown["findings"] + notes if breakdown["links"]]
 
 
 def _print_summary(
@@ -208,8 +222,7 @@ def _print_summary(
         lines += [f"{run.source}: {finding['summary']}" for finding in run.analysis.findings]
         if run.target_note:
             lines.append(f"{run.source}: {run.target_note}")
-        if run.analysis.time_breakdown["links"]:  # then the last finding is on the bottleneck
-            lines.append(f"{run.source}: {run.analysis.time_breakdown['findings'][-1]}")
+        lines += _time_lines(run)
     folders = {
         "figures": options.charts,
         "tables": options.tables,

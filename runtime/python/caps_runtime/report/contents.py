@@ -87,6 +87,7 @@ class RunReport:
             self.curves.append(bars.staleness_histogram(staleness))
         self.time_picture = _time_picture(analysis.time_breakdown)
         self.time_table = tables.time_table(analysis)
+        self.speedup_table = tables.speedup_table(analysis)
         self.link_table = links = tables.link_table(analysis)
         self.busiest_links = replace(
             links, title="Busiest links", rows=links.rows[:_SHOWN_LINKS_MAX]
@@ -150,6 +151,8 @@ class RunReport:
         planned = f" of {run.planned_length}" if run.planned_length else ""
         yield f"{run.unit}s", f"{run.length}{planned}"
         yield "training time", duration(run.final["virtual_seconds"])
+        if run.clock == "virtual":
+            yield "host costs", run.host_profile
         for column in tables.THROUGHPUT:
             if column.key in run.throughput:
                 yield column.title, column.format(run.throughput[column.key])
@@ -182,6 +185,7 @@ class RunReport:
         candidates = [
             self.node_table,
             self.time_table,
+            self.speedup_table,
             self.link_table,
             self.edge_table,
             self.model_table,

@@ -23,7 +23,13 @@ from .formats import Metric
 Record = dict[str, Any]
 
 #: The keys of [compute] that determine the step time, and their defaults in TOML syntax.
-_DEFAULT_STEP = {"step_time": '"10ms"', "trace": '""', "peak_tflops": "0.0", "measure": "false"}
+_DEFAULT_STEP = {
+    "step_time": '"10ms"',
+    "trace": '""',
+    "gpu": '"none"',
+    "peak_tflops": "0.0",
+    "measure": "false",
+}
 
 
 @dataclass
@@ -38,8 +44,8 @@ class Analysis:
         staleness_counts: Pairs of a staleness, in updates, and its message count.
         staleness_by_time: time, mean, min, max.
         idle_times: node, position, and as value the time so far without a gradient computation.
-        time_breakdown: As in the output of `report --json`.
-        link_capacities: The capacity of each of its links, as text.
+        time_breakdown, speedups: As in the output of `report --json`.
+        link_capacities: The capacity of each link of the time breakdown, as text.
         graph: nodes (a count), columns (of a grid, else 0), drawable, facts (sentences) and edges,
             each with from, to, weight and its last row of edges.csv.
         models: name, node (None for the averaged model), samples, correct, class_names, confusion
@@ -54,6 +60,7 @@ class Analysis:
     staleness_by_time: list[Record]
     idle_times: list[Record]
     time_breakdown: Record
+    speedups: Record
     link_capacities: list[str]
     graph: Record
     models: list[Record]
@@ -112,6 +119,8 @@ class RunData:
     throughput: Record
     #: Which results are projected to a target model; empty without one.
     target_note: str
+    #: The name of the simulated host costs.
+    host_profile: str
     #: The guarantee of a private run, if it was computed.
     epsilon: float | None
     #: node, position, step, time, bytes_sent, lr, consensus_distance, and the columns of

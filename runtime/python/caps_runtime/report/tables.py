@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 
 from ..figures.bars import TIME_PARTS
@@ -152,6 +153,27 @@ def time_table(analysis: Analysis) -> Table:
     return Table("time", "Seconds per node", columns, rows)
 
 
+def _saving(seconds: float) -> str:
+    if abs(seconds) < 10:
+        return f"{round(seconds, 3) + 0:g} s"  # never "-0"
+    return ("-" if seconds < 0 else "") + duration(abs(seconds))
+
+
+def speedup_table(analysis: Analysis) -> Table:
+    """Tabulate the time that each improved resource saves, the most first."""
+    columns = [
+        Column("change", "change"),
+        Column("saves", "saved_seconds", _saving),
+        Column("%", "saved_fraction", lambda x: str(round(100 * x))),
+        Column("options", "options"),
+    ]
+    rows = [
+        {**row, "options": " ".join(f"--set {shlex.quote(x)}" for x in row["settings"])}
+        for row in analysis.speedups["rows"]
+    ]
+    return Table("speedups", "Time saved by each change", columns, rows)
+
+
 def link_table(analysis: Analysis) -> Table:
     """Tabulate the links with a limited capacity, the busiest first."""
     links = analysis.time_breakdown["links"]
@@ -161,7 +183,6 @@ def link_table(analysis: Analysis) -> Table:
         Column("capacity", "bytes_per_second", capacities.__getitem__),
         Column("traffic", "bytes", size),
         Column("utilization (%)", "utilization", fixed(1, 100)),
-        Column("while transferring (%)", "active_utilization", fixed(1, 100)),
     ]
     rows = [{**link, "link": link["name"], "bytes_per_second": link["capacity"]} for link in links]
     return Table("links", "Link utilization", columns, rows)

@@ -130,8 +130,15 @@ private:
     result_.advice = "Check the model, the loss, the labels and the scale of "
                      "the data.";
     auto limit = healthy_rate();
-    if (!limit)
+    if (!limit) {
+      // The run may be too short to learn at any rate.
+      if (is_rate_unusual())
+        result_.advice.insert(
+          0, fmt::format(
+               "The learning rate reaches {:.3g}; try a lower optimizer.lr. ",
+               rate()));
       return;
+    }
     // If a usual rate fails too, only an extreme one is clearly at fault.
     auto highest_usual = usual_rate_factor * suspects_.default_rate;
     auto is_extreme = rate() >= usual_rate_factor * highest_usual;

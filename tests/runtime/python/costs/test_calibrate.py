@@ -75,6 +75,15 @@ def test_recovers_the_message_overhead(sandbox):
     assert number(fit["network"]["message_overhead"]) == pytest.approx(5, rel=0.05)
 
 
+@pytest.mark.long
+def test_recovers_the_host_costs_on_known_links(sandbox):
+    links = network(100, 100, 3)
+    record(sandbox, SYNC, links, "network={sync_overhead='30ms', host_rate='40Mbit/s'}")
+    _, fit = calibrate(sandbox, f"--set={links}")
+    assert number(fit["network"]["sync_overhead"]) == pytest.approx(30, rel=0.05)
+    assert number(fit["network"]["host_rate"]) == pytest.approx(40, rel=0.05)
+
+
 @pytest.mark.parametrize(
     "unseen",
     [

@@ -242,7 +242,9 @@ def test_memory_traffic_has_the_size_of_the_target(box):
 def test_outputs_name_the_assumption(box):
     console = box.train("s", "network.uplink=8Mbit/s", "report.html=true")
     utilization = f"{100 * summary(box)['compute_utilization']:.1f} %"
-    assert f"compute utilization {utilization} (assuming the default" in console
+    assert (
+        f"compute utilization {utilization}, with ideal host costs (assuming the default" in console
+    )
     page = (box.path / "out/report.html").read_text()
     assert utilization in page and "10 ms is the default" in page
 

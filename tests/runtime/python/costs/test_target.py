@@ -275,7 +275,9 @@ def test_module_is_resolved_once(box):
     assert note in box.command("compare", "out/scenario.toml", "--out=compared")
     reported = box.command("report", "out")
     assert note in reported
-    assert re.search(r"uplink .* utilization of (9\d|100) %", reported)  # messages exceed 32 bits
+    data = box.command("report-data", "out", "--quiet")
+    links = json.loads(data[data.index('{"') :])["analysis"]["time_breakdown"]["links"]
+    assert links[0]["utilization"] > 0.9  # messages exceed 32 bits
     assert note in (box.path / "out/report.html").read_text()
 
 

@@ -125,18 +125,8 @@ def test_frozen_parameters_cost_flops_but_no_traffic(box):
     assert computing == approx(4 * 1000 * (6 * 1e6 + 4 * 1e9) / 1e12)
 
 
-def test_warnings_about_other_tensors(box):
+def test_warning_about_personal_tensors(box):
     assert "personal tensors do not shrink" in check(box, "model.tensors={'fc1.*'='personal'}")
-    (box.path / "t.py").write_text(
-        "import caps_runtime, torch\n"
-        "def make():\n"
-        "    data = torch.utils.data.TensorDataset(torch.randn(16, 2), torch.arange(16) % 2)\n"
-        "    return caps_runtime.Task(torch.nn.BatchNorm1d(2), data)\n"
-    )
-    (box.path / "t.toml").write_text("task.python = 't.py:make'\ntarget.parameters = 1e9")
-    rounded = "--set=protocol={name='allreduce_sgd', allreduce_dtype='bfloat16'}"
-    output = box.command("check", "t.toml", "--trust", rounded)
-    assert "adds up to 100 % to its projected time" in output
 
 
 def test_check_says_that_it_ignores_compression(box):

@@ -109,25 +109,19 @@ def test_server_behind_a_slow_uplink(sandbox):
     busy = (sent + 4 * STEPS * 33 / 1514) * MESSAGE_TIME
     for worker in result["nodes"][:4]:
         assert_time(worker, rel=0.01, compute=STEPS * STEP_TIME, transfer=busy)
-    assert result["bottleneck"] == "uplink of host hub"
+    assert result["links"][0]["name"] == "uplink of host hub"
     [link] = result["links"]
     assert link["utilization"] == approx(busy / (busy + STEPS * STEP_TIME), rel=0.01)
-    assert "The bottleneck is the uplink of host hub (8Mbit/s)" in sandbox.command(
+    assert "--set host.uplink=16Mbit/s" in sandbox.command(
         "report", "out", "--force", "--tables=tables", "--charts=charts"
     )
     with open(sandbox.path / "tables" / "time.csv") as file:
         rows = list(csv.DictReader(file))
     assert [float(x["transfer"]) for x in rows] == [x["transfer"] for x in result["nodes"]]
     assert "worker 0, transfer: " in (sandbox.path / "charts" / "time.svg").read_text()
-    assert result["findings"][1] in (sandbox.path / "out" / "report.html").read_text()
-
-
-def test_links_that_take_turns_are_a_bottleneck(sandbox):
-    result = breakdown(
-        sandbox, *SERVER, "host=[{nodes=[4], uplink='8Mbit/s', downlink='16Mbit/s'}]"
-    )
-    assert result["bottleneck"] == "uplink of host 4"
-    assert result["links"][0]["utilization"] == approx(2 / 3, abs=0.03)
+    page = (sandbox.path / "out" / "report.html").read_text()
+    assert result["findings"][0] in page
+    assert "twice the uplinks" in page
 
 
 def test_shared_site_link(sandbox):
@@ -139,7 +133,7 @@ def test_shared_site_link(sandbox):
         f"host=[{hosts}]",
         "site=[{name='lab', uplink='8Mbit/s'}]",
     )
-    assert result["bottleneck"] == "uplink of site lab"
+    assert result["links"][0]["name"] == "uplink of site lab"
     # Each step, four messages leave the site, and four that enter are acknowledged.
     expected = EXCHANGES * 4 * WIRE_BYTES * (1 + 33 / 1514)
     assert result["links"][0]["bytes"] == approx(expected, rel=0.01)
@@ -165,29 +159,6 @@ def test_edge_bandwidth_is_a_link(sandbox):
     assert set(links_of(result)) == {"edge from node 0 to node 1", "edge from node 1 to node 0"}
     transfer = EXCHANGES * (PAYLOAD / 1e6 - STEP_TIME)
     assert_time(result["nodes"][0], rel=0.01, compute=0.1, transfer=transfer, latency=0.045)
-    assert result["findings"][1].endswith("1 other link is about as busy.")
-
-
-@pytest.mark.parametrize(
-    "settings",
-    [
-        ["network.uplink=10Gbit/s"],
-        ["network.uplink=200Mbit/s", "network.latency=20ms", "network.max_window=8192"],
-        ["network.uplink=1Gbit/s", "communication.mode=overlap"],
-    ],
-)
-@pytest.mark.matrix(3)
-def test_no_bottleneck(sandbox, settings):
-    result = breakdown(sandbox, *settings)
-    assert result["bottleneck"] is None
-    assert result["findings"][1].startswith("No link is a bottleneck")
-    assert "The busiest is the uplink" in result["findings"][1]
-
-
-def test_latency_is_the_bottleneck_of_an_all_reduce(sandbox):
-    network = "network={uplink='30Mbit/s', latency='20ms'}"
-    result = breakdown(sandbox, "protocol.name=allreduce_sgd", network)
-    assert result["findings"][1].startswith("No link is a bottleneck, but latency is.")
 
 
 def test_offline_time(sandbox):
@@ -246,7 +217,7 @@ def test_missing_matrix_file(sandbox):
     matrix = sandbox.path / "matrix.csv"
     matrix.write_text("from,to,latency,bandwidth\n0,1,5ms,8Mbit/s\n")
     result = breakdown(sandbox, "nodes.count=2", f"network.matrix={matrix}")
-    assert result["bottleneck"] == "link from 0 to 1"
+    assert result["links"][0]["name"] == "link from 0 to 1"
     matrix.unlink()
     without = report(sandbox)
     assert "matrix.csv" in without["notes"][0]
@@ -255,7 +226,7 @@ def test_missing_matrix_file(sandbox):
 
 def test_python_task_needs_no_trust(sandbox):
     sandbox.train("ring", "network.uplink=100kbit/s")
-    assert report(sandbox)["bottleneck"].startswith("uplink")
+    assert report(sandbox)["links"][0]["name"].startswith("uplink")
 
 
 def test_recording_without_events(sandbox):

@@ -29,6 +29,7 @@ NOT_DRAWN = {
     "model.name data.name data.train data.height data.width training.epochs training.steps "
     "training.rounds fault.node fault.nodes fault.link fault.kind fault.at fault.duration",
     "set by a property": "clock.kind target.shapes",
+    "cannot be forked or resumed": "target.extrapolate",
     "re-executes the program": "cpu_kernels intra_op_threads",
     "depends on the machine": "*.measure *.measured_step_time *.device task.timeout",
     "needs a file": "*digest plugins.* availability.* data.schema data.node_sizes "
@@ -48,6 +49,9 @@ EXAMPLES = {
     "*.uplink": BANDWIDTHS,
     "*.downlink": BANDWIDTHS,
     "*bandwidth": BANDWIDTHS,
+    "network.host_rate": BANDWIDTHS,
+    "network.connection_rate": BANDWIDTHS,
+    "network.compression_rates": [{"top_k": "1MB/s", "quantize8": "1MB/s", "demo": "1MB/s"}],
     "*.message_loss": [0.05, 0.2],
     "*.packet_loss": [0.01, 0.1],
     "*.flops": [1e9],

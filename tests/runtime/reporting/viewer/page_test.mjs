@@ -705,7 +705,7 @@ await test("shows the status and warnings of a degraded run", async () => {
   await crashed.end();
 });
 
-await test("shows the time breakdown and the bottleneck", async () => {
+await test("shows the time breakdown and the busiest links", async () => {
   const other = await view([
     recording("uplink", "sync_sgd", [
       "training.epochs=1",
@@ -716,7 +716,7 @@ await test("shows the time breakdown and the bottleneck", async () => {
   ]);
   const page = await open("#event=0", { from: other });
   await page.keyboard.press("b");
-  await page.waitForSelector(':text("bottleneck is the uplink of host 5")');
+  await page.waitForSelector(':text("uplink of host 5")');
   // The mean and six nodes.
   assert.equal(await page.locator(".breakdown .part-transfer[title]").count(), 7);
   await page.screenshot({ path: `${folder}/screenshots/breakdown.png` });

@@ -19,7 +19,6 @@ interface LinkLoad {
   capacity: number;
   bytes: number;
   utilization: number;
-  active_utilization: number;
 }
 
 interface Breakdown {
@@ -77,7 +76,7 @@ function LinkTable({ links }: Breakdown) {
     <table aria-label="Busiest links">
       <tr>
         <th>link</th>
-        {["Mbit/s", "traffic", "utilization", "while transferring"].map((x) => (
+        {["Mbit/s", "traffic", "utilization"].map((x) => (
           <th class="number">{x}</th>
         ))}
       </tr>
@@ -87,7 +86,6 @@ function LinkTable({ links }: Breakdown) {
           <td class="number">{formatNumber((8 * x.capacity) / 1e6)}</td>
           <td class="number">{formatBytes(Math.round(x.bytes))}</td>
           <td class="number">{percent(x.utilization)}</td>
-          <td class="number">{percent(x.active_utilization)}</td>
         </tr>
       ))}
     </table>

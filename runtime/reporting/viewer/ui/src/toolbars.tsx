@@ -89,7 +89,7 @@ export function Header({
       )}
       <button
         type="button"
-        title="Time per node and bottleneck link (b)"
+        title="Time per node and busiest links (b)"
         onClick={() => store.set({ breakdown: true })}
       >
         Time breakdown

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "runtime/engine/planning/plan.hpp"
+
+#include <optional>
+
+// Shortens runs whose time grows linearly with their length. Lengths are in the
+// unit of `training_config::steps_total`: steps, or rounds of a federated run.
+// All functions require `run_facts::has_model`.
+
+namespace caps {
+
+/// Returns the length after which the declared pattern of messages repeats.
+int64_t period_of(const run_plan& plan);
+
+/// Estimates the gradients and messages of all nodes per unit of length.
+double events_per_step(const run_plan& plan);
+
+/// Sets the length of a run, which then evaluates only at its end.
+void set_length(run_plan& plan, int64_t length);
+
+/// Chooses `count` lengths that differ from `full_length` by whole periods.
+/// @param events the budget of all of them; the shortest choice may exceed it
+/// @returns nothing if they would not save half of the work
+std::optional<extrapolation_plan> choose_lengths(const run_plan& plan,
+                                                 int64_t full_length,
+                                                 int64_t count, double events);
+
+/// Applies `target.extrapolate`: sets `run_facts::extrapolation`, and shortens
+/// the run.
+/// @throws input_error if the key demands it, but rounds may differ
+void plan_extrapolation(run_plan& plan, const source_map& locations);
+
+} // namespace caps

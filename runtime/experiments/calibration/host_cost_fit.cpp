@@ -1,0 +1,172 @@
+#include "runtime/experiments/calibration/host_cost_fit.hpp"
+
+#include "actors/network/bandwidth.hpp"
+#include "messages/base/checked_arithmetic.hpp"
+#include "models/tensor/target_model.hpp"
+#include "runtime/engine/planning/compute_plan.hpp"
+#include "runtime/engine/planning/run_length.hpp"
+#include "runtime/reporting/timing/timing_run.hpp"
+#include "runtime/scenario/overrides.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <valarray>
+
+namespace caps {
+
+namespace {
+
+/// One value for each row of the table.
+using row_values = std::valarray<double>;
+
+struct fitted_cost {
+  /// In [network].
+  std::string key;
+  /// A value at which it alone would explain a row.
+  double scale = 0;
+  /// Seconds, or seconds per byte, in which times are about linear.
+  double value = 0;
+
+  std::string text() const {
+    if (key == "sync_overhead")
+      return to_text(
+        std::chrono::round<std::chrono::microseconds>(bounded_duration(value)));
+    return bandwidth_text(value > 0 ? 1 / value : unlimited);
+  }
+};
+
+using cost_list = std::vector<fitted_cost>;
+
+std::string compression_key(const scenario& x) {
+  auto name = charged_compressor(x);
+  return name.empty() ? name : "compression_rates." + name;
+}
+
+cost_list costs_to_fit(const std::vector<measured_round>& rows,
+                       const std::vector<std::string>& known) {
+  auto given = assigned_values(known);
+  cost_list result;
+  auto add = [&](const std::string& key, double scale) {
+    if (key.empty() || given.contains("network." + key))
+      return;
+    if (auto x = std::ranges::find(result, key, &fitted_cost::key);
+        x != result.end())
+      x->scale = std::min(x->scale, scale);
+    else
+      result.push_back({key, scale});
+  };
+  for (const auto& [plan, seconds, line] : rows) {
+    const auto& target = plan.training.target;
+    auto bytes = 4
+                 * static_cast<double>(target ? target->layout.numel()
+                                              : plan.facts.parameters);
+    if (!given.contains("network.host_profile")) {
+      add("sync_overhead", seconds);
+      add("host_rate", seconds / bytes);
+    }
+    add(compression_key(plan.scenario), std::min(seconds / bytes, 1e-6));
+  }
+  return result;
+}
+
+/// Simulates the time of a round, without those of starting and ending.
+double round_seconds(const run_plan& original, const cost_list& costs,
+                     const run_settings& settings) {
+  auto changed = original.scenario;
+  auto& options = changed.network.costs;
+  for (const auto& x : costs)
+    if (x.key == "sync_overhead")
+      options.sync_overhead = parse_duration(x.text());
+    else if (x.key == "host_rate")
+      options.rate = x.text();
+    else if (x.key == compression_key(changed))
+      options.compression_rates
+        = fmt::format("{{{} = '{}'}}", charged_compressor(changed), x.text());
+  auto plan = with_speeds_of(original, changed);
+  auto period = period_of(plan);
+  auto seconds = time_run(plan, 5 * period, settings).seconds
+                 - time_run(plan, 3 * period, settings).seconds;
+  auto rounds
+    = plan.facts.rounds ? 2 : 2 * period / plan.facts.outline.local_steps;
+  return seconds / static_cast<double>(rounds);
+}
+
+double dot_of(const row_values& x, const row_values& y) {
+  return (x * y).sum();
+}
+
+/// Refuses a cost whose effect is, within 5 %, a combination of the earlier
+/// ones.
+void require_independent(const cost_list& costs,
+                         std::vector<row_values> slopes) {
+  for (size_t i = 0; i < slopes.size(); ++i) {
+    auto& own = slopes[i];
+    auto before = dot_of(own, own);
+    for (size_t k = 0; k < i; ++k)
+      own -= dot_of(own, slopes[k]) / dot_of(slopes[k], slopes[k]) * slopes[k];
+    if (dot_of(own, own) <= 0.05 * 0.05 * before)
+      throw input_error(fmt::format(
+        "the table does not determine network.{0}; add rows with other model "
+        "sizes or compressors, or pass --set network.{0}=VALUE",
+        costs[i].key));
+  }
+}
+
+/// Solves the linearized problem by coordinate descent.
+cost_list least_squares_step(cost_list costs,
+                             const std::vector<row_values>& slopes,
+                             row_values errors) {
+  for (int sweep = 0; sweep < 10'000; ++sweep)
+    for (size_t i = 0; i < costs.size(); ++i)
+      if (auto square = dot_of(slopes[i], slopes[i]); square > 0) {
+        auto step
+          = std::max(-costs[i].value, -dot_of(errors, slopes[i]) / square);
+        costs[i].value += step;
+        errors += step * slopes[i];
+      }
+  return costs;
+}
+
+} // namespace
+
+host_cost_fit fit_host_costs(const std::vector<measured_round>& rows,
+                             const std::vector<std::string>& known,
+                             const run_settings& settings) {
+  auto errors_with = [&](const cost_list& costs) {
+    row_values result(rows.size());
+    for (size_t i = 0; i < rows.size(); ++i)
+      result[i]
+        = round_seconds(rows[i].plan, costs, settings) / rows[i].seconds - 1;
+    return result;
+  };
+  auto costs = costs_to_fit(rows, known);
+  auto errors = errors_with(costs);
+  // The first differences are wide, because computation can hide a small cost.
+  for (auto width : {1.0, 0.3, 0.1, 0.03, 0.01}) {
+    std::vector<row_values> slopes;
+    for (size_t i = 0; i < costs.size(); ++i) {
+      auto varied = costs;
+      auto step = width * costs[i].scale;
+      varied[i].value += step;
+      slopes.emplace_back((errors_with(varied) - errors) / step);
+    }
+    if (width == 1)
+      require_independent(costs, slopes);
+    auto next = least_squares_step(costs, slopes, errors);
+    if (auto left = errors_with(next);
+        dot_of(left, left) <= dot_of(errors, errors)) {
+      costs = next;
+      errors = left;
+    }
+  }
+  host_cost_fit result;
+  for (const auto& x : costs)
+    result.values.emplace_back(x.key, x.text());
+  for (size_t i = 0; i < rows.size(); ++i)
+    result.predicted_seconds.push_back((1 + errors[i]) * rows[i].seconds);
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,62 @@
+"""Counts the FLOPs of a target model with PyTorch's counter, without allocating a tensor."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+
+from ._errors import InputError
+
+_ADVICE = "set target.flops_per_token or compute.flops"
+
+
+def flops_per_token(model: torch.nn.Module, length: int) -> float:
+    """Return the FLOPs of a forward and a backward pass over `length` token ids, per token.
+
+    Attention counts in full, also under a causal mask, as in the definition of the model FLOPs
+    utilization (Chowdhery et al., "PaLM", 2022, appendix B). An encoder and a decoder each get
+    `length` tokens.
+
+    Raises:
+        InputError: PyTorch has no counter, or the model cannot run without data.
+    """
+    try:
+        from torch.utils.flop_counter import FlopCounterMode
+    except ImportError:
+        raise InputError(
+            f"counting FLOPs needs PyTorch 2.1, but this is {torch.__version__}; "
+            f"set CAPS_PYTHON to another interpreter, or {_ADVICE}"
+        ) from None
+    counter = FlopCounterMode(display=False)
+    try:
+        _prepare(model)
+        with torch.device("meta"), counter:
+            outputs = _forward(model, torch.zeros(1, length, dtype=torch.long))
+            leaves = torch.utils._pytree.tree_flatten(outputs)[0]
+            sum(x.sum() for x in leaves if getattr(x, "requires_grad", False)).backward()
+    except Exception as error:
+        reason = f"{type(error).__name__}: {error}".splitlines()[0]
+        raise InputError(
+            f"cannot count FLOPs, because the model does not run on token ids of shape "
+            f"[1, {length}] on the meta device ({reason}); {_ADVICE}"
+        ) from None
+    if counter.get_total_flops() == 0:
+        raise InputError(f"PyTorch's counter knows no operator of the model; {_ADVICE}")
+    return counter.get_total_flops() / length
+
+
+def _prepare(model: torch.nn.Module) -> None:
+    # In evaluation mode, no layer is dropped at random or computed twice.
+    model.to("meta").eval()
+    if hasattr(getattr(model, "config", None), "use_cache"):
+        model.config.use_cache = True  # or transformers reads the positions to find packed inputs
+    if hasattr(model, "set_experts_implementation"):
+        # The shapes of the other implementations in transformers depend on the routing.
+        model.set_experts_implementation("batched_mm")
+
+
+def _forward(model: torch.nn.Module, tokens: torch.Tensor) -> Any:
+    if getattr(getattr(model, "config", None), "is_encoder_decoder", False):
+        return model(input_ids=tokens, decoder_input_ids=tokens)
+    return model(tokens)

@@ -1,0 +1,206 @@
+#include "runtime/reporting/timing/improvements.hpp"
+
+#include "actors/network/network_topology.hpp"
+#include "runtime/scenario/overrides.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <numeric>
+
+namespace caps {
+
+namespace {
+
+void for_each_compute(scenario& x, auto change) {
+  change(x.compute);
+  for (auto& own : x.node_overrides)
+    change(own.compute);
+}
+
+void for_each_edge(scenario& x, auto change) {
+  change(x.link);
+  for (auto& own : x.link_overrides)
+    change(own.link);
+}
+
+/// Visits [network] and the link of each [[host]], which have the same keys.
+void for_each_host(scenario& x, auto change) {
+  change(x.network);
+  for (auto& own : x.network.hosts)
+    change(own.link);
+}
+
+void for_each_access_link(scenario& x, auto change) {
+  for_each_host(x, change);
+  for (auto& own : x.network.sites)
+    change(own.link);
+}
+
+void double_rate(std::string& text) {
+  text = bandwidth_text(2 * parse_bandwidth(text));
+}
+
+void double_compute(scenario& x) {
+  for_each_compute(x, [](compute_model& node) {
+    node.slowdown /= 2;
+    node.delay /= 2;
+    node.delay_std /= 2;
+  });
+}
+
+void remove_variation(scenario& x) {
+  for_each_compute(
+    x, [](compute_model& node) { node.step_time_std = node.delay_std = {}; });
+}
+
+void double_uplinks(scenario& x) {
+  for_each_host(x, [](auto& link) { double_rate(link.uplink); });
+}
+
+void double_downlinks(scenario& x) {
+  for_each_host(x, [](auto& link) { double_rate(link.downlink); });
+}
+
+void double_site_links(scenario& x) {
+  for (auto& site : x.network.sites) {
+    double_rate(site.link.uplink);
+    double_rate(site.link.downlink);
+  }
+}
+
+void double_pair_links(scenario& x) {
+  for_each_edge(x, [](link_model& link) { link.bandwidth *= 2; });
+  if (!x.network.matrix.empty())
+    x.network.matrix_bandwidth_scale *= 2;
+}
+
+constexpr std::pair<const char*, void (*)(scenario&)> bandwidth_classes[]{
+  {"twice the uplinks", double_uplinks},
+  {"twice the downlinks", double_downlinks},
+  {"twice the site links", double_site_links},
+  {"twice the bandwidth between pairs", double_pair_links}};
+
+void double_all_links(scenario& x) {
+  for (auto [name, change] : bandwidth_classes)
+    change(x);
+}
+
+void halve_latency(scenario& x) {
+  for_each_access_link(x, [](auto& link) { link.latency /= 2; });
+  for_each_edge(x, [](link_model& link) {
+    link.latency /= 2;
+    link.jitter /= 2;
+    link.reorder_delay /= 2;
+  });
+  if (!x.network.matrix.empty())
+    x.network.matrix_latency_scale /= 2;
+}
+
+void remove_loss(scenario& x) {
+  for_each_access_link(x, [](auto& link) { link.packet_loss = 0; });
+  for_each_edge(x, [](link_model& link) { link.drop = 0; });
+}
+
+void add_connections(scenario& x) {
+  x.network.connections = std::min<int64_t>(16 * x.network.connections, 1024);
+}
+
+bool limits_a_connection(const link_properties& x) {
+  return x.latency.count() > 0 || x.packet_loss > 0
+         || x.connection_rate != unlimited;
+}
+
+double mean_step_seconds(const run_plan& plan, int64_t node) {
+  const auto& x = plan.nodes[static_cast<size_t>(node)].compute;
+  auto step = to_seconds(x.step_time)
+              * static_cast<double>(plan.scenario.accumulation_steps);
+  if (const auto& trace = x.trace_times)
+    step = to_seconds(std::reduce(trace->begin(), trace->end()))
+           / static_cast<double>(trace->size());
+  return step * x.slowdown + to_seconds(x.delay);
+}
+
+/// The median node by step time, and the slower ones, the slowest first.
+struct stragglers {
+  int64_t median = 0;
+  std::vector<int64_t> nodes;
+
+  explicit stragglers(const run_plan& plan)
+    : nodes(static_cast<size_t>(plan.scenario.nodes)) {
+    std::iota(nodes.begin(), nodes.end(), 0);
+    std::vector<double> times;
+    for (auto node : nodes)
+      times.push_back(mean_step_seconds(plan, node));
+    auto time_of
+      = [&](int64_t node) { return times[static_cast<size_t>(node)]; };
+    std::ranges::stable_sort(nodes, std::greater{}, time_of);
+    median = nodes[nodes.size() / 2];
+    std::erase_if(
+      nodes, [&](int64_t node) { return time_of(node) <= time_of(median); });
+  }
+
+  std::string name() const {
+    auto others
+      = nodes.size() > 1 ? fmt::format(" and {} more", nodes.size() - 1) : "";
+    return fmt::format("node {}{} as fast as the median", nodes.front(),
+                       others);
+  }
+
+  void operator()(scenario& x) const {
+    auto& all = x.node_overrides;
+    std::erase_if(all, [&](const node_override& own) {
+      return std::ranges::count(nodes, own.id) > 0;
+    });
+    auto own = std::ranges::find(all, median, &node_override::id);
+    if (own == all.end())
+      return;
+    for (auto compute = own->compute; auto node : nodes)
+      all.push_back({node, {}, compute});
+  }
+};
+
+} // namespace
+
+std::vector<improvement> improvements_of(const run_plan& plan) {
+  std::vector<improvement> result;
+  auto has_matrix_bandwidth = std::ranges::any_of(
+    plan.training.network->description().paths,
+    [](const link_properties& x) { return x.capacity != unlimited; });
+  auto add = [&](std::string name, const auto& change,
+                 std::vector<std::string> parts = {}) {
+    auto changed = plan.scenario;
+    change(changed);
+    if (!has_matrix_bandwidth)
+      changed.network.matrix_bandwidth_scale
+        = plan.scenario.network.matrix_bandwidth_scale;
+    auto settings = settings_between(to_toml(plan.scenario), to_toml(changed));
+    if (!settings.empty()
+        && std::ranges::count(result, settings, &improvement::settings) == 0)
+      result.push_back({std::move(name), std::move(changed),
+                        std::move(settings), std::move(parts)});
+  };
+  if (stragglers slowest{plan}; !slowest.nodes.empty())
+    add(slowest.name(), slowest);
+  add("compute twice as fast", double_compute);
+  add("constant step times", remove_variation);
+  std::vector<std::string> bandwidths;
+  for (auto [name, change] : bandwidth_classes)
+    add(bandwidths.emplace_back(name), change);
+  add("twice all bandwidths", double_all_links, bandwidths);
+  add("half the latency", halve_latency);
+  if (std::ranges::any_of(plan.training.network->links(), limits_a_connection))
+    add("more TCP connections, each with its own window", add_connections);
+  add("no packet or message loss", remove_loss);
+  if (plan.facts.outline.host_profile != "ideal") {
+    // Selecting a profile also resets the keys that depart from it.
+    result.push_back(
+      {"no host costs", plan.scenario, {"network.host_profile=ideal"}});
+    result.back().changed.network.costs = {};
+  }
+  return result;
+}
+
+} // namespace caps

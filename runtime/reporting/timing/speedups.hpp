@@ -1,0 +1,50 @@
+#pragma once
+
+#include "runtime/engine/execution/run.hpp"
+
+#include <string>
+#include <vector>
+
+// Explains the time of a run by experiment: simulates it again with one class
+// of resources improved at a time, as in causal profiling (Curtsinger and
+// Berger, "Coz", 2015).
+
+namespace caps {
+
+struct speedup {
+  /// See `improvement`.
+  std::string name;
+  std::vector<std::string> settings;
+  /// Negative if the change slows the run down.
+  double saved_seconds = 0;
+  double saved_fraction = 0;
+};
+
+struct speedup_table {
+  /// The largest saving first. Empty if the run cannot be retimed, or if only
+  /// its computation takes time.
+  std::vector<speedup> rows;
+  /// Sentences on what was estimated or not tried.
+  std::vector<std::string> notes;
+};
+
+/// What a successful simulation with constant settings took.
+struct measured_run {
+  /// See `set_length`.
+  int64_t length = 0;
+  double simulated_seconds = 0;
+  double wall_seconds = 0;
+};
+
+/// Retimes a run; a long one is extrapolated from two short ones. There are no
+/// rows unless this also reproduces the time of the unchanged run. Starts no
+/// further experiment after a minute.
+/// @pre `plan.facts.has_model`
+/// @throws error if the user interrupts it
+speedup_table find_speedups(const run_plan& plan, const measured_run& run,
+                            const run_settings& settings);
+
+/// Returns a table without rows that gives `reason`.
+speedup_table without_speedups(std::string_view reason);
+
+} // namespace caps

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/reporting/outputs/run_totals.hpp"
+
+namespace caps {
+
+/// Returns a plan with the same timing that computes as little as it can: it
+/// does not stop early, and computes gradients only if the timing needs them.
+/// @pre `plan.facts.has_model`
+run_plan for_timing(run_plan plan);
+
+/// Simulates a run without outputs.
+/// @param length see `set_length`
+/// @param settings supplies the threads and the requests to stop
+/// @throws error if the run fails or is stopped
+run_totals time_run(run_plan plan, int64_t length,
+                    const run_settings& settings);
+
+} // namespace caps
