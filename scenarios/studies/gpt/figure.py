@@ -9,7 +9,7 @@ FASTER, SLOWER, ALONE = "#0072b2", "#a8b1bb", "#d55e00"
 
 
 @rc_context({"font.size": 9, "svg.fonttype": "none", "svg.hashsalt": "gpt"})
-def draw(results, target_loss, file):
+def draw(results, target_loss, host_profile, file):
     """Draws a panel of bars for each network, with the mean and the range over the seeds."""
     methods = list(results.method.unique())
     alone = results[results.method == "one node"].minutes.mean()
@@ -33,6 +33,6 @@ def draw(results, target_loss, file):
     panels[0].invert_yaxis()
     figure.suptitle(
         f"Time to a proxy's test loss of {target_loss}, projected to 1 B parameters on eight "
-        "A100s (blue: faster than one node)"
+        f"A100s with {host_profile} hosts (blue: faster than one node)"
     )
     figure.savefig(file, metadata={"Date": None})

@@ -8,6 +8,7 @@ import argparse
 import concurrent.futures
 import functools
 import hashlib
+import itertools
 import math
 import subprocess
 from pathlib import Path
@@ -95,6 +96,12 @@ class Experiment:
     def describe(self, point):
         return ", ".join(f"{key} {value:g}" for key, value in zip(self.method.keys, point))
 
+    def period(self, point):
+        return max(16, dict(zip(self.method.keys, point)).get("steps", 1))
+
+    def timing(self, point, network):
+        return self.simulator.timing(self.settings(point) + self.links[network], self.period(point))
+
     def measure(self, point, seed, limits):
         """Measures on the networks in `limits`, and gives up once all limits are exceeded."""
         settings, max_steps = self.settings(point), MAX_STEPS
@@ -108,10 +115,9 @@ class Experiment:
                 if math.isinf(steps):
                     break
             return dict.fromkeys(limits, math.inf) | result
-        period = max(16, dict(zip(self.method.keys, point)).get("steps", 1))
-        timings = {x: self.simulator.timing(settings + self.links[x], period) for x in limits}
+        timings = {name: self.timing(point, name) for name in limits}
         useful = max((limits[name] - line[0]) / line[1] for name, line in timings.items())
-        interval = max(64, period)
+        interval = max(64, self.period(point))
         max_steps = interval * math.ceil(np.clip(useful, 1, MAX_STEPS) / interval)
         # The convergence of a synchronous method does not depend on the network.
         steps, _, loss = self.simulator.train(settings, seed, max_steps)
@@ -153,19 +159,31 @@ class Experiment:
         )
         print(f"{self.method.name}: modeled {modeled:.0f} s, full run {direct:.0f} s", flush=True)
 
+    def train(self, point, network, seed, trace):
+        """Returns the steps and seconds to the target."""
+        if network != SPOT:
+            result = self.measure(point, seed, {network: math.inf})
+            return result["steps"], result[network]
+        settings = self.settings(point) + self.links["data center"] + preemptions(trace, seed)
+        return self.simulator.train(settings, seed, MAX_STEPS)[:2]
+
+    def retime(self, row, trace):
+        """Returns an earlier result with a new time. Trains only if its steps do not suffice."""
+        grid = itertools.product(*(key.values for key in self.method.keys.values()))
+        point = next(x for x in grid if self.describe(x) == row["settings"])
+        network, steps = row["network"], row["steps"]
+        if network == SPOT or self.method.adapts_traffic or math.isnan(steps):
+            steps, seconds = self.train(point, network, row["seed"], trace)
+        else:
+            seconds = self.timing(point, network)(steps)
+        return row | {"steps": steps, "minutes": seconds / 60}
+
     def results(self, trace):
         """Yields a row for each network and seed. Spot instances use the data center's winner."""
-        for network in [*self.links, SPOT]:
+        for network in self.links if self.is_alone else [*self.links, SPOT]:
             point = self.best("data center" if network == SPOT else network)
             for seed in SEEDS:
-                if network != SPOT:
-                    result = self.measure(point, seed, {network: math.inf})
-                    steps, seconds = result["steps"], result[network]
-                elif not self.is_alone:
-                    settings = self.settings(point) + preemptions(trace, seed)
-                    steps, seconds, _ = self.simulator.train(settings, seed, MAX_STEPS)
-                else:
-                    continue
+                steps, seconds = self.train(point, network, seed, trace)
                 yield {
                     "method": self.method.name,
                     "network": network,
@@ -177,8 +195,11 @@ class Experiment:
                 }
 
 
-def run(method, simulator, links, trace):
+def run(method, simulator, links, trace, earlier):
     experiment = Experiment(method, simulator, links)
+    if earlier is not None:
+        rows = earlier[earlier.method == method.name].to_dict("records")
+        return pd.DataFrame(), pd.DataFrame(experiment.retime(x, trace) for x in rows)
     experiment.tune()
     experiment.check()
     trials = [
@@ -192,6 +213,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("profiles", type=Path, help="has Skyplane's latency.csv and throughput.csv")
     parser.add_argument("trace", type=Path, help="Bamboo's p3-trace.csv")
+    parser.add_argument("--host-profile", default="ideal")
+    parser.add_argument("--retime", type=pd.read_csv, help="earlier results, in place of a search")
     parser.add_argument("--program", default="build/caps_runtime")
     parser.add_argument("--out", type=Path, default="runs/gpt")
     parser.add_argument("--jobs", type=int, default=2, help="methods that run at a time")
@@ -199,10 +222,12 @@ def main():
     arguments = parser.parse_args()
     out = arguments.out
     out.mkdir(parents=True, exist_ok=True)
+    costs = f"network.host_profile={arguments.host_profile}"
     job = functools.partial(
         run,
         simulator=Simulator(arguments.program, out),
-        links=networks(arguments.profiles, out),
+        links={name: [*x, costs] for name, x in networks(arguments.profiles, out).items()},
+        earlier=arguments.retime,
         trace=arguments.trace,
     )
     methods = [x for x in METHODS if not arguments.only or x.name in arguments.only]
@@ -210,9 +235,10 @@ def main():
         # Unlike with `map`, a failed method does not cancel the others.
         futures = [pool.submit(job, x) for x in methods]
     trials, results = (pd.concat(x) for x in zip(*(x.result() for x in futures)))
-    trials.to_csv(out / "trials.csv", index=False, float_format="%.5g")
+    if not trials.empty:
+        trials.to_csv(out / "trials.csv", index=False, float_format="%.5g")
     results.to_csv(out / "results.csv", index=False, float_format="%.5g")
-    draw(results, TARGET_LOSS, out / "time_to_target.svg")
+    draw(results, TARGET_LOSS, arguments.host_profile, out / "time_to_target.svg")
     print(results.groupby(["method", "network"], sort=False).minutes.mean().unstack().round(1))
 
 
