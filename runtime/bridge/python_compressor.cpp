@@ -91,7 +91,7 @@ public:
 
   std::unique_ptr<compressor> make() const override {
     if (configured_ == nullptr)
-      throw input_error("protocol.compressor = \"python\" needs "
+      throw input_error("protocol.compressor: \"python\" needs "
                         "protocol.compressor_class = \"file.py:Class\"");
     return std::make_unique<class_compressor>(configured_);
   }
