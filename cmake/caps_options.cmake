@@ -56,9 +56,14 @@ endif()
 
 # caps_optimize(target flag): the target's optimization level in release builds.
 # Training time is spent in models/ and LibTorch; higher levels elsewhere mostly
-# cost build time.
+# cost build time. Sanitizer builds use it too, but at most -O1.
 function(caps_optimize target flag)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${flag}>)
+  if(CAPS_SANITIZE)
+    string(REGEX REPLACE "-O[23]" -O1 flag ${flag})
+    target_compile_options(${target} PRIVATE ${flag})
+  else()
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${flag}>)
+  endif()
 endfunction()
 
 # caps_precompile(target flag): precompiles the slowest common headers. GCC needs
