@@ -1,9 +1,9 @@
-# Implements `bootstrap sanitize`: runs all tests under ASan and UBSan, the
-# concurrent tests under TSan, and all fuzzers. Sourced by bootstrap, whose
-# functions and variables it uses.
+# Implements `bootstrap sanitize`: runs the default tests under ASan and UBSan,
+# the concurrent ones under TSan, and all fuzzers. CAPS_LONG_TESTS=1 adds the
+# long tests. Sourced by bootstrap, whose functions and variables it uses.
 
-# Clang for the fuzzers, and LLVM for the symbolizer.
-sanitizer_packages=(clang llvm)
+# Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer.
+sanitizer_packages=(clang libclang-rt-dev llvm)
 
 # Tests to run under ThreadSanitizer. The model tests are single-threaded.
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime)\.'
@@ -14,18 +14,25 @@ thread_tests_not='^plugins\.(out_of_tree|conformance)$'
 
 # Leak detection is off because LibTorch and CAF do not free their globals.
 sanitizer_settings() {
-  export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 CAPS_LONG_TESTS=1
+  export OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1
   export ASAN_OPTIONS=detect_leaks=0
   export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
   export TSAN_OPTIONS="suppressions=$root/tests/thread_sanitizer.supp"
   TSAN_OPTIONS+=:ignore_noninstrumented_modules=1:halt_on_error=1:exitcode=66
 }
 
+# run_tests(folder [ctest arguments])
+run_tests() {
+  local folder=$1
+  shift
+  [[ ${CAPS_LONG_TESTS:-} ]] || set -- --label-exclude '^long$' "$@"
+  ctest --test-dir "$folder" --output-on-failure --parallel "$(cores)" "$@"
+}
+
 sanitize_address() {
   configure asan "$root/build-asan"
-  build "$root/build-asan" all fuzzers
-  ctest --test-dir "$root/build-asan" --output-on-failure \
-    --parallel "$(cores)" "$@"
+  build "$root/build-asan" all ${CAPS_LONG_TESTS:+fuzzers}
+  run_tests "$root/build-asan" "$@"
 }
 
 sanitize_thread() {
@@ -35,8 +42,7 @@ sanitize_thread() {
   build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
   configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
   build "$root/build-tsan" "${thread_targets[@]}"
-  ctest --test-dir "$root/build-tsan" --output-on-failure \
-    --parallel "$(cores)" --tests-regex "$thread_tests" \
+  run_tests "$root/build-tsan" --tests-regex "$thread_tests" \
     --exclude-regex "$thread_tests_not" "$@"
 }
 
@@ -73,7 +79,11 @@ sanitize() {
   shift || true
   case $which in
     address | thread | fuzz) "sanitize_$which" "$@" ;;
-    all) sanitize_address && sanitize_thread && sanitize_fuzz ;;
+    all)
+      sanitize_address
+      sanitize_thread
+      sanitize_fuzz
+      ;;
     *) die "expected address, thread or fuzz, found '$which'" ;;
   esac
 }
