@@ -31,20 +31,6 @@ process_result train_within(const cli_sandbox& sandbox,
                       + more);
 }
 
-std::string memory_limit(int megabytes) {
-  return "ulimit -v " + std::to_string(megabytes * 1000);
-}
-
-/// Returns the memory limit needed to load the shared libraries. Below it, they
-/// print their own errors.
-int megabytes_to_load(const cli_sandbox& sandbox) {
-  auto result = 500;
-  while (result < 1200
-         && run_within(sandbox, memory_limit(result), "--version").code != 0)
-    result += 200;
-  return result;
-}
-
 bool is_one_error(const std::string& text) {
   return text.starts_with("error: ") && std::ranges::count(text, '\n') == 1
          && text.ends_with('\n');
@@ -77,7 +63,26 @@ TEST_CASE("a low soft limit is raised automatically", "[limits]") {
   CHECK(got.code == 0);
 }
 
+// Sanitizers reserve terabytes of address space.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+namespace {
+
+std::string memory_limit(int megabytes) {
+  return "ulimit -v " + std::to_string(megabytes * 1000);
+}
+
+/// Returns the memory limit needed to load the shared libraries. Below it, they
+/// print their own errors.
+int megabytes_to_load(const cli_sandbox& sandbox) {
+  auto result = 500;
+  while (result < 1200
+         && run_within(sandbox, memory_limit(result), "--version").code != 0)
+    result += 200;
+  return result;
+}
+
+} // namespace
+
 TEST_CASE("a low memory limit is reported in one line", "[limits]") {
   cli_sandbox sandbox;
   auto more = GENERATE_MATRIX(3, as<std::string>{}, "--clock virtual",
@@ -94,5 +99,3 @@ TEST_CASE("a low memory limit is reported in one line", "[limits]") {
   }
 }
 #endif
-
-namespace limits_test {} // namespace limits_test
