@@ -134,10 +134,19 @@ def test_a_fork_continues_within_an_epoch(sandbox, kind):
 )
 @pytest.mark.matrix(4)
 def test_a_node_continues_its_stream_after_an_absence(sandbox, settings):
-    sandbox.train("ring", task("endless"), "compute.step_time=10ms", *settings, threads=2)
+    settings = [task("endless"), "compute.step_time=10ms", *settings]
+    # A snapshot amid local steps computes a batch again, and the task would log it twice.
+    sandbox.train("ring", *settings, "recording.level=off", threads=2)
     seen = seen_by_node_1(sandbox)
     assert seen == list(range(len(seen)))
     assert 4 * 4 < len(seen) < 30 * 4
+    sandbox.train("ring", *settings, threads=2, out="recorded")
+    names = [x.stem for x in (sandbox.path / "out").glob("*.safetensors")]
+    assert names
+    for name in names:
+        assert_close(
+            sandbox.weights("recorded", name), sandbox.weights("out", name), atol=0, rtol=0
+        )
 
 
 @pytest.mark.long
