@@ -34,6 +34,9 @@ if(CAPS_SANITIZE)
   # GCC's "undefined" leaves out conversions of floats that no integer can hold.
   if(CAPS_SANITIZE MATCHES "undefined")
     target_compile_options(caps_options INTERFACE -fsanitize=float-cast-overflow)
+    # Relocating UBSan's source locations would add a second to every start.
+    target_link_options(caps_options INTERFACE
+      $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   endif()
   # ThreadSanitizer does not support the fences of Boost.Asio, which only
   # lock-free callers need.
