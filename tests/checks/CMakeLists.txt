@@ -55,8 +55,9 @@ set_tests_properties(checks.layers checks.layer_violations checks.public_headers
   PROPERTIES TIMEOUT 300 LABELS checks)
 # The test builds with two jobs.
 set_tests_properties(checks.lone_headers PROPERTIES
-  TIMEOUT 600 COST 600 PROCESSORS 2 LABELS checks
+  PROCESSORS 2 LABELS checks
   SKIP_REGULAR_EXPRESSION "skipped: takes")
+caps_test_timeout(checks.lone_headers 600)
 
 # The program runs on jemalloc, which sees the built-in options.
 if(NOT CAPS_SANITIZE)
