@@ -1,6 +1,6 @@
 # Implements `bootstrap sanitize`: runs the default tests under ASan and UBSan,
-# the concurrent ones under TSan, and all fuzzers. CAPS_LONG_TESTS=1 adds the
-# long tests. Sourced by bootstrap, whose functions and variables it uses.
+# all concurrent ones under TSan, and all fuzzers. Sourced by bootstrap, whose
+# functions and variables it uses.
 
 # Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer.
 sanitizer_packages=(clang libclang-rt-dev llvm)
@@ -21,7 +21,7 @@ sanitizer_settings() {
   TSAN_OPTIONS+=:ignore_noninstrumented_modules=1:halt_on_error=1:exitcode=66
 }
 
-# run_tests(folder [ctest arguments])
+# run_tests(folder [ctest arguments]): CAPS_LONG_TESTS=1 adds the long tests.
 run_tests() {
   local folder=$1
   shift
@@ -42,7 +42,7 @@ sanitize_thread() {
   build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
   configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
   build "$root/build-tsan" "${thread_targets[@]}"
-  run_tests "$root/build-tsan" --tests-regex "$thread_tests" \
+  CAPS_LONG_TESTS=1 run_tests "$root/build-tsan" --tests-regex "$thread_tests" \
     --exclude-regex "$thread_tests_not" "$@"
 }
 
