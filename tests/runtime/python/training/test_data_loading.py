@@ -38,7 +38,10 @@ def seen_by_node_1(sandbox):
 
 
 def assert_same_bits(sandbox, out):
-    assert_close(sandbox.weights(out), sandbox.weights(), atol=0, rtol=0)
+    names = [x.stem for x in (sandbox.path / "out").glob("*.safetensors")]
+    assert names
+    for name in names:
+        assert_close(sandbox.weights(out, name), sandbox.weights("out", name), atol=0, rtol=0)
 
 
 @pytest.mark.parametrize("kind", loaders.KINDS)
@@ -141,12 +144,7 @@ def test_a_node_continues_its_stream_after_an_absence(sandbox, settings):
     assert seen == list(range(len(seen)))
     assert 4 * 4 < len(seen) < 30 * 4
     sandbox.train("ring", *settings, threads=2, out="recorded")
-    names = [x.stem for x in (sandbox.path / "out").glob("*.safetensors")]
-    assert names
-    for name in names:
-        assert_close(
-            sandbox.weights("recorded", name), sandbox.weights("out", name), atol=0, rtol=0
-        )
+    assert_same_bits(sandbox, "recorded")
 
 
 @pytest.mark.long
