@@ -2,8 +2,9 @@
 # all concurrent ones under TSan, and all fuzzers. Sourced by bootstrap, whose
 # functions and variables it uses.
 
-# Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer.
-sanitizer_packages=(clang libclang-rt-dev llvm)
+# Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer. The default
+# Clang of Debian 12 lacks parts of C++20. The presets name the same version.
+sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
 
 # Tests to run under ThreadSanitizer. The model tests are single-threaded.
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime)\.'

@@ -3,7 +3,7 @@
 # bootstrap, whose functions and variables it uses.
 
 # clang-tidy runs as part of a Clang build, which makes it incremental.
-tidy_packages=(clang clang-tidy)
+tidy_packages=(clang-19 clang-tidy-19)
 
 # tidy([directories and sources, relative to the repository root]).
 tidy() {
