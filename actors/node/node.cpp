@@ -221,9 +221,9 @@ void node::handle(const start_training& signal) {
     return;
   parts_.status.enter(node_status::phase::training);
   event_origin origin{.kind = event_kind::start};
-  if (parts_.config.absent)
+  if (parts_.config.is_restarted)
     origin.stamp.sequence
-      = has_inherited_ ? inherited_start_sequence : offline_start_sequence;
+      = has_inherited_ ? inherited_start_sequence : restart_sequence;
   origin.stamp.step = signal.step;
   run_event(origin, no_message, [&] {
     parts_.messenger.set_time(duration{signal.elapsed});
@@ -231,7 +231,7 @@ void node::handle(const start_training& signal) {
       parts_.training.set_step(signal.step);
       parts_.reporter.skip_completed_positions();
     }
-    if (parts_.config.absent) {
+    if (parts_.config.absent || parts_.config.is_restarted) {
       // Only the nodes of a federated run hand over their whole model.
       parts_.training.set_reset(!has_inherited_
                                 || !parts_.environment->has_idle_nodes);

@@ -80,8 +80,8 @@ public:
     parts_.status.set_paused(!parts_.status.is_finished());
   }
 
-  /// Makes a node that has not started wait for admission when it starts.
-  void mark_absent() noexcept { parts_.config.absent = true; }
+  /// Makes a node that has not started replace one whose process was lost.
+  void mark_restarted() noexcept { parts_.config.is_restarted = true; }
 
   /// Ends the node without an event, because its process is cut off from the
   /// run. Returns its serialized `protocol::visit_retained_state`, or an empty

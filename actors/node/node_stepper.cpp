@@ -364,6 +364,11 @@ void node_stepper::visit_state(state_visitor& visitor) {
   parts_.training.visit_state(visitor);
   visit_random(visitor, "protocol stream", stream_);
   gradients_.visit_state(visitor, parts_.messenger.system(), parts_.training);
+  // A restarted node may not have moved its stream to its step yet.
+  if (auto& is_restarted = parts_.config.is_restarted;
+      is_restarted || dynamic_cast<state_reader*>(&visitor) != nullptr)
+    visit_added(visitor, "process",
+                [&] { visit_value(visitor, "restarted", is_restarted); });
   batch_metrics_.visit_state(visitor);
   if (privacy_)
     privacy_->visit_state(visitor);

@@ -4,12 +4,11 @@
 
 namespace caps {
 
-/// The `message_stamp::sequence` of the start event of a node that starts
-/// offline, because it joins late or its process restarted. Other start events
-/// have 0.
-inline constexpr uint64_t offline_start_sequence = 1;
+/// The `message_stamp::sequence` of the start event of a node whose process
+/// restarted. Other start events have 0.
+inline constexpr uint64_t restart_sequence = 1;
 
-/// Replaces `offline_start_sequence` if the node has the retained state of its
+/// Replaces `restart_sequence` if the node has the retained state of its
 /// previous incarnation (`node::inherit`).
 inline constexpr uint64_t inherited_start_sequence = 2;
 

@@ -155,7 +155,6 @@ void run_actors::spawn_nodes(const actor_services& services,
   actors_.nodes.resize(plan_.nodes.size());
   for (auto id : local.nodes) {
     auto config = plan_.nodes[static_cast<size_t>(id)];
-    config.absent |= local.is_restarted;
     config.is_restarted = local.is_restarted;
     auto handle = caf::actor_cast<caf::actor>(
       system_.spawn<node>(services.environment, std::move(config)));

@@ -159,7 +159,7 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 void restore(node& x, const run_snapshot& state) {
   const auto& bytes = state.nodes.at(static_cast<size_t>(x.id()));
   if (bytes == absent_node_state) {
-    x.mark_absent();
+    x.mark_restarted();
     return;
   }
   auto name = name_of(state, fmt::format("node {}", x.id()));

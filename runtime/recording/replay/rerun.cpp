@@ -130,8 +130,7 @@ public:
     if (next.kind == event_kind::start) {
       auto restarted = !started_.insert(next.destination).second;
       auto inherits = next.message == int64_t{inherited_start_sequence};
-      if (restarted || inherits
-          || next.message == int64_t{offline_start_sequence})
+      if (restarted || inherits || next.message == int64_t{restart_sequence})
         respawn_node(next.destination, inherits);
     }
     return driver_.execute(next, nodes_);
@@ -213,7 +212,6 @@ private:
     auto retained = inherits ? at(id).withdraw() : std::string{};
     driver_.held().forget(id);
     auto& own = configs_.at(static_cast<size_t>(id));
-    own.absent = true;
     own.is_restarted = true;
     auto& handle = nodes_[static_cast<size_t>(id)];
     caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);

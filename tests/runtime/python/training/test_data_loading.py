@@ -11,7 +11,7 @@ import pytest
 from safetensors.torch import load_file
 from torch.testing import assert_close
 
-from faults.test_recovery import log_of, running, wait_for, workers_of
+from faults.test_recovery import log_of, query, running, wait_for, wait_for_snapshots, workers_of
 from tasks import loaders
 
 FEDAVG = "protocol={name='fedavg', local_steps=3, clients_per_round=2}"
@@ -160,6 +160,38 @@ def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
         wait_for(lambda: len(seen_by_node_1(sandbox)) > count + 40, run)
     seen = seen_by_node_1(sandbox)
     assert seen == sorted(set(seen))
+
+
+@pytest.mark.long
+def test_a_snapshot_of_a_lost_or_restarted_node_keeps_its_stream_position(sandbox):
+    # The fault keeps the restarted node from drawing a batch.
+    fault = "fault=[{kind='restart', node=1, at='5s', duration='20s'}]"
+    settings = [task("endless"), "training.steps=3000", "compute.delay=50ms", fault]
+    settings += ["recording.snapshot_every_steps=3"]
+    flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
+    with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
+        wait_for(lambda: "view 1" in log_of(sandbox), run)
+        os.kill(workers_of(run)[1], signal.SIGKILL)
+        wait_for_snapshots(sandbox, run, 3, count=100)
+    sandbox.command("merge", *sorted(sandbox.path.glob("out/part-*.caps")), "--out=out/run.caps")
+    recording = sandbox.path / "out/run.caps"
+    states = "SELECT DISTINCT sequence + 1 FROM snapshot WHERE kind = 'node'"
+    while_lost = query(recording, f"{states} AND length(bytes) = 10")
+    after_restart = min(x for x in query(recording, states) if x > max(while_lost))
+    for at in [min(while_lost), after_restart]:
+        (sandbox.path / "seen").write_text("")
+        flags = [f"--at={at}", f"--out=fork{at}", "--trust", "--threads=1"]
+        with running(sandbox, "fork", "out/run.caps", *flags) as run:
+            wait_for(lambda: seen_by_node_1(sandbox), run)
+        assert seen_by_node_1(sandbox)[0] > 0
+
+
+@pytest.mark.long
+def test_a_late_node_replays_its_stream_from_the_beginning(sandbox):
+    settings = [task("endless"), "training.steps=100", "clock.kind=real", "compute.delay=50ms"]
+    sandbox.train("ring", *settings, "fault=[{kind='join', node=1, at='2s'}]", threads=2)
+    assert seen_by_node_1(sandbox)[0] == 0
+    sandbox.command("replay", "out/run.caps", "--verify", "--trust")
 
 
 @pytest.mark.parametrize(
