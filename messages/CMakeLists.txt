@@ -6,6 +6,7 @@ caps_library(messages OPTIMIZE -O2
 
 caps_sources(messages GROUP messages
   error_code.cpp
+  message_checks.cpp
   message_limits.cpp
   out_of_band_payloads.cpp
   payload_chunks.cpp

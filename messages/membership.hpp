@@ -8,7 +8,6 @@
 #include "messages/types.hpp"
 
 #include <caf/message.hpp>
-#include <caf/meta/load_callback.hpp>
 #include <caf/meta/type_name.hpp>
 
 #include <cstdint>
@@ -202,9 +201,8 @@ typename Inspector::result_type inspect(Inspector& f, state_transfer& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sent_in_view& x) {
-  auto check = [&x] { return check_nested(x.content); };
-  return inspect_envelope(f, caf::meta::type_name("sent_in_view"), x.stamp,
-                          x.content, caf::meta::load_callback(check));
+  return inspect_envelope(f, x.content, caf::meta::type_name("sent_in_view"),
+                          x.stamp);
 }
 
 template <class Inspector>

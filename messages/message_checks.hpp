@@ -1,11 +1,12 @@
 #pragma once
 
+#include <caf/deserializer.hpp>
 #include <caf/error.hpp>
 #include <caf/message.hpp>
-#include <caf/none.hpp>
-#include <caf/sec.hpp>
 
+#include <concepts>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -15,41 +16,24 @@ bool has_any_type(const caf::message& x) {
   return (x.match_elements<Ts>() || ...);
 }
 
-/// Returns an error if a nested message failed to deserialize, in which case
-/// CAF leaves it empty.
-inline caf::error check_nested(const caf::message& x) {
-  return x.empty() ? caf::make_error(caf::sec::runtime_error) : caf::none;
-}
+/// Deserializes untrusted bytes, in place of `source(x)`, which drops errors.
+/// @returns an error if a message is malformed, empty or nested too deeply, or
+///   if it has one of CAF's own types other than numbers, strings and times
+/// @pre `source` is a `caf::binary_deserializer`
+caf::error load_checked(caf::deserializer& source, caf::message& x);
+caf::error load_checked(caf::deserializer& source,
+                        std::vector<caf::message>& xs);
 
-/// Counts the envelopes that this thread is deserializing, one inside the
-/// other.
-class nesting_level {
-public:
-  nesting_level() noexcept { ++depth_; }
-  ~nesting_level() { --depth_; }
-
-  nesting_level(const nesting_level&) = delete;
-  nesting_level& operator=(const nesting_level&) = delete;
-
-  bool is_too_deep() const noexcept { return depth_ > depth_max; }
-
-private:
-  static constexpr int depth_max = 8;
-  static inline thread_local int depth_ = 0;
-};
-
-/// Inspects the fields of a type that holds a `caf::message`. Deserialization
-/// fails before hostile input can nest such types until the stack overflows.
-template <class Inspector, class... Fields>
-typename Inspector::result_type inspect_envelope(Inspector& f,
+/// Inspects `fields`, and then `content`, which is one message or a list.
+template <class Inspector, class Content, class... Fields>
+typename Inspector::result_type inspect_envelope(Inspector& f, Content& content,
                                                  Fields&&... fields) {
-  if constexpr (requires { requires Inspector::writes_state; }) {
-    nesting_level level;
-    if (level.is_too_deep())
-      return caf::make_error(caf::sec::runtime_error);
-    return f(std::forward<Fields>(fields)...);
+  if constexpr (std::derived_from<Inspector, caf::deserializer>) {
+    if (auto problem = f(std::forward<Fields>(fields)...))
+      return problem;
+    return load_checked(f, content);
   } else {
-    return f(std::forward<Fields>(fields)...);
+    return f(std::forward<Fields>(fields)..., content);
   }
 }
 

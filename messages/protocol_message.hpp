@@ -7,7 +7,6 @@
 #include "messages/types.hpp"
 
 #include <caf/message.hpp>
-#include <caf/meta/load_callback.hpp>
 #include <caf/meta/type_name.hpp>
 
 #include <cstdint>
@@ -124,14 +123,8 @@ typename Inspector::result_type inspect(Inspector& f,
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, message_body& body) {
-  auto check = [&body]() -> caf::error {
-    for (const auto& attachment : body.attachments)
-      if (auto problem = check_nested(attachment))
-        return problem;
-    return caf::none;
-  };
-  return inspect_envelope(f, body.tensors, body.scalars, body.compressed,
-                          body.attachments, caf::meta::load_callback(check));
+  return inspect_envelope(f, body.attachments, body.tensors, body.scalars,
+                          body.compressed);
 }
 
 template <class Inspector>

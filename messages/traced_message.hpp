@@ -6,7 +6,6 @@
 #include "messages/types.hpp"
 
 #include <caf/message.hpp>
-#include <caf/meta/load_callback.hpp>
 #include <caf/meta/type_name.hpp>
 
 #include <cstdint>
@@ -32,10 +31,9 @@ struct traced_message {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, traced_message& x) {
-  auto check = [&x] { return check_nested(x.content); };
-  return inspect_envelope(f, caf::meta::type_name("traced_message"), x.stamp,
-                          x.versioned, x.bytes, x.digest, x.cause, x.states,
-                          x.content, caf::meta::load_callback(check));
+  return inspect_envelope(f, x.content, caf::meta::type_name("traced_message"),
+                          x.stamp, x.versioned, x.bytes, x.digest, x.cause,
+                          x.states);
 }
 
 } // namespace caps

@@ -2,12 +2,14 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/fwd.hpp"
+#include "messages/message_checks.hpp"
 #include "models/tensor/state.hpp"
 
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 #include <caf/fwd.hpp>
 
+#include <concepts>
 #include <string>
 #include <string_view>
 
@@ -33,7 +35,12 @@ void visit_serialized(caf::actor_system& system, state_visitor& visitor,
   if (wanted == now)
     return;
   caf::binary_deserializer source{system, wanted.data(), wanted.size()};
-  if (source(value))
+  caf::error problem;
+  if constexpr (std::same_as<T, caf::message>)
+    problem = load_checked(source, value);
+  else
+    problem = source(value);
+  if (problem)
     throw input_error("the state '" + std::string{name}
                       + "' cannot be deserialized");
 }

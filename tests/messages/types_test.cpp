@@ -135,3 +135,27 @@ TEST_CASE_METHOD(types_fixture, "deeply nested envelopes are refused",
   CHECK_FALSE(is_accepted(9));
   CHECK(is_accepted(8));
 }
+
+TEST_CASE_METHOD(types_fixture, "a list of attachments ends at its first error",
+                 "[types]") {
+  caps::message_body body;
+  auto bytes = write(body);
+  // The last byte is the number of attachments. Announce 2^21 instead.
+  bytes.pop_back();
+  bytes.insert(bytes.end(), {'\x80', '\x80', '\x80', '\x01'});
+  CHECK(static_cast<bool>(read(bytes, body)));
+  CHECK(body.attachments.size() <= 1);
+}
+
+TEST_CASE_METHOD(types_fixture, "envelopes refuse the unbounded types of CAF",
+                 "[types]") {
+  auto is_accepted = [&](auto... values) {
+    caps::sent_in_view x{{}, caf::make_message(values...)};
+    return !read(write(x), x);
+  };
+  CHECK(is_accepted(int64_t{1}, std::string{"+@error"}, 0.5));
+  CHECK_FALSE(is_accepted());
+  CHECK_FALSE(is_accepted(1, caf::make_message(1)));
+  CHECK_FALSE(is_accepted(std::vector<char>{'a'}));
+  CHECK_FALSE(is_accepted(caf::make_error(caf::sec::runtime_error)));
+}

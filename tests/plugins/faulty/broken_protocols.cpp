@@ -3,6 +3,8 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "runtime/scenario/plugin/plugin.hpp"
 
+#include <caf/meta/load_callback.hpp>
+
 #include <chrono>
 #include <csignal>
 #include <stdexcept>

@@ -1,0 +1,74 @@
+#include "messages/message_checks.hpp"
+
+#include <caf/binary_deserializer.hpp>
+#include <caf/sec.hpp>
+
+#include <algorithm>
+#include <cstdint>
+#include <sstream>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Counts the messages that this thread is deserializing, one inside the other,
+/// so that hostile input cannot overflow the stack.
+class nesting_level {
+public:
+  nesting_level() noexcept { ++depth_; }
+  ~nesting_level() { --depth_; }
+
+  nesting_level(const nesting_level&) = delete;
+  nesting_level& operator=(const nesting_level&) = delete;
+
+  bool is_too_deep() const noexcept { return depth_ > depth_max; }
+
+private:
+  static constexpr int depth_max = 8;
+  static inline thread_local int depth_ = 0;
+};
+
+/// Whether a signature such as "@<>+a+b" has only types that are safe to load.
+/// CAF's own start with "@", and some of them nest or allocate without a bound.
+bool has_safe_types(const std::string& signature) {
+  static constexpr std::string_view safe[]
+    = {"@<>",     "@atom",   "@i8",       "@i16",      "@i32", "@i64",
+       "@u8",     "@u16",    "@u32",      "@u64",      "@str", "@strmap",
+       "@strset", "@strvec", "@timespan", "@timestamp"};
+  std::istringstream names{signature};
+  for (std::string name; std::getline(names, name, '+');)
+    if (name.starts_with('@') && std::ranges::count(safe, name) == 0)
+      return false;
+  return true;
+}
+
+} // namespace
+
+caf::error load_checked(caf::deserializer& source, caf::message& x) {
+  caf::binary_deserializer ahead{
+    source.context(),
+    dynamic_cast<caf::binary_deserializer&>(source).remainder()};
+  uint16_t type_number = 0;
+  std::string signature;
+  if (auto problem = ahead.begin_object(type_number, signature))
+    return problem;
+  nesting_level level;
+  if (level.is_too_deep() || signature == "@<>" || !has_safe_types(signature))
+    return caf::make_error(caf::sec::unexpected_message);
+  return x.load(source);
+}
+
+caf::error load_checked(caf::deserializer& source,
+                        std::vector<caf::message>& xs) {
+  size_t count = 0;
+  if (auto problem = source.begin_sequence(count))
+    return problem;
+  for (xs.clear(); xs.size() < count;)
+    if (auto problem = load_checked(source, xs.emplace_back()))
+      return problem;
+  return source.end_sequence();
+}
+
+} // namespace caps
