@@ -23,6 +23,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+// Null without a sanitizer. GCC does not ship the header that declares it.
+extern "C" [[gnu::weak]] size_t __sanitizer_get_current_allocated_bytes();
+
 namespace listener_test {
 
 using namespace caps;
@@ -130,7 +133,10 @@ bool closes(int socket, std::chrono::milliseconds time) {
   return false;
 }
 
-size_t resident_bytes() {
+size_t used_bytes() {
+  // Resident memory would include a sanitizer's shadow memory and quarantine.
+  if (__sanitizer_get_current_allocated_bytes != nullptr)
+    return __sanitizer_get_current_allocated_bytes();
   std::ifstream in{"/proc/self/statm"};
   size_t total = 0;
   size_t resident = 0;
@@ -297,13 +303,13 @@ TEST_CASE_METHOD(cluster_fixture,
     = std::max<rlim_t>(files.rlim_cur, std::min<rlim_t>(files.rlim_max, 4096));
   setrlimit(RLIMIT_NOFILE, &files);
   check_valid_host_is_accepted();
-  auto before = resident_bytes();
+  auto before = used_bytes();
   auto began = clock_type::now();
   std::vector<int> sockets;
   for (size_t i = 0; i < 1000; ++i)
     sockets.push_back(connect());
   check_valid_host_is_accepted();
-  auto grown = resident_bytes() - std::min(before, resident_bytes());
+  auto grown = used_bytes() - std::min(before, used_bytes());
   CHECK(grown < size_t{8} << 20);
   // Sending one byte per second does not keep a connection alive.
   for (size_t i = 0; i < 7; ++i) {
