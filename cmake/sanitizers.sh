@@ -43,8 +43,17 @@ sanitize_thread() {
   build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
   configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
   build "$root/build-tsan" "${thread_targets[@]}"
+  # A run survives the loss of a worker, so a test can pass despite a race.
+  local reports=$root/build-tsan/reports status=0
+  rm -rf "$reports"
+  mkdir "$reports"
+  TSAN_OPTIONS+=":log_path='$reports/process'"
   CAPS_LONG_TESTS=1 run_tests "$root/build-tsan" --tests-regex "$thread_tests" \
-    --exclude-regex "$thread_tests_not" "$@"
+    --exclude-regex "$thread_tests_not" "$@" || status=$?
+  if grep -r '^SUMMARY' "$reports" >&2; then
+    die "ThreadSanitizer found errors; the reports are in $reports"
+  fi
+  return "$status"
 }
 
 # Runs each fuzzer for $1 seconds. Failing inputs go to build-fuzz/found; inputs
