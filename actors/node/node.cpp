@@ -224,6 +224,8 @@ void node::handle(const start_training& signal) {
   if (parts_.config.is_restarted)
     origin.stamp.sequence
       = has_inherited_ ? inherited_start_sequence : restart_sequence;
+  else if (parts_.config.absent)
+    origin.stamp.sequence = late_join_sequence;
   origin.stamp.step = signal.step;
   run_event(origin, no_message, [&] {
     parts_.messenger.set_time(duration{signal.elapsed});
