@@ -107,13 +107,10 @@ communication_mode resolve_mode(const scenario& scenario,
       return mode;
   // A ring has only one mode, and a compressor rules out "async".
   auto factory = scenario.protocol.factory();
-  auto is_impossible = factory->forms_ring()
-                       || (scenario.mode == "async"
-                           && locations.locate("protocol.compressor", [&] {
-                                return factory->compression_traits()
-                                  .value_or(no_compression)
-                                  .compresses;
-                              }));
+  auto is_impossible
+    = factory->forms_ring()
+      || (scenario.mode == "async"
+          && factory->compression_traits().value_or(no_compression).compresses);
   auto line = names_python_protocol(scenario.protocol.name())
                 ? fmt::format("set `modes = (\"{}\", \"{}\")` in its class",
                               fmt::join(names, "\", \""), scenario.mode)

@@ -681,6 +681,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
   auto& x = result.scenario;
   check_arithmetic(x, locations);
+  // Asking for its traits builds the compressor, which checks its options.
+  locations.locate("protocol.compressor",
+                   [&] { x.protocol.factory()->compression_traits(); });
   begin(x.task.python.empty() ? "loading the data" : "loading the task");
   auto requested_dtype = x.dtype;
   metric_directions directions;

@@ -435,6 +435,11 @@ def test_invalid_settings(tiny, settings, message):
     assert message in tiny.train("s", *settings, code=2)
 
 
+def test_an_invalid_compressor_option_has_a_location(tiny):
+    setting = "protocol={compressor='quantize4', block=11}"
+    assert f"--set {setting}: quantize4: block is 11" in tiny.train("s", setting, code=2)
+
+
 # -- plugins -----------------------------------------------------------------------------------
 
 
