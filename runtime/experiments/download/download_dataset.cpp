@@ -181,13 +181,17 @@ std::string fetch_url(const std::string& url) {
 exit_code download_dataset(const download_options& options) {
   auto folder = data_folder() / options.dataset;
   auto lock = lock_download_folder(folder);
-  for (const auto& file : published_datasets().at(options.dataset).files) {
-    auto path = folder / file.name;
-    if (!is_present(path, file, options))
-      write_file(path, fetch_verified(file, options));
+  const auto& files = published_datasets().at(options.dataset).files;
+  // Names all files that differ before a download can fail.
+  auto missing = files;
+  std::erase_if(missing, [&](const published_file& file) {
+    return is_present(folder / file.name, file, options);
+  });
+  for (const auto& file : missing)
+    write_file(folder / file.name, fetch_verified(file, options));
+  for (const auto& file : files)
     if (file.name.ends_with(".tar.gz"))
-      unpack_archive(path);
-  }
+      unpack_archive(folder / file.name);
   print("{} is in {}\n", options.dataset, folder.string());
   flush_standard_output();
   return exit_code::success;

@@ -83,6 +83,16 @@ def test_official_files_pass_and_only_corrupt_ones_are_fetched_again(user):
         assert contents(folder) == server.files
 
 
+def test_one_attempt_names_the_checksums_of_all_copied_files(user):
+    folder = user.datasets / "fashion_mnist"
+    folder.mkdir(parents=True)
+    for name in official_files():
+        (folder / name).write_text(name)
+    download = "download", "fashion_mnist", "--mirror=."
+    checksums = re.findall(r"--sha256 (\w+)", user.command(*download, code=3))
+    user.command(*download, *(f"--sha256={x}" for x in checksums))
+
+
 def test_a_folder_can_be_the_mirror(user, tmp_path):
     (tmp_path / "mirror").mkdir()
     for name, content in official_files().items():
