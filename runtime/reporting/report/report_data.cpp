@@ -160,7 +160,8 @@ public:
     try {
       return reader_->rebuild_plan(registry, &progress_);
     } catch (const error& e) {
-      remark("Mixing weights and classification metrics", e);
+      if (reader_->run().has_model)
+        remark("Mixing weights and classification metrics", e);
       return std::nullopt;
     }
   }
@@ -222,10 +223,10 @@ private:
       return without_speedups("it is incomplete");
     if (run.has_scenario_changes)
       return without_speedups("its settings changed midway");
+    if (!(plan != nullptr ? plan->facts.has_model : run.has_model))
+      return without_speedups("a report does not run a launched program again");
     if (plan == nullptr)
       return without_speedups("its code or data is unavailable");
-    if (!plan->facts.has_model)
-      return without_speedups("a report does not run a launched program again");
     progress_.begin("simulating the run with faster resources");
     return find_speedups(
       *plan, measured_run_of(run, *plan),

@@ -171,7 +171,8 @@ def test_logged_metrics_become_columns(sandbox):
         if row["node"] == "0"
     ]
     assert rows == [[3, 0.09, 2, 0, ""], [6, 0.18, 5, 0, 0.5]]
-    sandbox.command("report", "out")
+    assert "--trust" not in sandbox.command("report", "out")
+    assert "does not run a launched program again" in sandbox.command("report-data", "out")
     assert "script.py" in (sandbox.path / "out" / "report.html").read_text()
     data = json.loads(sandbox.command("report-data", "--metrics-only", "out"))
     assert (data["model"], data["nodes_text"]) == ("script.py", "3 nodes (full)")
