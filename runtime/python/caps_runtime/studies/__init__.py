@@ -119,8 +119,9 @@ def study(
 
     Args:
         definition: A study file, or a dict with the same keys. In a dict, `base` may be a
-            scenario as a dict, and `name` replaces the name of the file [study]. A table, row or
-            column may have a dict as its `set`, and its own `task`, `protocol` and `compressor`.
+            scenario as a dict, and `name` replaces the name of the file [study-<first title>].
+            A table, row or column may have a dict as its `set`, and its own `task`, `protocol`
+            and `compressor`.
         overrides: Settings for every scenario, such as `{"training.epochs": 2}`.
         task: Replaces that of the base scenario, as in `run`. Objects are pickled into `out`, and
             runs are reused while the pickle stays the same.
@@ -148,7 +149,7 @@ def study(
         if count is not None and count < 1:
             raise ValueError(f"{argument}: expected 1 or more, found {count}")
     if isinstance(definition, Mapping):
-        document, name = None, str(definition.get("name", "study"))
+        document, name = None, str(definition.get("name", _default_name(definition)))
     else:
         document, name = read_file(Path(definition).expanduser())
     folder = default_folder(name) if out is None else Path(out).expanduser()
@@ -176,6 +177,16 @@ def study(
     if exit_code != 0:
         raise RunError(f"{reason}; see {finished.folder / 'study.md'}", exit_code)
     return _results(finished)
+
+
+def _default_name(definition: Mapping[str, Any]) -> str:
+    """Name a study after its first table, so that different studies keep their own summaries."""
+    from .definition import slugify
+
+    try:
+        return f"study-{slugify(definition['table'][0]['title'])}"
+    except (LookupError, TypeError):  # the parser will say what is wrong
+        return "study"
 
 
 def _document(definition: Mapping[str, Any], name: str, folder: Path, stack: ExitStack) -> Document:

@@ -207,7 +207,7 @@ def test_a_run_that_cannot_start_is_reported(finished):
 def test_all_scenarios_are_validated_before_the_first_run(empty):
     with pytest.raises(caps.RunError, match=r"t/b/value: .*optimizer\.lr"):
         study({"row": [{"name": "a"}, {"name": "b", "set": ["optimizer.lr=fast"]}]})
-    assert os.listdir("runs/study") == []
+    assert os.listdir("runs/study-t") == []
     with pytest.raises(caps.RunError, match=r"study\['table'\]\[0\]\['folds'\]: folds: expected"):
         study({"folds": 1})
 
@@ -313,7 +313,7 @@ def test_runs_of_python_objects_are_reused_until_their_code_changes(empty):
     doubled = SCRIPT.replace("(self.factor", "(2 * self.factor")
     output = run_script(doubled)
     assert "1 of 2 runs done" in output and "[1.5, -1.0]" in output
-    assert len(list(Path("runs/study").glob("*.pt"))) == 2
+    assert len(list(Path("runs/study-t").glob("*.pt"))) == 2
     assert "[3.5, 1.0]" in run_script(doubled, NET.replace("2", "4"))
 
 
