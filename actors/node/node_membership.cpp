@@ -278,7 +278,7 @@ void node_membership::join(const std::string& origin,
   if (std::exchange(lost_state_, false)) {
     auto is_server = parts_.config.role == node_role::parameter_server;
     if (is_server)
-      parts_.training = training_state{parts_.environment, parts_.config};
+      parts_.training.reinitialize(parts_.config);
     if (is_server || parts_.config.duties.has_personal_model)
       parts_.training.set_reset(true);
   }

@@ -91,6 +91,12 @@ training_state::training_state(
   set_learning_rate();
 }
 
+void training_state::reinitialize(const node_config& config) {
+  auto version = weights_version();
+  *this = training_state{environment_, config};
+  version_offset_ = version + 1;
+}
+
 step_rate training_state::rate_after(int64_t ahead) const {
   if (ahead == 0 || !environment_->rates)
     return {optimizer_->learning_rate(), optimizer_->schedule_position()};
@@ -182,6 +188,9 @@ void training_state::release_model() {
   catch_up();
   auto buffers = vectors_.buffers().read();
   auto local = vectors_.local();
+  // Placeholders have version 0, but `weights_version` must not repeat.
+  if (auto version = vectors_.weights().version(); version > 0)
+    version_offset_ += version + 1;
   vectors_ = placeholders(*environment_, vectors_.weights().read().device());
   vectors_.local() = std::move(local);
   if (keeps_buffers_)

@@ -30,6 +30,9 @@ public:
   training_state(std::shared_ptr<const node_environment> environment,
                  const node_config& config);
 
+  /// Returns to the initial state, but with a new `weights_version`.
+  void reinitialize(const node_config& config);
+
   parameter_vector& vectors() noexcept {
     catch_up();
     return vectors_;

@@ -66,6 +66,18 @@ def test_properties_apply_and_hold(generator, protocol, fault, expected):
 
 #: Scenarios that the campaign has found, by their fault.
 FOUND = {
+    "a restarted server repeats the version of its weights": {
+        "seed": 66,
+        "nodes.count": 5,
+        "protocol.python": "composed.py:FreeSites",
+        "protocol.sites": 2,
+        "protocol.operations": "average",
+        "protocol.local_steps": 2,
+        "training": {"batch_size": 8, "rounds": 5},
+        "link.latency": "5ms",
+        "compute.slowdown": 3.0,
+        "fault": [{"kind": "restart", "at": "42ms", "node": 5, "duration": "50ms"}],
+    },
     "a timer outlives a site's round": {
         "protocol.python": "composed.py:Sites",
         "protocol.operations": "average sleep",
