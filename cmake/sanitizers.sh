@@ -20,6 +20,9 @@ sanitizer_settings() {
   export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
   export TSAN_OPTIONS="suppressions=$root/tests/thread_sanitizer.supp"
   TSAN_OPTIONS+=:ignore_noninstrumented_modules=1:halt_on_error=1:exitcode=66
+  # A deposed head exits at once, without joining its threads. Elsewhere, the
+  # destructor of std::thread catches a missing join.
+  TSAN_OPTIONS+=:report_thread_leaks=0
 }
 
 # run_tests(folder [ctest arguments]): CAPS_LONG_TESTS=1 adds the long tests.

@@ -8,6 +8,9 @@ function(caps_system_test name python)
     COMMAND ${python} -m pytest -rsxP ${CMAKE_CURRENT_SOURCE_DIR}/test_${file}.py ${ARGN})
   set_tests_properties(cluster.${name} PROPERTIES
     LABELS "cluster;long" SKIP_REGULAR_EXPRESSION "SKIPPED .* namespaces")
+  if(CAPS_SANITIZE) # beside other tests, instrumented hosts miss their timeouts
+    set_tests_properties(cluster.${name} PROPERTIES RUN_SERIAL ON)
+  endif()
   caps_test_timeout(cluster.${name} 1800)
   caps_set_test_environment(cluster.${name})
   set_property(TEST cluster.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION
