@@ -167,8 +167,8 @@ TEST_CASE("distributed snapshots include processes whose nodes have finished",
   auto got = sandbox.train(
     {"--processes", "3", "--set", "protocol.name=async_sgd", "--set",
      "nodes.count=2", "--set", "training.epochs=100", "--set",
-     "model.hidden=[400]", "--set", "node=[{id=0, delay='5ms'}]", "--set",
-     "recording.snapshot_steps=0"});
+     "model.hidden=[400]", "--set", "node=[{id=0, delay='5ms', slowdown=4}]",
+     "--set", "recording.snapshot_steps=0"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   recording_file file{sandbox / "out/run.caps"};
