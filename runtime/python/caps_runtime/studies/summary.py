@@ -46,7 +46,8 @@ def markdown(study: Study, tables: list[TableResult], trials: list[Trial]) -> st
             blocks.append("\n".join(f"- {line}" for line in warnings))
         for metric in study.secondary:
             blocks += [f"### {metric.title}", _markdown_table(result.texts(metric))]
-    return "\n\n".join([*blocks, "".join(f"{note}\n" for note in _notes(study, trials))])
+    notes = [_legend(study, tables), *_notes(study, trials)]
+    return "\n\n".join([*blocks, "".join(f"{note}\n" for note in notes)])
 
 
 def _markdown_table(texts: pd.DataFrame) -> str:
@@ -56,12 +57,24 @@ def _markdown_table(texts: pd.DataFrame) -> str:
     return "\n".join([lines[0], "|" + "---|" * (1 + texts.shape[1]), *lines[1:]])
 
 
+def _legend(study: Study, tables: list[TableResult]) -> str:
+    """Explain the marks that the tables use."""
+    cells = [cell for result in tables for row in result.rows for cell in row]
+    text = f"Mean ± standard deviation over seeds {', '.join(map(str, study.seeds))}"
+    if any(x.cell.published for x in cells):
+        text += " (published values in parentheses)"
+    if any(x.diverged or x.cell.published.diverged for x in cells):
+        text += "; NC: did not converge"
+    if any(x.differs for x in cells):
+        text += (
+            f"; *: differs from the published value by at least {shortest(study.tolerance)} "
+            "and by more than two standard errors"
+        )
+    return f"{text}."
+
+
 def _notes(study: Study, trials: list[Trial]) -> list[str]:
-    notes = [
-        f"Mean ± standard deviation over seeds {', '.join(map(str, study.seeds))} (published "
-        "values in parentheses); NC: did not converge; *: differs from the published value by at "
-        f"least {shortest(study.tolerance)} and by more than two standard errors."
-    ]
+    notes = []
     seconds = wall_seconds(trials)
     if len(seconds) == 1:
         notes.append(f"1 run: {duration(seconds.sum())}.")

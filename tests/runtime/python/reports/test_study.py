@@ -94,7 +94,7 @@ def test_tables_show_results_next_to_published_values(original, finished):
         "## Number of <steps>\n\n|  | 1 epoch | 2 epochs |\n|---|---|---|\n"
         "| small | 8.0 (10.5) | 16.0 (NC) * |\n| broken | NC (NC) | NC |\n"
     )
-    assert "seeds 3 (published values in parentheses)" in text
+    assert "seeds 3 (published values in parentheses); NC: did not converge; *: differs" in text
     assert "4 runs: " in text
     assert "2 of 4 finished runs diverged." in text
     assert not list(CELLS.glob("**/seed-4"))
@@ -342,6 +342,8 @@ def test_a_cross_validated_search_saves_the_best_configuration(empty):
     results = study(table, metric="mean_train_loss")
     assert results.tables["t"].index.tolist() == ["lr 0.1", "lr 0"]
     assert "4 runs: " in results.markdown
+    assert "published" not in results.markdown
+    assert "NC:" not in results.markdown
     fold = caps.load(results.folder / "t/lr-0.1/value/seed-1-fold-1")
     assert fold.summary["mean_val_acc"] is not None
     assert "folds = 2" in (fold.folder / "scenario.toml").read_text()
