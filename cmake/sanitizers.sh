@@ -8,7 +8,7 @@ sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
 
 # Tests to run under ThreadSanitizer. The model tests are single-threaded.
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime)\.'
-thread_targets=(caps_runtime_program
+thread_targets=(caps_runtime_program tests_replay
   tests/{actors,cluster,messages,plugins,runtime}/all)
 # Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
 thread_tests_not='^plugins\.(out_of_tree|conformance)$'
