@@ -89,3 +89,10 @@ set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
 set_source_files_properties(viewer/embedded_assets.cpp PROPERTIES
   OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licenses.txt"
   COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\"")
+
+# This macro changes the layout of protobuf's maps, which must match that of the
+# uninstrumented library. The files remain instrumented.
+if(CAPS_SANITIZE STREQUAL "thread")
+  set_source_files_properties(tensorboard/event_file.cpp tensorboard/hyperparameters.cpp
+    PROPERTIES COMPILE_OPTIONS -U__SANITIZE_THREAD__ SKIP_PRECOMPILE_HEADERS ON)
+endif()
