@@ -98,6 +98,8 @@ def all_end(processes):
 
 
 def test_runs_share_the_import_and_nothing_else(probe, monkeypatch, capsys):
+    # AddressSanitizer would set the core limit to zero.
+    monkeypatch.setenv("ASAN_OPTIONS", "disable_coredump=0", prepend=":")
     small = probe.run().summary["peak_memory_bytes"]
     assert "version one" in capsys.readouterr().err
 
