@@ -84,13 +84,16 @@ def peak_bytes(box, *arguments):
 
 
 def run_with_memory_limit(box, limit, *arguments):
-    return subprocess.run(
+    result = subprocess.run(
         [os.environ["CAPS_RUNTIME"], *arguments],
         cwd=box.path,
         capture_output=True,
         text=True,
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)),
     )
+    if "ReserveShadowMemoryRange failed" in result.stderr:
+        pytest.skip("AddressSanitizer cannot start with a limited address space")
+    return result
 
 
 @pytest.mark.parametrize("name", CASES)
