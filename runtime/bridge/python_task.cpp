@@ -243,8 +243,8 @@ std::string inline_table_to_json(const std::string& text) {
 }
 
 python_worker_config task_worker_config(const scenario& scenario) {
-  auto splits_optimizer = scenario.protocol.factory()->servers().servers > 1
-                          || scenario.tensors != "{}";
+  auto servers = scenario.protocol.factory()->servers();
+  auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
   return {.settings
           = {{"entry_point", scenario.task.python},
              {"options", inline_table_to_json(scenario.task.arguments)},
@@ -255,6 +255,7 @@ python_worker_config task_worker_config(const scenario& scenario) {
              {"drop_last", scenario.drop_last},
              {"accumulation_steps", scenario.accumulation_steps},
              {"splits_optimizer", splits_optimizer},
+             {"is_federated", servers.rounds.has_value()},
              {"dtype", scenario.dtype},
              {"autocast", scenario.task.autocast},
              {"init_from", scenario.init_from},

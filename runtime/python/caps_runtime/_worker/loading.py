@@ -43,6 +43,8 @@ class Settings:
     privacy_level: str = "none"
     #: Whether an optimizer may get only some tensors: a server's shard, or the personal ones.
     splits_optimizer: bool = False
+    #: Whether the nodes are clients, whose optimizers restart in every round.
+    is_federated: bool = False
     #: Whether checkpoints include the frozen tensors.
     saves_frozen: bool = True
     #: Among the workers of one process. It selects a device, and must not affect results.

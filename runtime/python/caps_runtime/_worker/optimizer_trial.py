@@ -13,6 +13,8 @@ from .errors import TaskError
 from .optimizers import OptimizerSet, TaskOptimizer
 
 _STEPS = 3
+#: Relative to the distance travelled. Rounding may depend on the alignment of tensors in memory.
+_TOLERANCE = 1e-3
 #: Scales gradients beyond any threshold for clipping, and reverses normalized updates.
 _LARGE_FACTOR = -1e8
 
@@ -54,14 +56,39 @@ class OptimizerTrial:
             "couples_tensors": couples_tensors,
         }
 
+    def restart_warnings(self) -> list[str]:
+        """Warns if a custom step needs the gradients that a restart of the optimizer drops."""
+        if not (self._optimizer.has_custom_step and self._accumulates_gradients()):
+            return []
+        return [
+            "Task.step accumulates gradients over calls, but a client drops those that remain at "
+            "the end of a round; make protocol.local_steps a multiple of the calls per update"
+        ]
+
+    def _accumulates_gradients(self) -> bool:
+        """Whether weights or gradients depend on the gradients that an earlier call left."""
+
+        def values(steps: int, flips_gradients: bool = False) -> list[list[torch.Tensor]]:
+            weights = self._train(steps, flips_gradients=flips_gradients).parameters()
+            gradients = [torch.zeros_like(x) if x.grad is None else x.grad for x in weights]
+            return [[x.detach().to_dense().clone() for x in xs] for xs in (weights, gradients)]
+
+        # Adam would ignore a mere change of scale, and two flips can cancel.
+        result = any(
+            _distance(kept, flipped) > _TOLERANCE * _distance(kept, initial)
+            for steps in range(2, _STEPS + 1)
+            for initial, kept, flipped in zip(values(0), values(steps), values(steps, True))
+        )
+        self._reset()
+        return result
+
     def _refuse_hidden_state(self) -> None:
         self._train(_STEPS)
         expected = [x.detach().clone() for x in self._trainable]
         self._reset()
         travelled = _distance(self._trainable, expected)
         self._train(_STEPS, moves_state=True)
-        # Rounding may depend on the alignment of the state in memory.
-        if _distance(self._trainable, expected) > 1e-3 * travelled:
+        if _distance(self._trainable, expected) > _TOLERANCE * travelled:
             raise TaskError(
                 f"Task.{self._optimizer.field} has state that cannot be kept per node: a copy of "
                 "its state, parameter groups and attributes continued differently; keep the state "
@@ -99,8 +126,12 @@ class OptimizerTrial:
         steps: int,
         factors: Mapping[torch.Tensor, float | None] = {},
         moves_state: bool = False,
+        flips_gradients: bool = False,
     ) -> OptimizerSet:
-        """`factors` scale the gradients of some tensors; None removes one."""
+        """`factors` scale the gradients of some tensors; None removes one.
+
+        `flips_gradients` reverses and doubles those that the previous step left.
+        """
         self._reset()
         for x in () if self._optimizer.has_custom_step else self._trainable:
             if x.element_size() < 4:  # an optimizer steps the master weights
@@ -110,6 +141,8 @@ class OptimizerTrial:
         for step in range(steps):
             if moves_state and step > 0:
                 optimizers = self._copy(optimizers)
+            for x in self._trainable if flips_gradients else ():
+                x.grad = None if x.grad is None else -2 * x.grad
             self._seed(step)
             if self._optimizer.has_custom_step:
                 self._custom_step(optimizers.value, step)

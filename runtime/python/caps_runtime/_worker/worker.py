@@ -434,17 +434,18 @@ class Worker(RequestHandler):
             self._objective.step_scores(batch(0), optimizers, number)
 
         self._warnings += optimizer.warnings()
+        trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step)
         try:
-            trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step).run(
-                self._settings.splits_optimizer
-            )
+            facts = trial.run(self._settings.splits_optimizer)
+            if self._settings.is_federated:
+                self._warnings += trial.restart_warnings()
         except TaskError:
             raise
         except Exception as error:
             raise TaskError(
                 f"in a trial step of Task.{optimizer.field}: {format_error(error)}"
             ) from None
-        return {**optimizer.describe(), **trial}
+        return {**optimizer.describe(), **facts}
 
     def _training_batch(
         self,

@@ -124,6 +124,14 @@ def test_a_custom_step_keeps_gradients_and_knows_its_number(sandbox):
     assert float(sandbox.metrics()[-1]["lr"]) == pytest.approx(0.02 / 4)
 
 
+@pytest.mark.parametrize("protocol", ["fedavg", "local_sgd"])
+def test_only_a_federated_run_warns_of_dropped_gradients(sandbox, protocol):
+    length = "training.rounds=1" if protocol == "fedavg" else "training.steps=3"
+    rounds = f"protocol={{name='{protocol}', local_steps=3}}"
+    output = sandbox.train("stages", "task.options.recipe=custom", rounds, length)
+    assert ("Task.step accumulates gradients" in output) == (protocol == "fedavg")
+
+
 def test_a_fork_scales_the_rate_of_the_tasks_optimizer(sandbox):
     sandbox.train(
         "stages", "nodes.count=1", "protocol={name='local_sgd', local_steps=5}", "training.steps=5"

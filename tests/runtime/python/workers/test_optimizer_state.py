@@ -60,6 +60,7 @@ class Node:
                 autocast="none",
                 init_from="",
                 splits_optimizer=True,
+                is_federated=True,
             )
         self.description = result.describe({})[0]
         return result
@@ -344,3 +345,28 @@ def test_restored_state_creates_no_objects_of_other_classes():
     own.structure = own.structure.replace(json.dumps("Average"), json.dumps("subprocess.Popen"))
     with pytest.raises(TaskError, match=r"contains a subprocess\.Popen"):
         own.train()
+
+
+@pytest.mark.parametrize("kind", [optim.SGD, optim.Adam])
+@pytest.mark.parametrize("clears_first", [False, True])
+@pytest.mark.parametrize(("period", "phase"), [(1, 0), (2, 0), (2, 1), (3, 2), (8, 0), (8, 7)])
+def test_accumulation_in_a_custom_step_is_found(kind, clears_first, period, phase):
+    def custom_step(model, batch, optimizer, step):
+        if clears_first and (step - 1) % period == phase:
+            optimizer.zero_grad()
+        (loss := model(batch).square().mean()).backward()
+        if step % period == phase:
+            optimizer.step()
+            if not clears_first:
+                optimizer.zero_grad()
+        return loss
+
+    def make_task():
+        # Nothing clears the gradients of the first layer, but nothing uses them either.
+        model = nn.Sequential(nn.Embedding(6, 4), nn.Linear(4, 2))
+        return Task(
+            model, TOKENS, step=custom_step, optimizer=lambda x: kind(x[1].parameters(), 0.1)
+        )
+
+    warnings = Node(make_task).description["warnings"]
+    assert any("accumulates gradients" in x for x in warnings) == (period > 1)
