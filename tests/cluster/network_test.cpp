@@ -20,6 +20,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
+/// A link that is slower than the processes, also with a sanitizer.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr int slow_link_mbit = 16;
+#else
+constexpr int slow_link_mbit = 100;
+#endif
+
+/// In bytes per second.
+constexpr double slow_link_rate = slow_link_mbit * 1e6 / 8;
+
 const std::string four_nodes = R"(name = "four"
 [nodes]
 count = 4
@@ -251,7 +261,7 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
   scenario += "[communication]\nmode = \"overlap\"\n"; // nodes never wait
   four_hosts hosts{scenario};
   for (size_t i = 0; i < 4; ++i)
-    hosts.net.limit(i, "100mbit");
+    hosts.net.limit(i, std::to_string(slow_link_mbit) + "mbit");
   auto run
     = hosts.cluster.start({"--set", "training.epochs=1000000", "--set",
                            "evaluation.every=1000000", "--record", "off"});
@@ -259,7 +269,11 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
     return read_text(hosts.cluster / "out" / "log.txt").find("all nodes start")
            != std::string::npos;
   }));
-  std::this_thread::sleep_for(1s);
+  // Connections between hosts may still be opening.
+  for (size_t host = 0; host < 4; ++host) {
+    auto warm = hosts.net.sent(host) + static_cast<uint64_t>(slow_link_rate);
+    REQUIRE(wait_until([&] { return hosts.net.sent(host) > warm; }));
+  }
   // Reading a counter is slow on a loaded machine, so each reading is timed.
   std::vector<uint64_t> before;
   std::vector<std::chrono::steady_clock::time_point> since;
@@ -273,8 +287,8 @@ TEST_CASE("overlapped communication saturates a slow network", "[network]") {
     std::chrono::duration<double> elapsed
       = std::chrono::steady_clock::now() - since[host];
     auto rate = static_cast<double>(sent_bytes) / elapsed.count();
-    INFO("host " << host << " sent at " << rate / 1e6 << " MB/s of 12.5");
-    CHECK(rate == Approx(12.5e6).epsilon(0.1));
+    INFO("host " << host << " sent at " << rate / 1e6 << " MB/s");
+    CHECK(rate == Approx(slow_link_rate).epsilon(0.1));
   }
   run->send_signal(SIGINT);
   auto got = run->wait(120s);
@@ -291,7 +305,7 @@ TEST_CASE("synchronous communication uses most of a slow network's bandwidth",
   scenario.replace(scenario.find("[8]"), 3, "[4000]");
   four_hosts hosts{scenario};
   for (size_t i = 0; i < 4; ++i)
-    hosts.net.limit(i, "100mbit");
+    hosts.net.limit(i, std::to_string(slow_link_mbit) + "mbit");
   auto got = hosts.cluster.train({"--set", "training.epochs=60", "--set",
                                   "evaluation.every=60", "--set",
                                   "training.batch_size=100"});
@@ -302,9 +316,9 @@ TEST_CASE("synchronous communication uses most of a slow network's bandwidth",
   // A host sends to two neighbors; its evaluations go to the head.
   auto sent = summary["nodes"][1]["bytes_sent"].get<double>();
   auto rate = sent / summary["virtual_seconds"].get<double>();
-  INFO("a host sent at " << rate / 1e6 << " MB/s of 12.5");
-  CHECK(rate < 1.05 * 12.5e6);
-  CHECK(rate > 0.5 * 12.5e6);
+  INFO("a host sent at " << rate / 1e6 << " MB/s");
+  CHECK(rate < 1.05 * slow_link_rate);
+  CHECK(rate > 0.5 * slow_link_rate);
 }
 
 } // namespace network_test
