@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <set>
 
 #include <fcntl.h>
@@ -257,9 +258,13 @@ TEST_CASE("on a terminal Ctrl-C is acknowledged immediately", "[outputs]") {
 }
 
 TEST_CASE("on a terminal a slow setup shows its current phase", "[outputs]") {
-  // Reading the scenario blocks on a pipe that has no writer.
+  // Reading the scenario blocks on an empty pipe.
   cli_sandbox sandbox{"include = \"pipe\"\n"};
   REQUIRE(mkfifo((sandbox / "pipe").c_str(), 0600) == 0);
+  // Without a writer, `open` would block, which ThreadSanitizer does not
+  // restart after a signal.
+  std::fstream writer{sandbox / "pipe"};
+  REQUIRE(writer.is_open());
   terminal screen;
   caps::test::process_options options;
   options.errors = screen.path();
