@@ -29,9 +29,9 @@ def cut(at, duration, pair=PAIR, kind=Partition, **options):
     return kind(at, duration, [pair[0]], [pair[1]], **options)
 
 
-def run_unharmed(directory, settings, schedule):
+def run_unharmed(directory, settings, schedule, **options):
     """Checks that the faults change no result. Returns the route changes."""
-    outcome = cluster.run(directory, settings, schedule)
+    outcome = cluster.run(directory, settings, schedule, **options)
     undisturbed = cluster.simulate(directory, settings)
     print(f"no progress for {outcome.longest_stall:.1f} s")
     assert outcome.exit_codes == [0]
@@ -100,7 +100,8 @@ def test_cut_during_a_transfer_that_exceeds_the_window(tmp_path, one_way):
     settings += ["data.train=160", "data.test=20", "training.batch_size=16"]
     settings += ["model.name=mlp", "model.hidden=[2500, 2500]", "communication.timeout=60s"]
     fault = cut(BEFORE_START, FOREVER, kind=AfterTenMegabytes, one_way=one_way)
-    assert run_unharmed(tmp_path, settings, [fault])[PAIR] == ["cut"]
+    # The only evaluation is at the end, which takes minutes under ThreadSanitizer.
+    assert run_unharmed(tmp_path, settings, [fault], stall_limit=400)[PAIR] == ["cut"]
 
 
 def test_flapping_link_moves_the_session_once(tmp_path):
