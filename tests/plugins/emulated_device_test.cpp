@@ -78,9 +78,7 @@ TEST_CASE("multiple processes on one device produce the same weights",
   auto one = train(sandbox, "one", {on_device});
   REQUIRE(one.code == 0);
   auto three = train(sandbox, "three", {on_device, "--processes=3"});
-  // A slow set-up reports its progress.
-  CHECK_THAT(three.err, Catch::Matchers::Matches(
-                          "(setting up the processes: [0-9]+ s\n)*"));
+  CHECK(three.err == "");
   REQUIRE(three.code == 0);
   for (auto node : {"0.safetensors", "1.safetensors", "2.safetensors"})
     CHECK(read_text(sandbox / "one" / node)

@@ -4,6 +4,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <regex>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
@@ -58,6 +59,18 @@ int file_for(const std::filesystem::path& path) {
                       : open(path.c_str(), O_WRONLY | O_CLOEXEC);
 }
 
+std::string without_progress(const std::string& text) {
+  // The bounds limit the recursion of std::regex.
+  static const std::regex progress{
+    R"([a-z]{1,20}ing [^:]{1,80}: \d+ s|\d+ of \d+ rows, .{1,20} left)"};
+  std::string result;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);)
+    if (!std::regex_match(line, progress))
+      result += lines.eof() ? line : line + '\n';
+  return result;
+}
+
 } // namespace
 
 process::process(const std::vector<std::string>& arguments,
@@ -109,7 +122,7 @@ process_result process::wait(duration limit) {
   result.code
     = WIFEXITED(status_) ? WEXITSTATUS(status_) : 128 + WTERMSIG(status_);
   result.out = output_text(out_);
-  result.err = output_text(err_);
+  result.err = without_progress(output_text(err_));
   return result;
 }
 

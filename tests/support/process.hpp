@@ -16,6 +16,7 @@ struct process_result {
   /// Whether the subprocess was killed after a timeout.
   bool timed_out = false;
   std::string out;
+  /// Without the progress lines that only a slow machine prints.
   std::string err;
 };
 
