@@ -6,9 +6,11 @@
 # Clang of Debian 12 lacks parts of C++20. The presets name the same version.
 sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
 
-# Tests to run under ThreadSanitizer. The model tests are single-threaded.
-thread_tests='^(actors|cluster|messages|plugins|replay|runtime)\.'
-thread_targets=(caps_runtime_program tests_replay
+# Tests to run under ThreadSanitizer. Most model tests are single-threaded.
+thread_tests='^(actors|cluster|messages|plugins|replay|runtime|web)\.'
+thread_tests+='|^engine\.real_compute$'
+thread_tests+='|^models\.(evaluation|plane_losses|thread_stream)$'
+thread_targets=(caps_runtime_program tests_{models,replay,web}
   tests/{actors,cluster,messages,plugins,runtime}/all)
 # Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
 thread_tests_not='^plugins\.(out_of_tree|conformance)$'
