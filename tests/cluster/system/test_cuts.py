@@ -3,6 +3,7 @@
 Host i runs node i, or the server if i is 4, so every protocol uses the link from h3 to h4.
 """
 
+import os
 from dataclasses import dataclass
 
 import pytest
@@ -100,8 +101,9 @@ def test_cut_during_a_transfer_that_exceeds_the_window(tmp_path, one_way):
     settings += ["data.train=160", "data.test=20", "training.batch_size=16"]
     settings += ["model.name=mlp", "model.hidden=[2500, 2500]", "communication.timeout=60s"]
     fault = cut(BEFORE_START, FOREVER, kind=AfterTenMegabytes, one_way=one_way)
-    # The only evaluation is at the end, which takes minutes under ThreadSanitizer.
-    assert run_unharmed(tmp_path, settings, [fault], stall_limit=400)[PAIR] == ["cut"]
+    # The only evaluation is at the end, which takes minutes under `./bootstrap sanitize`.
+    limits = {"stall_limit": 400} if "TSAN_OPTIONS" in os.environ else {}
+    assert run_unharmed(tmp_path, settings, [fault], **limits)[PAIR] == ["cut"]
 
 
 def test_flapping_link_moves_the_session_once(tmp_path):
