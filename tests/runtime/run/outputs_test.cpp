@@ -284,10 +284,13 @@ TEST_CASE("on a terminal a slow setup shows its current phase", "[outputs]") {
 
 TEST_CASE("--quiet prints nothing", "[outputs]") {
   cli_sandbox sandbox;
-  auto got = sandbox.train({"--quiet"});
+  caps::test::process_options options;
+  options.errors = sandbox / "errors"; // a file keeps the progress lines
+  REQUIRE(std::ofstream{options.errors}.is_open());
+  auto got = sandbox.start({"--quiet"}, options)->wait();
   CHECK(got.code == 0);
   CHECK(got.out == "");
-  CHECK(got.err == "");
+  CHECK(read_text(options.errors) == "");
 }
 
 TEST_CASE("--log-level controls the verbosity of the log", "[outputs]") {
