@@ -53,7 +53,11 @@ endfunction()
 
 # caps_conformance_test(name arguments...): runs `test-protocol`.
 function(caps_conformance_test name)
-  caps_protocol_test(conformance_${name} test-protocol ${ARGN} --timeout 240 --force
+  set(timeout 240)
+  if(CAPS_SANITIZE STREQUAL "thread") # a convergence check can take minutes
+    set(timeout 900)
+  endif()
+  caps_protocol_test(conformance_${name} test-protocol ${ARGN} --timeout ${timeout} --force
     --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/${name})
   if(NOT name IN_LIST default_conformance_tests)
     set_property(TEST plugins.conformance_${name} APPEND PROPERTY LABELS long)
