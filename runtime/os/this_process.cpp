@@ -1,14 +1,11 @@
 #include "runtime/os/this_process.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
-#include <cstdlib>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <limits>
-#include <sstream>
 #include <string>
 #include <thread>
 
@@ -23,6 +20,13 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto no_memory_limit = std::numeric_limits<uint64_t>::max();
+
+std::chrono::steady_clock::time_point program_start;
+
+/// The loader calls this before it initializes any library. The kernel's start
+/// time of the process would include whatever a script did before its `exec`.
+[[gnu::used, gnu::section(".preinit_array")]] void (*note_program_start)()
+  = [] { program_start = std::chrono::steady_clock::now(); };
 
 /// Returns the lowest limit of a cgroup and its ancestors.
 uint64_t limit_of_cgroup(const fs::path& root, fs::path group,
@@ -82,20 +86,10 @@ void use_batch_scheduling() {
     sched_setscheduler(0, SCHED_BATCH, &none); // best effort
 }
 
-double process_age_seconds() {
-  constexpr int start_field = 22; // proc(5); 3 is the first after the name
-  std::ifstream in{"/proc/self/stat"};
-  std::string text{std::istreambuf_iterator<char>{in}, {}};
-  std::istringstream fields{text.substr(text.rfind(')') + 1)};
-  std::string field;
-  for (int i = 3; i <= start_field; ++i)
-    fields >> field;
-  auto ticks = std::strtod(field.c_str(), nullptr);
-  timespec now{};
-  clock_gettime(CLOCK_BOOTTIME, &now);
-  return static_cast<double>(now.tv_sec)
-         + static_cast<double>(now.tv_nsec) * 1e-9
-         - ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
+double program_age_seconds() {
+  return std::chrono::duration<double>{std::chrono::steady_clock::now()
+                                       - program_start}
+    .count();
 }
 
 } // namespace caps

@@ -33,7 +33,7 @@ size_t available_cores();
 /// nothing where unsupported.
 void use_batch_scheduling();
 
-/// Seconds since process start, including library loading, at 10 ms resolution.
-double process_age_seconds();
+/// Seconds since this program began to initialize its libraries.
+double program_age_seconds();
 
 } // namespace caps

@@ -164,7 +164,7 @@ void summary::notify(const run_event& event) {
   match(
     event,
     [&](const run_started&) {
-      startup_seconds_ = process_age_seconds();
+      startup_seconds_ = program_age_seconds();
       since_start_ = {};
     },
     [&](const run_resumed&) { steps_before_ = steps(); },
