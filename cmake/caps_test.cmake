@@ -17,33 +17,46 @@ function(caps_set_test_environment)
   set_tests_properties(${ARGN} PROPERTIES
     ENVIRONMENT "${caps_test_environment}"
     ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_prepend:${caps_test_libraries})
+  set_property(TEST ${ARGN} APPEND PROPERTY FIXTURES_REQUIRED fork_servers)
+endfunction()
+
+# caps_test_without_forks(name...): starts every program and interpreter of these
+# tests anew. Use it for tests of what happens while a program loads or imports,
+# and for those that inspect a process tree.
+function(caps_test_without_forks)
+  set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION CAPS_TEST_NO_FORK=set:1)
 endfunction()
 
 # caps_test_without_shortcuts(name...): runs these tests as users run the
-# program, with the real libraries and with fsync.
+# program, with the real libraries, with fsync and without fork servers.
 function(caps_test_without_shortcuts)
+  caps_test_without_forks(${ARGN})
   set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION
     LD_LIBRARY_PATH=reset: LD_PRELOAD=unset:)
 endfunction()
 
-# caps_test(PROGRAM name FILE file.cpp [LABELS ...] [TIMEOUT seconds])
-#
-# Adds a file to a test program and registers it as one ctest entry. The entry
-# selects cases by the tag [file], the file name without _test.cpp. Test
-# programs are unity builds, so a file with conflicting helper names needs its
-# own namespace.
+# caps_test_program(name [PREFIX text] [PRECOMPILE] LINK ...): a Catch2 program.
+# The prefix of its ctest entries is by default the name without "tests_".
 function(caps_test_program name)
-  cmake_parse_arguments(ARG "PRECOMPILE" "" "LINK" ${ARGN})
+  cmake_parse_arguments(ARG "PRECOMPILE" "PREFIX" "LINK" ${ARGN})
+  if(NOT ARG_PREFIX)
+    string(REGEX REPLACE "^tests_" "" ARG_PREFIX ${name})
+  endif()
   add_executable(${name})
   target_link_libraries(${name} PRIVATE caps_options Catch2::Catch2WithMain ${ARG_LINK})
   caps_optimize(${name} -O0)
   if(ARG_PRECOMPILE)
     caps_precompile(${name} -O0)
   endif()
-  set_target_properties(${name} PROPERTIES
+  set_target_properties(${name} PROPERTIES CAPS_TEST_PREFIX ${ARG_PREFIX}
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests")
 endfunction()
 
+# caps_test(PROGRAM name FILE file.cpp [LABELS ...] [TIMEOUT seconds])
+#
+# Adds a file to a test program and registers it as one ctest entry. The entry
+# selects cases by the tag [file], the file name without _test.cpp. Test
+# programs are unity builds, so each file has a namespace of its own name.
 function(caps_test)
   cmake_parse_arguments(ARG "" "PROGRAM;FILE;TIMEOUT" "LABELS" ${ARGN})
   if(NOT ARG_TIMEOUT)
@@ -52,7 +65,7 @@ function(caps_test)
   target_sources(${ARG_PROGRAM} PRIVATE ${ARG_FILE})
   get_filename_component(stem ${ARG_FILE} NAME_WE)
   string(REGEX REPLACE "_test$" "" tag ${stem})
-  string(REGEX REPLACE "^tests_" "" layer ${ARG_PROGRAM})
+  get_target_property(layer ${ARG_PROGRAM} CAPS_TEST_PREFIX)
   # Catch2 3 fails by default if no case has the tag.
   set(warn "")
   if(Catch2_VERSION VERSION_LESS 3)

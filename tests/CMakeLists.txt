@@ -26,16 +26,26 @@ if(CAPS_CONDA_PREFIX)
 endif()
 set(CAPS_TEST_PYTHON ${python_prefix}/bin/python3
   CACHE FILEPATH "Python with the test packages of ./bootstrap")
-list(APPEND caps_test_environment CAPS_PYTHON=${CAPS_TEST_PYTHON} PYTHONDONTWRITEBYTECODE=1)
+# Stand-ins that start the program and the interpreters from fork servers; see
+# support/forking.
+set(caps_forked ${CMAKE_CURRENT_BINARY_DIR}/forked)
+set(caps_forked_runtime ${caps_forked}/caps_runtime)
+set(caps_forked_python ${caps_forked}/python3)
+set(caps_forked_venv_python ${caps_forked}/venv_python)
+list(APPEND caps_test_environment
+  CAPS_RUNTIME=${caps_forked_runtime} CAPS_TEST_EXECUTABLE=$<TARGET_FILE:caps_runtime_program>
+  CAPS_PYTHON=${caps_forked_python} PYTHONDONTWRITEBYTECODE=1)
 # No test needs the plugins that pytest would find among the system's packages.
 list(APPEND caps_test_environment PYTEST_DISABLE_PLUGIN_AUTOLOAD=1)
 # ctest hides the output of tests that do not fail. They append the cases that
-# they skip to this file, which is printed after the summary.
+# they skip to this file, which is printed after the summary. bootstrap then says
+# which tests it left out.
 set(caps_skipped_tests CAPS_SKIPPED_TESTS=${PROJECT_BINARY_DIR}/skipped.txt)
 list(APPEND caps_test_environment ${caps_skipped_tests})
 file(WRITE ${PROJECT_BINARY_DIR}/CTestCustom.cmake [=[
 set(CTEST_CUSTOM_PRE_TEST "truncate --size=0 skipped.txt")
-set(CTEST_CUSTOM_POST_TEST [[sh -c 'sort -u skipped.txt | sed "s/^/skipped: /"']])
+set(CTEST_CUSTOM_POST_TEST [[sh -c 'sort -u skipped.txt | sed "s/^/skipped: /"']]
+  [[sh -c 'printenv CAPS_TEST_EPILOGUE || true']])
 ]=])
 # The fixture python.pip_install installs the Python package here.
 set(caps_test_venv ${PROJECT_BINARY_DIR}/venv)
@@ -64,3 +74,8 @@ add_subdirectory(runtime/python)
 add_subdirectory(runtime/recording/debugger)
 add_subdirectory(runtime/reporting/viewer)
 add_subdirectory(wheel)
+
+# What the entries of short_tier.txt need.
+add_custom_target(short_tier)
+add_dependencies(short_tier forking test_algorithms test_federated
+  tests_actors tests_cluster tests_messages tests_models tests_replay tests_runtime tests_web)

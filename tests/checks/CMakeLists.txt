@@ -13,6 +13,13 @@ add_test(NAME checks.layer_violations COMMAND
 add_test(NAME checks.public_headers COMMAND ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR}
   -P ${CMAKE_CURRENT_SOURCE_DIR}/check_public_headers.cmake)
 
+# Sanitizer builds lack some entries.
+if(NOT CAPS_SANITIZE)
+  add_test(NAME checks.short_tier COMMAND
+    ${CMAKE_CURRENT_SOURCE_DIR}/check_short_tier.sh ${PROJECT_BINARY_DIR})
+  set_tests_properties(checks.short_tier PROPERTIES TIMEOUT 300 LABELS checks)
+endif()
+
 # The driver of ./bootstrap test-all.
 add_test(NAME checks.run_all COMMAND
   ${CAPS_TEST_PYTHON} -B -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_run_all.py)

@@ -1,17 +1,11 @@
 # Cluster tests: identities, TLS listeners, and end-to-end runs on hosts
 # that are processes or network namespaces of this machine.
-caps_test_program(tests_cluster PRECOMPILE LINK caps::runtime)
+caps_test_program(tests_cluster PRECOMPILE LINK caps::runtime caps_test_process)
 target_sources(tests_cluster PRIVATE
-  ../runtime/support/program.cpp
-  ../support/process.cpp
   support/etcd_cluster.cpp
   support/hosts.cpp
   support/network.cpp
   support/tcp_proxy.cpp)
-set_source_files_properties(../runtime/support/program.cpp PROPERTIES
-  COMPILE_DEFINITIONS
-    CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>")
-add_dependencies(tests_cluster caps_runtime_program)
 
 caps_test(PROGRAM tests_cluster FILE election_test.cpp)
 caps_test(PROGRAM tests_cluster FILE failover_test.cpp TIMEOUT 600)

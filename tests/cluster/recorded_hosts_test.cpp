@@ -32,7 +32,7 @@ std::vector<std::string> shards_in(const fs::path& folder) {
 
 process_result command(const host_cluster& hosts,
                        std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), program_path());
+  arguments.insert(arguments.begin(), forked_program_path());
   process_options options;
   options.folder = hosts / "";
   return process{arguments, options}.wait();

@@ -6,8 +6,7 @@ caps_optimize(dump_dataset -O0)
 foreach(name arrays run_status saved_metadata tables text)
   add_test(NAME data.${name} COMMAND ${CMAKE_COMMAND} -E env
     DUMP_DATASET=$<TARGET_FILE:dump_dataset>
-    CAPS_RUNTIME=$<TARGET_FILE:caps_runtime_program>
-    ${CAPS_TEST_PYTHON} -B -m unittest ${name}_test
+    ${caps_forked_python} -B -m unittest ${name}_test
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   caps_test_timeout(data.${name} 180)
   set_tests_properties(data.${name} PROPERTIES LABELS "data;reference")

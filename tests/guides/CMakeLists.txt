@@ -67,15 +67,17 @@ caps_set_test_environment(${guide_tests})
 
 if(TEST guides.getting_started)
   caps_test_without_shortcuts(guides.getting_started)
+  caps_test_without_forks(guides.membership) # it kills a child of the program
 endif()
 
 if(TEST guides.python)
-  set_tests_properties(guides.python guides.python_replay guides.study
-    PROPERTIES FIXTURES_REQUIRED python.pip_install)
+  set_property(TEST guides.python guides.python_replay guides.study
+    APPEND PROPERTY FIXTURES_REQUIRED python.pip_install)
   set_property(TEST guides.python guides.python_replay guides.study
     APPEND PROPERTY ENVIRONMENT_MODIFICATION
-    PATH=path_list_prepend:${caps_test_venv}/bin CAPS_PYTHON=unset:
-    CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+    PATH=path_list_prepend:${caps_test_venv}/bin CAPS_PYTHON=set:${caps_forked_venv_python})
+  # This guide finds its interpreter through PATH, as its readers do.
+  set_property(TEST guides.python APPEND PROPERTY ENVIRONMENT_MODIFICATION CAPS_PYTHON=unset:)
 endif()
 
 # The plugin uses this build's settings. Installing writes to the build

@@ -7,7 +7,8 @@
 # PROGRAM is build/caps_runtime of a build. The commands run in a scratch folder
 # with the entries of the tree (CAPS_GUIDE_TREE, by default this one), PROGRAM's
 # folder as build/ and an empty home. They find the downloaded datasets, and
-# python3 is CAPS_PYTHON if that is set.
+# python3 is CAPS_PYTHON if that is set. If PROGRAM is CAPS_TEST_EXECUTABLE, as
+# under ctest, build/caps_runtime is the faster CAPS_RUNTIME.
 #
 # The language tag of a code block determines how it is treated:
 #
@@ -73,7 +74,11 @@ for entry in "$tree"/*; do
     *) ln -s "$entry" "$scratch/" ;;
   esac
 done
-ln -s "$(dirname "$program")" "$scratch/build"
+mkdir "$scratch/build"
+ln -s "$(dirname "$program")"/* "$scratch/build"
+if [[ $program -ef ${CAPS_TEST_EXECUTABLE:-} ]]; then
+  ln -sf "$CAPS_RUNTIME" "$scratch/build/caps_runtime"
+fi
 cd "$scratch"
 export CAPS_DATA_DIR=${CAPS_DATA_DIR:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/caps/datasets}
 export HOME=$work/home

@@ -36,10 +36,6 @@ caps_test(PROGRAM tests_models FILE data/sampler_test.cpp)
 caps_test(PROGRAM tests_models FILE data/synthetic_test.cpp)
 caps_test(PROGRAM tests_models FILE data/partition_skew_test.cpp)
 caps_test(PROGRAM tests_models FILE data/cifar_test.cpp TIMEOUT 180)
-# If CIFAR-10 is found next to the repository, it is decoded once into the build
-# directory.
-set_source_files_properties(data/cifar_test.cpp PROPERTIES COMPILE_DEFINITIONS
-  "CAPS_TEST_CIFAR10_CACHE=\"${PROJECT_BINARY_DIR}/tests/cifar10\";CAPS_TEST_CIFAR10_UNPACK=\"${PROJECT_SOURCE_DIR}/../shared/data/unpack_cifar10.py\"")
 caps_test(PROGRAM tests_models FILE compression/compression_test.cpp)
 caps_test(PROGRAM tests_models FILE compression/stream_compressor_test.cpp)
 caps_test(PROGRAM tests_models FILE compression/selection_test.cpp)

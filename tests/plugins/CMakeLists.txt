@@ -26,13 +26,9 @@ caps_add_plugin(emulated_device emulated_device.cpp $<TARGET_OBJECTS:caps_emulat
 target_link_libraries(emulated_device PRIVATE caps_options)
 
 # End-to-end tests.
-caps_test_program(tests_plugins)
-add_dependencies(tests_plugins caps_runtime_program emulated_device ${faulty})
-target_sources(tests_plugins PRIVATE
-  ../support/process.cpp
-  ../runtime/support/program.cpp)
+caps_test_program(tests_plugins LINK caps_test_process)
+add_dependencies(tests_plugins emulated_device ${faulty})
 target_compile_definitions(tests_plugins PRIVATE
-  CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>"
   CAPS_TEST_PLUGINS="${CMAKE_CURRENT_BINARY_DIR}")
 caps_test(PROGRAM tests_plugins FILE loading_test.cpp LABELS plugins TIMEOUT 180)
 caps_test(PROGRAM tests_plugins FILE conformance_test.cpp LABELS plugins
@@ -45,7 +41,7 @@ set(default_conformance_tests allreduce_sgd async_sgd dsgd fedavg pdmm_sgd slowm
 
 # caps_protocol_test(name arguments...): runs the program as plugins.<name>.
 function(caps_protocol_test name)
-  add_test(NAME plugins.${name} COMMAND caps_runtime_program ${ARGN})
+  add_test(NAME plugins.${name} COMMAND ${caps_forked_runtime} ${ARGN})
   caps_test_timeout(plugins.${name} 120)
   caps_set_test_environment(plugins.${name})
   set_tests_properties(plugins.${name} PROPERTIES LABELS plugins)

@@ -1,11 +1,17 @@
-caps_test_program(tests_runtime PRECOMPILE LINK caps::runtime caps_test_reference)
-target_compile_definitions(tests_runtime PRIVATE
-  CAPS_RUNTIME_PROGRAM="$<TARGET_FILE:caps_runtime_program>"
-  CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios")
-target_sources(tests_runtime PRIVATE
+add_library(caps_test_runs STATIC
+  support/event_checks.cpp
+  support/event_reader.cpp
   support/recorded_run.cpp
-  support/reference_run.cpp)
+  support/reference_run.cpp
+  support/report.cpp)
+target_link_libraries(caps_test_runs PUBLIC caps::runtime caps_test_process caps_test_reference
+  Catch2::Catch2)
+target_compile_definitions(caps_test_runs PUBLIC CAPS_SCENARIOS="${PROJECT_SOURCE_DIR}/scenarios")
+caps_optimize(caps_test_runs -O0)
+caps_precompile(caps_test_runs -O0)
 
+# Unit tests, and runs within the test's process.
+caps_test_program(tests_runtime PRECOMPILE LINK caps_test_runs)
 caps_test(PROGRAM tests_runtime FILE engine/protocol_reference_test.cpp
   LABELS reference)
 caps_test(PROGRAM tests_runtime FILE engine/parameter_server_test.cpp)
@@ -23,7 +29,6 @@ caps_test(PROGRAM tests_runtime FILE recording/store/recording_writer_test.cpp)
 caps_test(PROGRAM tests_runtime FILE recording/format/delta_codec_test.cpp)
 caps_test(PROGRAM tests_runtime FILE recording/replay/rerun_test.cpp)
 caps_test(PROGRAM tests_runtime FILE recording/store/verify_test.cpp)
-add_dependencies(tests_runtime caps_runtime_program)
 caps_test(PROGRAM tests_runtime FILE scenario/documentation_test.cpp)
 caps_test(PROGRAM tests_runtime FILE os/shutdown_watchdog_test.cpp)
 caps_test(PROGRAM tests_runtime FILE os/scratch_directory_test.cpp)
@@ -52,58 +57,53 @@ caps_test(PROGRAM tests_runtime FILE cluster/transport/link_meter_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cluster/transport/dedup_cache_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cluster/transport/wire_link_test.cpp)
 caps_test(PROGRAM tests_runtime FILE reporting/metrics/metrics_test.cpp)
-
-# End-to-end tests.
-add_dependencies(tests_runtime caps_runtime_program)
-target_sources(tests_runtime PRIVATE
-  ../support/process.cpp
-  support/event_checks.cpp
-  support/event_reader.cpp
-  support/program.cpp
-  support/report.cpp)
-caps_test(PROGRAM tests_runtime FILE run/custom_model_test.cpp)
 caps_test(PROGRAM tests_runtime FILE reporting/report/csv_reader_test.cpp)
-caps_test(PROGRAM tests_runtime FILE run/cpu_kernels_test.cpp)
-caps_test(PROGRAM tests_runtime FILE cli/bad_input_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE cli/explicit_settings_test.cpp TIMEOUT 120)
-caps_test(PROGRAM tests_runtime FILE cli/command_reference_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/earlier_results_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/estimate_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE experiments/analysis/evaluate_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/failure_test.cpp)
-caps_test(PROGRAM tests_runtime FILE run/fork_outputs_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/interrupt_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE cli/json_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/lost_worker_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE run/outputs_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/limits_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE run/recording_shards_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE experiments/analysis/race_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/real_fork_test.cpp TIMEOUT 300)
 caps_test(PROGRAM tests_runtime FILE reporting/outputs/availability_test.cpp)
-caps_test(PROGRAM tests_runtime FILE reporting/outputs/named_metrics_test.cpp)
-caps_test(PROGRAM tests_runtime FILE cluster/control/fork_server_test.cpp)
 caps_test(PROGRAM tests_runtime FILE cluster/control/file_state_store_test.cpp)
-caps_test(PROGRAM tests_runtime FILE experiments/analysis/replay_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/resume_test.cpp TIMEOUT 600)
-caps_test(PROGRAM tests_runtime FILE run/process_restart_test.cpp TIMEOUT 600)
-caps_test(PROGRAM tests_runtime FILE recording/debugger/bisect_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/setup_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE run/status_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE experiments/calibration/calibrate_test.cpp TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE reporting/landscape/landscape_command_test.cpp
-  TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE reporting/tensorboard/tensorboard_export_test.cpp
-  TIMEOUT 300)
 caps_test(PROGRAM tests_runtime FILE reporting/tensorboard/event_files_test.cpp)
-caps_test(PROGRAM tests_runtime FILE reporting/tensorboard/tensorboard_test.cpp
+
+# End-to-end tests. They are a program of their own, which the short tier need not
+# compile.
+caps_test_program(tests_end_to_end PREFIX runtime PRECOMPILE LINK caps_test_runs)
+caps_test(PROGRAM tests_end_to_end FILE run/custom_model_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE run/cpu_kernels_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE cli/bad_input_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE cli/explicit_settings_test.cpp TIMEOUT 120)
+caps_test(PROGRAM tests_end_to_end FILE cli/command_reference_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/earlier_results_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/estimate_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE experiments/analysis/evaluate_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/failure_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE run/fork_outputs_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/interrupt_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE cli/json_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/lost_worker_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE run/outputs_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/limits_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE run/recording_shards_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE experiments/analysis/race_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/real_fork_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE reporting/outputs/named_metrics_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE cluster/control/fork_server_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE experiments/analysis/replay_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/resume_test.cpp TIMEOUT 600)
+caps_test(PROGRAM tests_end_to_end FILE run/process_restart_test.cpp TIMEOUT 600)
+caps_test(PROGRAM tests_end_to_end FILE recording/debugger/bisect_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/setup_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE run/status_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE experiments/calibration/calibrate_test.cpp TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE reporting/landscape/landscape_command_test.cpp
   TIMEOUT 300)
-caps_test(PROGRAM tests_runtime FILE engine/determinism_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE engine/fault_test.cpp)
-caps_test(PROGRAM tests_runtime FILE engine/membership_test.cpp TIMEOUT 600)
-caps_test(PROGRAM tests_runtime FILE engine/output_consistency_test.cpp TIMEOUT 600)
-caps_test(PROGRAM tests_runtime FILE engine/data_resharding_test.cpp TIMEOUT 240)
-caps_test(PROGRAM tests_runtime FILE engine/shared_steps_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE reporting/tensorboard/tensorboard_export_test.cpp
+  TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE reporting/tensorboard/tensorboard_test.cpp
+  TIMEOUT 300)
+caps_test(PROGRAM tests_end_to_end FILE engine/determinism_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE engine/fault_test.cpp)
+caps_test(PROGRAM tests_end_to_end FILE engine/membership_test.cpp TIMEOUT 600)
+caps_test(PROGRAM tests_end_to_end FILE engine/output_consistency_test.cpp TIMEOUT 600)
+caps_test(PROGRAM tests_end_to_end FILE engine/data_resharding_test.cpp TIMEOUT 240)
+caps_test(PROGRAM tests_end_to_end FILE engine/shared_steps_test.cpp TIMEOUT 240)
 
 # A program of its own, so that a sanitizer build of it needs only the engine.
 caps_test_program(tests_engine PRECOMPILE LINK caps::engine)

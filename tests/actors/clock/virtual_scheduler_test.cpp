@@ -16,6 +16,8 @@
 #include <string>
 #include <vector>
 
+namespace virtual_scheduler_test {
+
 using namespace std::chrono_literals;
 
 using caps::virtual_scheduler;
@@ -255,3 +257,5 @@ TEST_CASE("an exception in an actor notifies its monitors",
   x.scheduler().run_ready();
   CHECK(seen == numbers{1});
 }
+
+} // namespace virtual_scheduler_test

@@ -7,6 +7,8 @@
 #include <set>
 #include <stdexcept>
 
+namespace compute_pool_test {
+
 using caps::compute_pool;
 
 TEST_CASE("a pool runs each job exactly once", "[compute_pool]") {
@@ -150,3 +152,5 @@ TEST_CASE("destroying a pool drops queued jobs", "[compute_pool]") {
   }
   CHECK(started == 0);
 }
+
+} // namespace compute_pool_test

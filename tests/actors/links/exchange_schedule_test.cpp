@@ -8,6 +8,8 @@
 #include <cmath>
 #include <map>
 
+namespace exchange_schedule_test {
+
 using caps::exchange_schedule;
 
 namespace {
@@ -266,3 +268,5 @@ TEST_CASE("with local steps, a schedule advances once per round",
           ->averages_in_groups());
   CHECK(caps::with_local_steps(each, 1) == each);
 }
+
+} // namespace exchange_schedule_test

@@ -22,6 +22,8 @@
 
 #include <unistd.h>
 
+namespace link_test {
+
 using namespace std::chrono_literals;
 
 using caps::link_model;
@@ -426,3 +428,5 @@ TEST_CASE("injected delays are deterministic", "[link]") {
   };
   CHECK(run() == run());
 }
+
+} // namespace link_test

@@ -20,7 +20,7 @@ endfunction()
 foreach(name checks faults fencing routes schedulers schedules)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
-# `./bootstrap test` runs only the case with "default" in its name.
+# The full tier has only the case with "default" in its name.
 caps_system_test(cuts ${CAPS_TEST_PYTHON} -k default)
 caps_system_test(cuts_long ${CAPS_TEST_PYTHON} -k "not default")
 set_tests_properties(cluster.cuts PROPERTIES LABELS cluster RUN_SERIAL ON)

@@ -7,6 +7,8 @@
 
 #include <cmath>
 
+namespace chunked_top_k_test {
+
 namespace {
 
 /// Keeps two elements of one chunk of six, so an index has three bits.
@@ -52,3 +54,5 @@ TEST_CASE("quantization passes NaN on", "[chunked_top_k]") {
   auto message = compressor.pack(at::arange(6, at::kFloat) * NAN);
   CHECK(compressor.unpack(message).values.isnan().all().item<bool>());
 }
+
+} // namespace chunked_top_k_test

@@ -17,6 +17,8 @@
 #include <numeric>
 #include <span>
 
+namespace selection_test {
+
 namespace {
 
 using indices = std::vector<int32_t>;
@@ -214,3 +216,5 @@ TEST_CASE("corrupt indices are rejected", "[selection]") {
   CHECK_THROWS_AS(check(bytes({0xff, 0xff, 0xff, 0xff, 0x7f}), 1, 1 << 30),
                   caps::error);
 }
+
+} // namespace selection_test

@@ -6,6 +6,8 @@
 #include <cmath>
 #include <vector>
 
+namespace skip_threshold_test {
+
 namespace {
 
 using metrics = std::vector<double>;
@@ -58,3 +60,5 @@ TEST_CASE("threshold options are checked", "[skip_threshold]") {
   refuse([](auto& x) { x.scheduling_freq = 0; }, "scheduling_freq is 0");
   refuse([](auto& x) { x.history_length = 0; }, "history_length is 0");
 }
+
+} // namespace skip_threshold_test

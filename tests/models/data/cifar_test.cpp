@@ -8,6 +8,9 @@
 
 #include <cmath>
 #include <cstdlib>
+#include <optional>
+
+namespace cifar_test {
 
 using caps::data_error;
 using namespace caps::test;
@@ -50,6 +53,15 @@ void write_cifar10(const temporary_folder& folder, const std::string& in) {
 void write_cifar100(const temporary_folder& folder) {
   folder.write("train.bin", record({19, 99}, 0) + record({3, 42}, 1));
   folder.write("test.bin", record({0, 7}, 0));
+}
+
+/// Returns the directory that holds cifar-10-batches-bin, or reports a skip.
+std::optional<std::string> published_cifar10() {
+  if (const auto* folder = std::getenv("CAPS_TEST_CIFAR10"))
+    return folder;
+  report_skip("set CAPS_TEST_CIFAR10 to the directory that holds "
+              "cifar-10-batches-bin");
+  return std::nullopt;
 }
 
 } // namespace
@@ -131,27 +143,10 @@ TEST_CASE("CIFAR on the search path must be complete", "[cifar]") {
 }
 
 TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar][long]") {
-  // Decoding takes 12 seconds, so the result is cached in the build directory.
-  const std::string cache = CAPS_TEST_CIFAR10_CACHE;
-  const std::string unpack = CAPS_TEST_CIFAR10_UNPACK;
-  if (!std::filesystem::exists(cache)) {
-    if (!std::filesystem::exists(unpack)) {
-      report_skip("there is no copy of CIFAR-10 beside the repository: "
-                  + unpack);
-      return;
-    }
-    auto part = cache + ".part";
-    auto command = "( python3 -c 'import PIL, numpy' 2>/dev/null && python3 '"
-                   + unpack + "' '" + part + "' || /usr/bin/python3 '" + unpack
-                   + "' '" + part + "' ) >/dev/null 2>&1";
-    if (std::system(command.c_str()) != 0) {
-      report_skip("CIFAR-10 was not decoded: apt-get install python3-pil "
-                  "python3-numpy");
-      return;
-    }
-    std::filesystem::rename(part, cache);
-  }
-  environment variable{"CAPS_DATA_DIR", cache}; // complete, as published
+  auto folder = published_cifar10();
+  if (!folder)
+    return;
+  environment variable{"CAPS_DATA_DIR", *folder}; // complete, as published
   auto data = load("cifar10", "");
   CHECK(data.train->size() == 50'000);
   CHECK(data.test->size() == 10'000);
@@ -171,10 +166,10 @@ TEST_CASE("CIFAR-10 decodes to known statistics", "[cifar][long]") {
 
 TEST_CASE("CIFAR-10 has the correct orientation and channel order",
           "[cifar][long]") {
-  const std::string cache = CAPS_TEST_CIFAR10_CACHE;
-  if (!std::filesystem::exists(cache))
-    return; // the previous test prints the warning
-  auto data = load("cifar10", cache);
+  auto folder = published_cifar10();
+  if (!folder)
+    return;
+  auto data = load("cifar10", *folder);
   const auto& x = images(data.test);
   // Mean colors of airplanes (0): blue sky above.
   double blue = 0, red = 0, upper = 0, lower = 0;
@@ -188,3 +183,5 @@ TEST_CASE("CIFAR-10 has the correct orientation and channel order",
   CHECK(blue > 1.05 * red);
   CHECK(upper > 1.02 * lower);
 }
+
+} // namespace cifar_test

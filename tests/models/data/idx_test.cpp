@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+namespace idx_test {
+
 using caps::data_error;
 using caps::read_idx;
 using namespace caps::test;
@@ -148,3 +150,5 @@ TEST_CASE("images and labels must match", "[idx]") {
           [&] { caps::join_idx(images, labels_of({0, 1}), "l", 10); })
         == "'l' has 2 labels, but there are 5 images");
 }
+
+} // namespace idx_test

@@ -12,6 +12,8 @@
 #include <cmath>
 #include <numeric>
 
+namespace image_dataset_test {
+
 using caps::augmentation;
 using caps::image_dataset;
 using caps::image_set;
@@ -176,3 +178,5 @@ TEST_CASE("gather rejects invalid arguments", "[image_dataset]") {
     caps::error);
   CHECK(data.gather(std::vector<int64_t>{}, at::kFloat).input.size(0) == 0);
 }
+
+} // namespace image_dataset_test

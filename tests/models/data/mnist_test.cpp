@@ -10,6 +10,8 @@
 #include <cmath>
 #include <numeric>
 
+namespace mnist_test {
+
 using caps::data_error;
 using caps::data_source;
 using namespace caps::test;
@@ -162,3 +164,5 @@ TEST_CASE("Fashion-MNIST has the correct orientation", "[mnist]") {
   CHECK(trousers_gap < trousers_waist / 2);
   CHECK(lower > 1.5 * upper);
 }
+
+} // namespace mnist_test

@@ -9,6 +9,8 @@
 #include <cmath>
 #include <limits>
 
+namespace partition_skew_test {
+
 using caps::input_error;
 using caps::shards;
 using namespace caps::test;
@@ -225,3 +227,5 @@ TEST_CASE("skewed shards respect min_samples", "[partition_skew]") {
   for (auto name : {"labels", "labels_unscaled", "class_windows", "dirichlet"})
     CHECK(contains(partition_error(name, rows, 2), "requires class labels"));
 }
+
+} // namespace partition_skew_test

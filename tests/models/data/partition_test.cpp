@@ -10,6 +10,8 @@
 #include <limits>
 #include <set>
 
+namespace partition_test {
+
 using caps::input_error;
 using caps::random_stream;
 using caps::shards;
@@ -134,3 +136,5 @@ TEST_CASE("a histogram counts the classes of a shard", "[partition]") {
   caps::row_dataset rows{at::zeros({7, 2}), at::zeros({7})};
   CHECK(caps::class_histogram(rows, std::vector<int64_t>{0}).empty());
 }
+
+} // namespace partition_test

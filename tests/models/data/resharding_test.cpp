@@ -2,6 +2,8 @@
 
 #include "models/data/resharding.hpp"
 
+namespace resharding_test {
+
 using caps::reassigned_samples;
 using caps::shards;
 using samples = std::vector<int64_t>;
@@ -50,3 +52,5 @@ TEST_CASE("resharding ignores parameter servers", "[resharding]") {
   CHECK(inherited({0, 2, 3, 4, 5, 6}, 4) == inherited({0, 2, 3, 4}, 4));
   CHECK(inherited({0, 2, 5, 6}, 5).empty());
 }
+
+} // namespace resharding_test

@@ -8,6 +8,8 @@
 #include <numeric>
 #include <vector>
 
+namespace sampler_test {
+
 using caps::random_stream;
 using caps::sampler;
 
@@ -131,3 +133,5 @@ TEST_CASE("a sampler rejects an empty shard and invalid options", "[sampler]") {
   CHECK_THROWS_AS((sampler{{1}, {.samples_per_node = -1}, random_stream{1}}),
                   caps::input_error);
 }
+
+} // namespace sampler_test

@@ -10,6 +10,8 @@
 #include <ATen/ops/ones.h>
 #include <ATen/ops/zeros.h>
 
+namespace weights_test {
+
 using namespace caps;
 using test::message_of;
 using test::temporary_folder;
@@ -96,3 +98,5 @@ TEST_CASE("mismatched weights are rejected before any is copied", "[weights]") {
   CHECK(import_error(file)
         == "f contains 'fc2.weight', which the model does not have");
 }
+
+} // namespace weights_test

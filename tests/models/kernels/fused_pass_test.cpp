@@ -9,6 +9,8 @@
 #include <ATen/ops/full.h>
 #include <ATen/ops/zeros.h>
 
+namespace fused_pass_test {
+
 namespace {
 
 /// Around the lengths of vector registers, blocks and quarters.
@@ -179,3 +181,5 @@ TEST_CASE("a fused norm is bit-identical to a separate norm", "[fused_pass]") {
     CHECK((n == 0 || watched._version() > version));
   }
 }
+
+} // namespace fused_pass_test

@@ -10,6 +10,8 @@
 #include <limits>
 #include <vector>
 
+namespace nearest_half_test {
+
 namespace {
 
 at::Tensor rounded(const at::Tensor& x) {
@@ -58,3 +60,5 @@ TEST_CASE("NaN and overflowing values do not round into the float16 range",
     CHECK(caps::nearest_half(-x) == -caps::nearest_half(x));
   }
 }
+
+} // namespace nearest_half_test

@@ -6,6 +6,8 @@
 #include <cmath>
 #include <numbers>
 
+namespace mixing_test {
+
 namespace {
 
 caps::adjacency ring(int64_t n) {
@@ -181,3 +183,5 @@ TEST_CASE("fastest mixing matches known optima", "[mixing]") {
           <= caps::contraction_factor(caps::metropolis_hastings_mixing(x))
                + 1e-12);
 }
+
+} // namespace mixing_test

@@ -7,6 +7,8 @@
 
 #include <cmath>
 
+namespace initialize_test {
+
 using namespace caps;
 using test::generator;
 using test::instance;
@@ -95,3 +97,5 @@ TEST_CASE("initialization requires a generator", "[initialize]") {
   CHECK_THROWS_AS(initialize(layout, initialization::he, {}, weights, buffers),
                   caps::error);
 }
+
+} // namespace initialize_test

@@ -11,6 +11,8 @@
 #include <ATen/ops/ones.h>
 #include <ATen/ops/where.h>
 
+namespace layers_test {
+
 using namespace caps;
 using test::generator;
 
@@ -191,3 +193,5 @@ TEST_CASE("dropout without a generator is refused", "[layers]") {
   layer_fixture x;
   CHECK_THROWS_AS(dropout{0.5}(x.pass(true), normal({3, 3})), caps::error);
 }
+
+} // namespace layers_test

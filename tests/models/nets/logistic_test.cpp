@@ -5,6 +5,8 @@
 #include "models/nets/loss.hpp"
 #include "tests/models/nets/support.hpp"
 
+namespace logistic_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -41,3 +43,5 @@ TEST_CASE("large logistic models fall back to autograd", "[logistic]") {
   CHECK(!x.model->analytic_gradient(x.weights, random_input(data, 2),
                                     random_target(data, 2), x.gradient));
 }
+
+} // namespace logistic_test

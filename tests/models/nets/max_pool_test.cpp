@@ -14,6 +14,8 @@
 #include <cmath>
 #include <limits>
 
+namespace max_pool_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -151,3 +153,5 @@ TEST_CASE("ReLU reordering does not cross branches", "[max_pool]") {
   auto w = parameter_views(node.model->layout(), node.weights);
   CHECK(at::equal(node.forward(input), at::linear(expected, w[0], w[1])));
 }
+
+} // namespace max_pool_test

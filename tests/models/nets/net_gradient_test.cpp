@@ -7,6 +7,8 @@
 #include "models/nets/vgg.hpp"
 #include "tests/models/nets/support.hpp"
 
+namespace net_gradient_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -98,3 +100,5 @@ TEST_CASE("gradients of VGG variants match finite differences",
       data, 6);
   }
 }
+
+} // namespace net_gradient_test

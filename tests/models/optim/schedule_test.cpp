@@ -6,6 +6,8 @@
 #include <cmath>
 #include <numbers>
 
+namespace schedule_test {
+
 namespace {
 
 caps::schedule make(const char* name, caps::test::option_values values) {
@@ -109,3 +111,5 @@ TEST_CASE("schedule options are checked", "[schedule]") {
   refuse("constant", {{"warmup_multiplier", 0.5}});
   refuse("linear", {});
 }
+
+} // namespace schedule_test

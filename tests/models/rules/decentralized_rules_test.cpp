@@ -26,6 +26,8 @@
 #include <cmath>
 #include <numeric>
 
+namespace decentralized_rules_test {
+
 using caps::test::vector;
 
 namespace {
@@ -393,3 +395,5 @@ TEST_CASE("CHOCO rejects invalid arguments", "[decentralized_rules]") {
   CHECK_THROWS_WITH(caps::choco_average(x, x.clone(), copies, two, 1, x),
                     contains("1 public copies but 2 weights"));
 }
+
+} // namespace decentralized_rules_test

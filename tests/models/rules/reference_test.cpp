@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <cmath>
 
+namespace reference_test {
+
 using caps::test::vector;
 
 namespace {
@@ -118,3 +120,5 @@ TEST_CASE("without use_gcoef degrees weight the minimizer", "[reference]") {
   CHECK(distance_after(x, 6000, caps::test::minimizer(x, equal_weights(x)))
         > 1e-3);
 }
+
+} // namespace reference_test

@@ -24,6 +24,8 @@
 #include <functional>
 #include <vector>
 
+namespace rules_test {
+
 namespace {
 
 /// Three layers, the second longer than a block.
@@ -358,3 +360,5 @@ TEST_CASE("rules reject mismatched vectors", "[rules]") {
     caps::pdmm_sgd({}, 0.1, other, x.weights, x.gradient, x.edges, x.weights),
     contains("but the model has 3"));
 }
+
+} // namespace rules_test

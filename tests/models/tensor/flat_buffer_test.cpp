@@ -4,6 +4,8 @@
 
 #include <ATen/ops/full.h>
 
+namespace flat_buffer_test {
+
 using caps::flat_buffer;
 
 TEST_CASE("an unshared buffer is written in place", "[flat_buffer]") {
@@ -50,3 +52,5 @@ TEST_CASE("a buffer can be initialized from a shared tensor", "[flat_buffer]") {
   own.writable().add_(1);
   CHECK(own.read().data_ptr() == before);
 }
+
+} // namespace flat_buffer_test

@@ -16,6 +16,8 @@
 #include <numeric>
 #include <thread>
 
+namespace evaluation_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -142,3 +144,5 @@ TEST_CASE("an evaluation needs samples", "[evaluation]") {
   x.indices.clear();
   CHECK_THROWS_AS(x.run(10), input_error);
 }
+
+} // namespace evaluation_test

@@ -16,6 +16,8 @@
 
 #include <fmt/format.h>
 
+namespace bad_input_test {
+
 using caps::test::cli_sandbox;
 
 namespace {
@@ -308,3 +310,5 @@ TEST_CASE("an invalid command line is rejected", "[bad_input]") {
                  "--clock virtual: the virtual clock cannot run on several "
                  "processes; use --clock real, or run in one process");
 }
+
+} // namespace bad_input_test

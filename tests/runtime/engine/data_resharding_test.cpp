@@ -13,6 +13,8 @@
 
 #include <algorithm>
 
+namespace data_resharding_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -117,3 +119,5 @@ TEST_CASE("resharding requires elastic membership", "[data_resharding]") {
   CHECK_THROWS_WITH(small_plan({"membership.data=redistribute"}),
                     contains("membership.data"));
 }
+
+} // namespace data_resharding_test

@@ -5,6 +5,8 @@
 
 #include "tests/runtime/support/program.hpp"
 
+namespace determinism_test {
+
 using caps::test::cli_sandbox;
 using caps::test::csv_without;
 using caps::test::read_text;
@@ -125,3 +127,5 @@ TEST_CASE("clocks and processes do not change a synchronous run",
   CHECK(rounded != expected);
   CHECK(run("half_two", {"--set", half, "--processes", "2"}) == rounded);
 }
+
+} // namespace determinism_test

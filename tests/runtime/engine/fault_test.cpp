@@ -6,6 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
+namespace fault_test {
+
 using caps::test::cli_sandbox;
 using caps::test::csv_without;
 using caps::test::read_csv;
@@ -132,3 +134,5 @@ TEST_CASE("a fault on an unknown node is rejected", "[fault]") {
            "are 0 to 2\n");
   CHECK(got.code == 2);
 }
+
+} // namespace fault_test

@@ -17,6 +17,8 @@
 #include <random>
 #include <tuple>
 
+namespace output_consistency_test {
+
 using caps::test::cli_sandbox;
 using caps::test::csv_table;
 using caps::test::read_csv;
@@ -357,3 +359,5 @@ TEST_CASE("all outputs of an interrupted run agree", "[output_consistency]") {
     check_all(sandbox, 4, false);
   }
 }
+
+} // namespace output_consistency_test

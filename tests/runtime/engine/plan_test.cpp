@@ -8,6 +8,8 @@
 
 #include <ATen/Context.h>
 
+namespace plan_test {
+
 using namespace caps;
 using test::small_plan;
 
@@ -129,3 +131,5 @@ TEST_CASE("device names are resolved or rejected", "[plan]") {
                     contains("model.device")
                       && contains("GPU 1000 is not available"));
 }
+
+} // namespace plan_test

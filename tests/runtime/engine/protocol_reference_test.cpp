@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cmath>
 
+namespace protocol_reference_test {
+
 using caps::test::vector;
 
 namespace {
@@ -114,3 +116,5 @@ TEST_CASE("Streaming DiLoCo fragments follow their golden trajectories",
       REQUIRE(relative_error(all.at(k - 1).at(node), expected) <= 1e-9);
   }
 }
+
+} // namespace protocol_reference_test

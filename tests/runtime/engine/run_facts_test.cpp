@@ -10,6 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
+namespace run_facts_test {
+
 using namespace caps;
 
 TEST_CASE("peers either mix or form a ring", "[run_facts]") {
@@ -80,3 +82,5 @@ TEST_CASE("a launched program has neither a model nor data", "[run_facts]") {
     CHECK_THROWS_AS(facts.require_model("evaluate"), input_error);
   }
 }
+
+} // namespace run_facts_test

@@ -7,6 +7,8 @@
 #include "actors/node/initial_weights.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
+namespace training_state_test {
+
 using namespace caps;
 
 // An event records the digest of the weights only if their version has changed.
@@ -27,3 +29,5 @@ TEST_CASE("the version of a node's weights never repeats", "[training_state]") {
   }
   CHECK(state.weights_version() > trained);
 }
+
+} // namespace training_state_test

@@ -16,6 +16,8 @@
 #include <cmath>
 #include <map>
 
+namespace unreliable_links_test {
+
 using namespace caps;
 
 namespace {
@@ -386,3 +388,5 @@ TEST_CASE("unsupported communication modes are refused", "[unreliable_links]") {
                              "communication.mode=async"}),
                     contains("sends one way"));
 }
+
+} // namespace unreliable_links_test

@@ -20,13 +20,13 @@ endfunction()
 # caps_pytest(name python path [arguments of caps_python_test])
 function(caps_pytest name python path)
   caps_python_test(${name} ${ARGN} COMMAND ${python} -m pytest ${path})
-  set_property(TEST python.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION
-    CAPS_PYTHON=set:${python} CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
+  set_property(TEST python.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION CAPS_PYTHON=set:${python})
 endfunction()
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(make_venv bash ${here}/make_venv.sh ${CAPS_TEST_PYTHON})
 set(bin ${caps_test_venv}/bin)
+set(python ${caps_forked_venv_python})
 
 caps_python_test(venv COMMAND
   ${make_venv} ${caps_test_venv} ${here}/requirements.txt --system-site-packages)
@@ -35,17 +35,10 @@ caps_python_test(format REQUIRES python.venv COMMAND ${bin}/ruff format --no-cac
 caps_python_test(pip_install REQUIRES python.venv COMMAND
   ${bin}/python -m pip install --no-index --no-build-isolation .)
 
-# Preloaded into the program and its Python workers, so it has no sanitizer.
-add_library(forking_main MODULE generated/forking_main.cpp)
-target_compile_features(forking_main PRIVATE cxx_std_20)
-target_link_libraries(forking_main PRIVATE ${CMAKE_DL_LIBS})
-set_target_properties(forking_main PROPERTIES
-  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-
 # caps_pytest_folder(folder names...): python.<name> runs <folder>/test_<name>.py.
 function(caps_pytest_folder folder)
   foreach(name IN LISTS ARGN)
-    caps_pytest(${name} ${bin}/python ${here}/${folder}/test_${name}.py
+    caps_pytest(${name} ${python} ${here}/${folder}/test_${name}.py
       REQUIRES python.pip_install)
   endforeach()
 endfunction()
@@ -84,18 +77,18 @@ caps_pytest_folder(workers
   task_failures worker)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)
-caps_pytest(large_payloads ${bin}/python ${here}/networks/test_large_payloads.py
+caps_pytest(large_payloads ${python} ${here}/networks/test_large_payloads.py
   LABELS long REQUIRES python.pip_install)
 set_tests_properties(python.large_payloads PROPERTIES RUN_SERIAL ON)
-caps_pytest(hostile_directories ${bin}/python
+caps_pytest(hostile_directories ${python}
   "${here}/security/test_hostile_directories.py;-k;not test_matrix"
   REQUIRES python.pip_install)
-caps_pytest(hostile_directories_matrix ${bin}/python
+caps_pytest(hostile_directories_matrix ${python}
   ${here}/security/test_hostile_directories.py::test_matrix
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_RELAY_SGD=set:$<TARGET_FILE:relay_sgd>)
-caps_pytest(policy_variants ${bin}/python ${here}/security/test_policy_variants.py
+caps_pytest(policy_variants ${python} ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
   python.approval python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
@@ -105,8 +98,7 @@ set_property(TEST python.federated python.non_interference APPEND PROPERTY ENVIR
 
 # The conformance and chaos suites on the example protocols.
 set(examples ${PROJECT_SOURCE_DIR}/scenarios/examples/protocols)
-set(program ${CMAKE_COMMAND} -E env CAPS_PYTHON=${bin}/python
-  $<TARGET_FILE:caps_runtime_program>)
+set(program ${CMAKE_COMMAND} -E env CAPS_PYTHON=${python} ${caps_forked_runtime})
 caps_python_test(conformance_diloco REQUIRES python.venv LABELS long COMMAND
   ${program} test-protocol ${examples}/diloco.py:DiLoCo --timeout 900 --force
   --out ${CMAKE_CURRENT_BINARY_DIR}/conformance/diloco)
@@ -120,6 +112,9 @@ foreach(class DSGD FedProx)
 endforeach()
 
 caps_test_without_shortcuts(python.checkpoints)
+caps_test_without_forks(python.fork_server python.hostile_directories
+  python.hostile_directories_matrix python.install python.memory python.old_kernel
+  python.python_commands)
 
 # A task, a recipe and a launched script on the PyTorch of environment.yml. A
 # conda-forge build runs all tests on it.

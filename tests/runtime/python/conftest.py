@@ -17,6 +17,8 @@ import pytest
 from caps_runtime import _fork_server
 
 LONG_TESTS = bool(os.environ.get("CAPS_LONG_TESTS"))
+#: Under ctest, CAPS_RUNTIME is a stand-in that forks a loaded program. This is the executable.
+EXECUTABLE = os.environ.get("CAPS_TEST_EXECUTABLE") or os.environ.get("CAPS_RUNTIME")
 #: Set by pytest. Each new value would make the fork server import PyTorch again.
 TEST_VARIABLE = "PYTEST_CURRENT_TEST"
 
@@ -87,34 +89,44 @@ def reserved_address():
 class Sandbox:
     """A directory with copies of the test tasks, in which the program runs."""
 
+    #: Seconds after which a command counts as hung.
+    timeout = 300
+
     def __init__(self, path):
         self.path = path
         self.environment = {**os.environ, "CAPS_PYTHON": sys.executable}
         self.environment.pop(TEST_VARIABLE, None)
         shutil.copytree(Path(__file__).parent / "tasks", path, dirs_exist_ok=True)
 
-    def start(self, *arguments):
-        """The runs of a test session share a fork server, as those of a notebook do."""
+    def start(self, *arguments, program=EXECUTABLE, pass_fds=()):
+        """Starts the executable itself, so that a test can signal and inspect its process.
+
+        The runs of a test session share a fork server for workers, as those of a notebook do.
+        """
         with _fork_server.access() as server:
             return subprocess.Popen(
-                [os.environ["CAPS_RUNTIME"], *arguments],
+                [program, *arguments],
                 cwd=self.path,
                 env=self.environment | server.environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
-                pass_fds=[server.descriptor],
+                pass_fds=[server.descriptor, *pass_fds],
                 text=True,
             )
 
-    def execute(self, *arguments):
-        """Returns the exit code and the output."""
-        with self.start(*arguments) as process:
+    def finish(self, process):
+        """Waits for a started command, and returns its exit code and output."""
+        with process:
             try:
-                output = process.communicate(timeout=300)[0]
+                output = process.communicate(timeout=self.timeout)[0]
             finally:
                 process.kill()
         return process.returncode, output
+
+    def execute(self, *arguments):
+        """Runs a command, and returns its exit code and output."""
+        return self.finish(self.start(*arguments, program=os.environ["CAPS_RUNTIME"]))
 
     def command(self, *arguments, code=0):
         """Checks the exit code and returns the output."""
@@ -146,15 +158,6 @@ class Sandbox:
 @pytest.fixture
 def sandbox(tmp_path):
     return Sandbox(tmp_path)
-
-
-@pytest.fixture
-def forking_sandbox(tmp_path):
-    """Faster for many commands, none of which may re-execute the program."""
-    from generated.forking_sandbox import ForkingSandbox
-
-    with ForkingSandbox(tmp_path) as result:
-        yield result
 
 
 @pytest.fixture(scope="module")

@@ -11,6 +11,8 @@
 
 #include <sys/mount.h>
 
+namespace failure_test {
+
 using caps::test::cli_sandbox;
 using caps::test::read_csv;
 using caps::test::read_text;
@@ -153,3 +155,5 @@ TEST_CASE("a late message exits with code 5 if max_missed is 0", "[failure]") {
            "'parameters' message of round 1 from node 2; check that node or "
            "increase communication.timeout (50ms)\n");
 }
+
+} // namespace failure_test

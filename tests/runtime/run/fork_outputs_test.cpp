@@ -7,6 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
+namespace fork_outputs_test {
+
 using caps::test::cli_sandbox;
 using caps::test::csv_without;
 using caps::test::read_text;
@@ -73,3 +75,5 @@ TEST_CASE("a fork without changes reproduces the output files",
     CHECK(sandbox.caps({"verify", std::string{folder} + "/run.caps"}).code
           == 0);
 }
+
+} // namespace fork_outputs_test

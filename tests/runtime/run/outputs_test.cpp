@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <fstream>
 #include <set>
@@ -18,6 +19,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+namespace outputs_test {
 
 using caps::test::cli_sandbox;
 using caps::test::read_csv;
@@ -150,8 +153,6 @@ TEST_CASE("summary.json contains the final results", "[outputs]") {
   CHECK(x["steps"] == 30);
   CHECK(x["virtual_seconds"] == 0.1);
   CHECK(x["wall_seconds"] > 0);
-  CHECK(x["startup_seconds"] > 0);
-  CHECK(x["startup_seconds"] < 60);
   CHECK(x["steps_per_second"] > 0);
   CHECK(x["peak_memory_bytes"] > 10'000'000);
   // The last step of a run sends nothing.
@@ -171,6 +172,24 @@ TEST_CASE("summary.json contains the final results", "[outputs]") {
   }
   CHECK(x["mean_test_acc"].get<double>() == Approx(sum / 3));
   CHECK(x["worst_test_acc"] == worst);
+}
+
+TEST_CASE("startup_seconds leaves out what a script did before its exec",
+          "[outputs]") {
+  cli_sandbox sandbox;
+  caps::test::process_options options;
+  options.folder = sandbox.path();
+  auto begin = std::chrono::steady_clock::now();
+  auto got = caps::test::run(
+    {"/bin/sh", "-c", R"(sleep 1; exec "$0" --scenario scenario.toml --json)",
+     caps::test::program_path()},
+    options);
+  std::chrono::duration<double> elapsed
+    = std::chrono::steady_clock::now() - begin;
+  REQUIRE(got.code == 0);
+  double startup = nlohmann::json::parse(got.out).at("startup_seconds");
+  CHECK(startup > 0);
+  CHECK(startup < elapsed.count() - 1);
 }
 
 TEST_CASE("weights are saved under the model's parameter names", "[outputs]") {
@@ -424,3 +443,5 @@ TEST_CASE("closed and full output streams are handled", "[outputs]") {
     }
   }
 }
+
+} // namespace outputs_test

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+namespace status_test {
+
 using caps::test::cli_sandbox;
 using caps::test::read_text;
 using caps::test::write_text;
@@ -220,3 +222,5 @@ TEST_CASE_METHOD(status_fixture,
              contains("[[fault]] entries at 15min or later had no effect")
                && contains("communication.steps: a round exceeds"));
 }
+
+} // namespace status_test

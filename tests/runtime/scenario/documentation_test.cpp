@@ -8,6 +8,8 @@
 #include <iterator>
 #include <string>
 
+namespace documentation_test {
+
 TEST_CASE("scenarios/reference.md and the parser agree", "[documentation]") {
   std::ifstream in{CAPS_SCENARIOS "/reference.md"};
   REQUIRE(in);
@@ -23,3 +25,5 @@ TEST_CASE("scenarios/reference.md and the parser agree", "[documentation]") {
   CHECK(text.substr(first, last - first)
         == caps::document_scenario(caps::built_in_components()));
 }
+
+} // namespace documentation_test

@@ -10,6 +10,8 @@
 
 #include <filesystem>
 
+namespace scenario_test {
+
 using namespace caps;
 
 namespace {
@@ -227,3 +229,5 @@ TEST_CASE("a scenario vouches for code only under its key", "[scenario]") {
   CHECK(with_plugin("/b.so"));
   CHECK_THROWS_WITH(with_plugin("/own.py:task"), contains("pass --trust"));
 }
+
+} // namespace scenario_test

@@ -1,5 +1,6 @@
 #include "tests/runtime/support/program.hpp"
 
+#include <cstdlib>
 #include <sstream>
 
 namespace caps::test {
@@ -23,13 +24,20 @@ std::string program_path() {
   return CAPS_RUNTIME_PROGRAM;
 }
 
+std::string forked_program_path() {
+  const auto* stand_in = std::getenv("CAPS_RUNTIME");
+  const auto* executable = std::getenv("CAPS_TEST_EXECUTABLE");
+  return stand_in != nullptr && executable != nullptr ? stand_in
+                                                      : program_path();
+}
+
 cli_sandbox::cli_sandbox(const std::string& text) {
   write_text(path() / "scenario.toml", text);
 }
 
 process_result cli_sandbox::caps(const std::vector<std::string>& arguments,
                                  process_options options) const {
-  std::vector<std::string> all{program_path()};
+  std::vector<std::string> all{forked_program_path()};
   all.insert(all.end(), arguments.begin(), arguments.end());
   options.folder = path();
   return run(all, options);

@@ -32,6 +32,11 @@ batch_size = 20
 /// Path of caps_runtime.
 std::string program_path();
 
+/// Like `program_path`, but under ctest a stand-in that starts much faster; see
+/// support/forking. Its process is not the program's, so use it for
+/// commands whose process a test neither stops nor inspects.
+std::string forked_program_path();
+
 /// A temporary working directory for running `caps_runtime`.
 class cli_sandbox {
 public:

@@ -13,6 +13,8 @@
 
 #include <limits>
 
+namespace device_compression_test {
+
 namespace {
 
 using caps::test::device_to_test;
@@ -116,3 +118,5 @@ TEST_CASE("top-k on a device ranks NaN highest", "[device_compression]") {
     CHECK(at::equal(on_device.values.nan_to_num(), on_cpu.values.nan_to_num()));
   }
 }
+
+} // namespace device_compression_test

@@ -16,6 +16,8 @@
 #include <ATen/ops/equal.h>
 #include <ATen/ops/zeros_like.h>
 
+namespace kernels_test {
+
 using caps::test::device_to_test;
 
 namespace {
@@ -139,3 +141,5 @@ TEST_CASE("optimizers on a device match the CPU", "[kernels]") {
       CHECK(same_bits(on_device, on_cpu));
   }
 }
+
+} // namespace kernels_test

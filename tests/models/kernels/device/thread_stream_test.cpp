@@ -9,6 +9,8 @@
 
 #include <thread>
 
+namespace thread_stream_test {
+
 using caps::test::emulated_device;
 
 namespace {
@@ -77,3 +79,5 @@ TEST_CASE("a failing job still synchronizes its stream", "[thread_stream]") {
   x.add_(1);
   CHECK(x.cpu()[0].item<float>() == 4);
 }
+
+} // namespace thread_stream_test

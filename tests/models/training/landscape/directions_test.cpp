@@ -11,6 +11,8 @@
 
 #include <cmath>
 
+namespace directions_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -142,3 +144,5 @@ TEST_CASE("degenerate directions get coordinate zero", "[directions]") {
   auto none = project({zero, zero, zero}, place(0, 4, 3));
   CHECK(none.distance == Approx(5));
 }
+
+} // namespace directions_test

@@ -16,6 +16,8 @@
 #include <cmath>
 #include <thread>
 
+namespace plane_losses_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -204,3 +206,5 @@ TEST_CASE("plane losses preserve non-finite values", "[plane_losses]") {
     CHECK(std::isfinite(got) == std::isfinite(expected));
   }
 }
+
+} // namespace plane_losses_test

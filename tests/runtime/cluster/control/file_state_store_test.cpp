@@ -10,6 +10,8 @@
 #include <fstream>
 #include <optional>
 
+namespace file_state_store_test {
+
 using caps::file_state_store;
 
 TEST_CASE("a saved state survives a killed process", "[file_state_store]") {
@@ -56,3 +58,5 @@ TEST_CASE("a state that cannot be written is not found", "[file_state_store]") {
   states.save(3, "newer");
   CHECK(!states.find(3));
 }
+
+} // namespace file_state_store_test

@@ -8,6 +8,8 @@
 
 #include <sstream>
 
+namespace replay_test {
+
 using caps::test::cli_sandbox;
 using json = nlohmann::json;
 
@@ -122,3 +124,5 @@ TEST_CASE("export overwrites a file only with --force", "[replay]") {
     CHECK(caps::test::read_text(sandbox / file) != "precious");
   }
 }
+
+} // namespace replay_test

@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 from pytest import approx
 
-from generated.forking_sandbox import ForkingSandbox
 from methods.test_feature_table import FEDERATED, PROGRAMS, program
 
 GUIDE = Path(__file__).parents[4] / "actors/protocols/traffic.md"
@@ -74,9 +73,8 @@ COMPRESSORS = [
 
 
 @pytest.fixture(scope="module")
-def sandbox(tmp_path_factory):
-    with ForkingSandbox(tmp_path_factory.mktemp("traffic")) as result:
-        yield result
+def sandbox(shared_sandbox):
+    return shared_sandbox
 
 
 def bytes_per_step(sandbox, name, options):

@@ -32,11 +32,6 @@ with_each_optimizer = pytest.mark.parametrize(
 )
 
 
-@pytest.fixture
-def sandbox(forking_sandbox):
-    return forking_sandbox
-
-
 def run(sandbox, method, *settings, **options):
     settings = [f"protocol.python={EXAMPLES / method}", *METHODS[method], *settings]
     return sandbox.train("stages", *settings, **options)

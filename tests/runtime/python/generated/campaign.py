@@ -17,8 +17,8 @@ from pathlib import Path
 import hypothesis
 
 from generated.declarations import Declarations
-from generated.forking_sandbox import ForkingSandbox
 from generated.properties import FILE, PROPERTIES, Case, ends, keys_of
+from generated.sandbox import CampaignSandbox
 from generated.strategies import from_toml, scenarios
 
 
@@ -170,11 +170,11 @@ def main():
 
     with (
         tempfile.TemporaryDirectory() as scratch,
-        ForkingSandbox(Path(scratch)) as sandbox,
         open(options.folder / "journal.jsonl", "ab", buffering=0) as writer,
         open(writer.name) as reader,
         contextlib.suppress(KeyboardInterrupt),
     ):
+        sandbox = CampaignSandbox(Path(scratch))
         sandbox.timeout = options.timeout
         generator = Generator(sandbox)
         results += map(check, options.cases) if options.cases else map(json.loads, reader)

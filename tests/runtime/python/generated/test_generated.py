@@ -7,16 +7,15 @@ import pytest
 from conftest import LONG_TESTS
 from generated import campaign
 from generated.declarations import SELECTORS
-from generated.forking_sandbox import ForkingSandbox
 from generated.properties import FILE, Case
+from generated.sandbox import CampaignSandbox
 from generated.strategies import from_toml, to_toml
 from methods.test_feature_table import PROGRAMS
 
 
 @pytest.fixture(scope="module")
 def generator(tmp_path_factory):
-    with ForkingSandbox(tmp_path_factory.mktemp("generated")) as sandbox:
-        yield campaign.Generator(sandbox)
+    return campaign.Generator(CampaignSandbox(tmp_path_factory.mktemp("generated")))
 
 
 def test_fixed_seeds(generator, tmp_path):

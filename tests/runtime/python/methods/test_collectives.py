@@ -38,11 +38,6 @@ STREAMING = "protocol={name='streaming_diloco', fragments=3, local_steps=4, over
 NODES, RATE = 3, 0.05
 
 
-@pytest.fixture
-def sandbox(forking_sandbox):
-    return forking_sandbox
-
-
 def train_task(sandbox, steps, *settings, out="out"):
     """Returns the parameters of replicas.py after plain SGD."""
     task = "task.python=replicas.py:make_task", "task.options.dtype=float64"

@@ -13,8 +13,6 @@ import numpy as np
 import pytest
 from safetensors.numpy import load_file
 
-from generated.forking_sandbox import ForkingSandbox
-
 TABLE = Path(__file__).parents[4] / "actors/protocols/features.md"
 
 #: Settings that a protocol needs on six nodes, and variants that use another group.
@@ -224,12 +222,11 @@ def test_the_published_table_is_current():
 @pytest.mark.matrix(11)
 @pytest.mark.parametrize("feature", FEATURES)
 @pytest.mark.parametrize("protocol", protocols())
-def test_pair(tmp_path, protocol, feature):
-    with ForkingSandbox(tmp_path) as sandbox:
-        if footnote(protocol, feature):
-            feature(Trial(sandbox, protocol), code=2)
-        else:
-            feature(Trial(sandbox, protocol))
+def test_pair(sandbox, protocol, feature):
+    if footnote(protocol, feature):
+        feature(Trial(sandbox, protocol), code=2)
+    else:
+        feature(Trial(sandbox, protocol))
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@ import torch
 from torch.testing import assert_close
 
 import caps_runtime as caps
+from conftest import EXECUTABLE
 from tasks.replayed import make_adam, make_task
 
 TASK = f"{Path(__file__).parents[1] / 'tasks/replayed.py'}:make_task"
@@ -306,7 +307,9 @@ def test_the_process_ends_with_the_cursor(built_in):
     assert not debuggers()
 
 
-def test_ctrl_c_during_a_call(built_in):
+def test_ctrl_c_during_a_call(built_in, monkeypatch):
+    monkeypatch.setenv("CAPS_RUNTIME", EXECUTABLE)  # SIGSTOP cannot be forwarded
+
     def interrupt():
         while sys._current_frames()[main].f_code.co_name != "readinto":
             time.sleep(0.01)

@@ -4,6 +4,7 @@ import csv
 import functools
 import gzip
 import json
+import os
 import shutil
 import signal
 import subprocess
@@ -477,4 +478,5 @@ def test_compare_runs_scenarios(runs, tmp_path):
 
 def test_importing_the_package_loads_no_plotting_library():
     code = "import sys, caps_runtime; print({'pandas', 'matplotlib', 'jinja2'} & set(sys.modules))"
-    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "set()\n"
+    new = os.environ | {"CAPS_TEST_NO_FORK": "1"}  # a fork has imported them already
+    assert subprocess.check_output([sys.executable, "-c", code], env=new, text=True) == "set()\n"

@@ -10,6 +10,7 @@ import pytest
 import torch
 
 import caps_runtime as caps
+from conftest import EXECUTABLE
 
 SCENARIO = {
     "nodes": {"count": 3},
@@ -200,7 +201,8 @@ def test_callbacks_see_each_row_and_end_the_run(processes):
 
 
 @pytest.mark.parametrize("kind", [ValueError, KeyboardInterrupt])
-def test_an_exception_in_a_callback_leaves_nothing_running(kind):
+def test_an_exception_in_a_callback_leaves_nothing_running(kind, monkeypatch):
+    monkeypatch.setenv("CAPS_RUNTIME", EXECUTABLE)
     children, calls = [], []
 
     def descendants(pid):

@@ -28,11 +28,6 @@ PEERS = ["diloco", "local_sgd", "slowmo", "noloco", "sparseloco", "async_diloco"
 FEDERATED = ["fedavg", "fedprox", "scaffold", "fedbuff", "hierarchical_fedavg"]
 
 
-@pytest.fixture
-def sandbox(forking_sandbox):
-    return forking_sandbox
-
-
 def results(sandbox, out, *ignored):
     weights = {x.name: x.stem for x in (sandbox.path / out).glob("*.safetensors")}
     values = {k: [x.tolist() for x in sandbox.weights(out, n).values()] for k, n in weights.items()}

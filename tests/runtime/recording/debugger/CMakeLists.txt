@@ -1,7 +1,5 @@
 # Before glibc 2.34, forkpty is in libutil.
 caps_test_program(tests_replay PRECOMPILE LINK caps::recording util)
-# No unity build: these files compile quickly and each defines a fixture.
-set_target_properties(tests_replay PROPERTIES UNITY_BUILD OFF)
 target_sources(tests_replay PRIVATE
   synthetic_recording.cpp speed_test.cpp terminal.cpp)
 

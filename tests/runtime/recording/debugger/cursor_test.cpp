@@ -4,6 +4,8 @@
 #include "runtime/recording/debugger/cursor.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
+namespace cursor_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -151,3 +153,5 @@ TEST_CASE("the node index gives node progress at any position", "[cursor]") {
   CHECK(place.back(9000, stride::step));
   CHECK(place.position() == 3 + 9 * 999 + 3);
 }
+
+} // namespace cursor_test

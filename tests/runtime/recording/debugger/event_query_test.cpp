@@ -8,6 +8,8 @@
 
 #include <atomic>
 
+namespace event_query_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -169,3 +171,5 @@ TEST_CASE("SQL keywords are found outside quotes and parentheses",
         == std::string_view::npos);
   CHECK(find_sql_word("'open at", "at") == std::string_view::npos);
 }
+
+} // namespace event_query_test

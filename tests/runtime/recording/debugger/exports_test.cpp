@@ -11,6 +11,8 @@
 #include <iterator>
 #include <sstream>
 
+namespace exports_test {
+
 using namespace caps;
 using namespace caps::test;
 using json = nlohmann::json;
@@ -96,3 +98,5 @@ TEST_CASE_METHOD(fixture, "a failed export names the file", "[exports]") {
   CHECK_THROWS_WITH(export_metrics(*file, made / "none/m.csv"),
                     contains("none/m.csv"));
 }
+
+} // namespace exports_test

@@ -13,6 +13,8 @@
 #include <iterator>
 #include <sstream>
 
+namespace prompt_test {
+
 using namespace caps;
 using namespace caps::test;
 using json = nlohmann::json;
@@ -164,3 +166,5 @@ TEST_CASE("Ctrl-C stops a search", "[prompt]") {
   REQUIRE(screen.shows("start> "));
   CHECK(screen.leave("\x04") == 7);
 }
+
+} // namespace prompt_test

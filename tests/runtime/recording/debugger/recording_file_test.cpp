@@ -12,6 +12,8 @@
 #include <iterator>
 #include <random>
 
+namespace recording_file_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -166,3 +168,5 @@ TEST_CASE("snapshot checksums are verified on read", "[recording_file]") {
   CHECK_THROWS_WITH(states.find(state_kind::weights, 1, file.last()),
                     contains("does not match its checksum"));
 }
+
+} // namespace recording_file_test

@@ -10,6 +10,8 @@
 #include <map>
 #include <utility>
 
+namespace search_test {
+
 using namespace caps;
 using namespace caps::test;
 using json = nlohmann::ordered_json;
@@ -173,3 +175,5 @@ TEST_CASE_METHOD(fixture, "blame sums the changes per sender", "[search]") {
   CHECK_THAT(refusal("blame 1"), contains("layer is missing"));
   CHECK_THAT(refusal("blame 1 a last 0"), contains("the requested count is 0"));
 }
+
+} // namespace search_test

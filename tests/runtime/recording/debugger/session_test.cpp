@@ -10,6 +10,8 @@
 
 #include <cmath>
 
+namespace session_test {
+
 using namespace caps;
 using namespace caps::test;
 using json = nlohmann::ordered_json;
@@ -402,3 +404,5 @@ TEST_CASE("terminal control characters in a recording are sanitized",
   CHECK_THROWS_WITH(walk.execute("plot nothing"),
                     contains("known: ?[31m") && !contains("\x1b"));
 }
+
+} // namespace session_test

@@ -12,6 +12,8 @@
 #include <functional>
 #include <random>
 
+namespace speed_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -104,3 +106,5 @@ TEST_CASE("the debugger stays responsive with two million events", "[.speed]") {
              static_cast<double>(events) / time);
   CHECK(static_cast<double>(events) / time > 500'000);
 }
+
+} // namespace speed_test

@@ -49,11 +49,11 @@ bool terminal::read_some() {
   pollfd waiting{screen_descriptor_, POLLIN, 0};
   if (::poll(&waiting, 1, 100) <= 0)
     return true;
-  char bytes[4096];
-  auto n = ::read(screen_descriptor_, bytes, sizeof bytes);
+  char block[4096];
+  auto n = ::read(screen_descriptor_, block, sizeof block);
   if (n <= 0)
     return false; // the process has exited
-  screen_.append(bytes, static_cast<size_t>(n));
+  screen_.append(block, static_cast<size_t>(n));
   return true;
 }
 

@@ -11,6 +11,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+namespace fork_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -312,3 +314,5 @@ TEST_CASE("diff reports the first divergent event and the learning curves",
   CHECK_THAT(x.text(), contains("epoch 4"));
   CHECK_THAT(x.json(), contains("\"equal_events\""));
 }
+
+} // namespace fork_test

@@ -13,6 +13,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+namespace rerun_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -403,3 +405,5 @@ TEST_CASE("the scenario of a recording is not trusted", "[rerun]") {
   refused("\"incl\\u0075de\" = '/etc/passwd'\n",
           "must not include other files");
 }
+
+} // namespace rerun_test

@@ -14,6 +14,8 @@
 #include <map>
 #include <set>
 
+namespace recording_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -219,3 +221,5 @@ TEST_CASE("node failures are recorded at every level", "[recording]") {
     return x.find("|failure|" + run.end.text + "|") != std::string::npos;
   }));
 }
+
+} // namespace recording_test

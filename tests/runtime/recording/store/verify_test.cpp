@@ -18,6 +18,8 @@
 #include <iterator>
 #include <thread>
 
+namespace verify_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -225,3 +227,5 @@ training.epochs = 1000000
   CHECK(found.events > 1000);
   CHECK(found.transactions >= 2);
 }
+
+} // namespace verify_test

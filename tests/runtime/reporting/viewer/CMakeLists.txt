@@ -1,5 +1,4 @@
 caps_test_program(tests_web PRECOMPILE LINK caps::reporting Boost::headers)
-set_target_properties(tests_web PROPERTIES UNITY_BUILD OFF)
 target_sources(tests_web PRIVATE
   ../../recording/debugger/synthetic_recording.cpp speed_test.cpp)
 

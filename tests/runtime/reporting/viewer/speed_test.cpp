@@ -10,6 +10,8 @@
 #include <cstdio>
 #include <random>
 
+namespace speed_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -64,3 +66,5 @@ TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
     CHECK(times.back() < 0.2);
   }
 }
+
+} // namespace speed_test

@@ -13,6 +13,8 @@
 #include <cmath>
 #include <thread>
 
+namespace view_api_test {
+
 using namespace caps;
 using namespace caps::test;
 using json = nlohmann::ordered_json;
@@ -465,3 +467,5 @@ TEST_CASE_METHOD(fixture, "a recording without events has its curves",
           .size()
         == 2);
 }
+
+} // namespace view_api_test

@@ -16,6 +16,8 @@
 
 #include <thread>
 
+namespace web_server_test {
+
 using namespace caps;
 using namespace caps::test;
 
@@ -185,3 +187,5 @@ TEST_CASE("a port that is in use is reported", "[web_server]") {
     web_server(view_api::options{{made.file()}}, port),
     contains(fmt::format("--port: cannot listen on 127.0.0.1:{}", port)));
 }
+
+} // namespace web_server_test

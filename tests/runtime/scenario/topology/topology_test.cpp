@@ -8,6 +8,8 @@
 #include <numbers>
 #include <set>
 
+namespace topology_test {
+
 using caps::graph;
 
 namespace {
@@ -150,3 +152,5 @@ TEST_CASE("spectral gaps match their closed forms", "[topology]") {
   // All weights are 1/n except the leaves' self weights: eigenvalue 1 - 1/n.
   CHECK(gap(draw("star", 6)) == Approx(1.0 / 6));
 }
+
+} // namespace topology_test
