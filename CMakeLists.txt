@@ -14,12 +14,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU
   set(caps_werror ON)
 endif()
 option(CAPS_WERROR "Turn warnings into errors" ${caps_werror})
+option(CAPS_LARGE_UNITS "In a unity build, compile each library as one unit" OFF)
 option(CAPS_FUZZ "Build the fuzzers with libFuzzer (requires Clang)" OFF)
 set(CAPS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
+include(caps_compiler_launcher)
 include(caps_options)
 include(caps_dependencies)
 include(caps_plugin)

@@ -17,9 +17,22 @@ target_compile_options(caps_options INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # false positives in std::string
 # Lets GCC inline functions with external linkage in position-independent code.
 target_compile_options(caps_options INTERFACE -fno-semantic-interposition)
-# GCC's garbage collector otherwise takes a tenth of the build time.
-target_compile_options(caps_options INTERFACE
-  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
+# GCC's garbage collector takes a tenth of the build time by default. For large
+# units, it waits until the heap has 2.2 GB, which keeps a compiler within the
+# 3 GB that bootstrap allows it.
+set(caps_gcc_heap --param=ggc-min-heapsize=524288)
+if(CAPS_LARGE_UNITS)
+  set(caps_gcc_heap --param=ggc-min-heapsize=1700000 --param=ggc-min-expand=30)
+endif()
+target_compile_options(caps_options INTERFACE "$<$<CXX_COMPILER_ID:GNU>:${caps_gcc_heap}>")
+# A plain `ninja` would start a compiler per core, whatever the memory.
+cmake_host_system_information(RESULT caps_memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+math(EXPR caps_compilers "${caps_memory_mib} / 3000")
+if(caps_compilers EQUAL 0)
+  set(caps_compilers 1)
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS caps_compilers=${caps_compilers})
+set(CMAKE_JOB_POOL_COMPILE caps_compilers)
 if(CAPS_WERROR)
   target_compile_options(caps_options INTERFACE -Werror -Wno-error=deprecated-declarations)
 endif()
@@ -50,13 +63,6 @@ if(CAPS_FUZZ)
   target_compile_options(caps_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-find_program(CAPS_CCACHE ccache)
-if(CAPS_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # Without these settings, ccache skips files that use a precompiled header.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-    env CCACHE_SLOPPINESS=pch_defines,time_macros "${CAPS_CCACHE}")
-endif()
-
 # caps_optimize(target flag): the target's optimization level in release builds.
 # Training time is spent in models/ and LibTorch; higher levels elsewhere mostly
 # cost build time. Sanitizer builds use it too, but at most -O1.
@@ -71,6 +77,7 @@ endfunction()
 
 # caps_precompile(target flag): precompiles the slowest common headers. GCC needs
 # matching options, so the targets of one optimization level share the result.
+# -O0 is the level of the tests.
 function(caps_precompile target flag)
   # Clang must see another header first; see caps_torch.cmake.
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -78,25 +85,36 @@ function(caps_precompile target flag)
   endif()
   set(shared caps_precompiled${flag})
   if(NOT TARGET ${shared})
-    set(source ${PROJECT_BINARY_DIR}/precompiled.cpp)
+    set(source ${CMAKE_CURRENT_BINARY_DIR}/precompiled${flag}.cpp)
     file(CONFIGURE OUTPUT ${source} CONTENT "")
+    # CMake requires a source. This keeps it from loading the header.
+    set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -fpreprocessed)
     add_library(${shared} OBJECT EXCLUDE_FROM_ALL ${source})
-    target_link_libraries(${shared} PRIVATE caps_options caps::torch fmt::fmt
+    target_link_libraries(${shared} PRIVATE caps_options caps::torch CAF::core fmt::fmt
       nlohmann_json::nlohmann_json)
     caps_optimize(${shared} ${flag})
     target_precompile_headers(${shared} PRIVATE <ATen/core/Tensor.h>
-      <filesystem> <fmt/format.h> <fmt/ranges.h> <nlohmann/json.hpp>)
+      <caf/actor_system.hpp> <caf/send.hpp> <caf/typed_actor.hpp> <filesystem> <fmt/format.h>
+      <fmt/ranges.h> <fstream> <nlohmann/json.hpp> <ranges>)
+    if(flag STREQUAL -O0)
+      target_link_libraries(${shared} PRIVATE Catch2::Catch2)
+      target_precompile_headers(${shared} PRIVATE ${PROJECT_SOURCE_DIR}/tests/support/catch.hpp)
+    endif()
   endif()
   # Executables would otherwise be compiled with -fPIE.
   target_compile_options(${target} PRIVATE -fPIC)
   target_precompile_headers(${target} REUSE_FROM ${shared})
 endfunction()
 
-# caps_library(name OPTIMIZE flag [PRECOMPILE] LINK ...): the static library
-# caps::name.
+# caps_library(name [OBJECT] OPTIMIZE flag [PRECOMPILE] LINK ...): the static or
+# object library caps::name.
 function(caps_library name)
-  cmake_parse_arguments(ARG "PRECOMPILE" "OPTIMIZE" "LINK" ${ARGN})
-  add_library(caps_${name} STATIC)
+  cmake_parse_arguments(ARG "OBJECT;PRECOMPILE" "OPTIMIZE" "LINK" ${ARGN})
+  if(ARG_OBJECT)
+    add_library(caps_${name} OBJECT)
+  else()
+    add_library(caps_${name} STATIC)
+  endif()
   add_library(caps::${name} ALIAS caps_${name})
   target_link_libraries(caps_${name} PUBLIC caps_options ${ARG_LINK})
   set_target_properties(caps_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -107,11 +125,16 @@ function(caps_library name)
 endfunction()
 
 # caps_sources(library GROUP name source...): adds sources that a unity build
-# compiles as one unit. Adding a file leaves the other groups cached. Each unit
-# spends about ten seconds on common headers, so avoid small groups.
+# compiles as one unit, so that an edit recompiles only its group.
+#
+# Each unit spends about half a minute on templates that the others instantiate
+# too. With CAPS_LARGE_UNITS, the whole library is therefore one unit.
 function(caps_sources library)
   cmake_parse_arguments(ARG "" "GROUP" "" ${ARGN})
+  if(CAPS_LARGE_UNITS)
+    set(ARG_GROUP ${library})
+  endif()
   target_sources(caps_${library} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
-  set_source_files_properties(${ARG_UNPARSED_ARGUMENTS} PROPERTIES
-    UNITY_GROUP ${ARG_GROUP})
+  set_source_files_properties(${ARG_UNPARSED_ARGUMENTS} TARGET_DIRECTORY caps_${library}
+    PROPERTIES UNITY_GROUP ${ARG_GROUP})
 endfunction()

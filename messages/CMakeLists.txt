@@ -1,7 +1,7 @@
 add_subdirectory(base)
 
 # Tensor payloads, message types and typed actor interfaces. No LibTorch.
-caps_library(messages OPTIMIZE -O2
+caps_library(messages OPTIMIZE -O1
   LINK caps::base CAF::core)
 
 caps_sources(messages GROUP messages

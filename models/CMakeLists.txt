@@ -1,26 +1,68 @@
 # Numerics: models, datasets, optimizers and update rules. No CAF.
-caps_library(models OPTIMIZE -O3 PRECOMPILE
+caps_library(models OPTIMIZE -O1 PRECOMPILE
   LINK caps::base caps::torch nlohmann_json::nlohmann_json
     ZLIB::ZLIB ${CMAKE_DL_LIBS})
+target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
+  Boost::headers)
 
-caps_sources(models GROUP tensor
-  kernels/device/device.cpp
-  kernels/device/thread_stream.cpp
+# The part of `models` that loops over the elements of tensors, and is therefore
+# vectorized. -O3 would take twice as long to compile it.
+caps_library(kernels OBJECT OPTIMIZE -O2
+  LINK caps::base caps::torch nlohmann_json::nlohmann_json Boost::headers)
+target_compile_options(caps_kernels PRIVATE
+  "$<$<CXX_COMPILER_ID:GNU>:-fvect-cost-model=dynamic;-fpeel-loops;-funswitch-loops>")
+target_sources(caps_models PRIVATE $<TARGET_OBJECTS:caps_kernels>)
+
+caps_sources(kernels GROUP rules
+  data/image_dataset.cpp
   kernels/fused_pass.cpp
   kernels/linear_sum.cpp
   kernels/norms.cpp
+  kernels/trimmed_mean.cpp
   kernels/vector_loop.cpp
   kernels/vector_shards.cpp
-  tensor/flat_buffer.cpp
-  tensor/memory.cpp
-  tensor/memory_traffic.cpp
-  tensor/parameter_layout.cpp
-  tensor/parameter_shards.cpp
-  tensor/parameter_vector.cpp
-  tensor/random_state.cpp
-  tensor/state_values.cpp
-  tensor/tensor_mask.cpp
-  tensor/threads.cpp)
+  nets/max_pool.cpp
+  optim/adam.cpp
+  optim/delayed_nesterov.cpp
+  optim/lars.cpp
+  optim/muon.cpp
+  optim/outer_step.cpp
+  optim/sgd.cpp
+  rules/aggregation.cpp
+  rules/averaging.cpp
+  rules/c_admm.cpp
+  rules/choco.cpp
+  rules/d_squared.cpp
+  rules/delay_compensation.cpp
+  rules/distance.cpp
+  rules/dual_edge.cpp
+  rules/elastic.cpp
+  rules/gossip.cpp
+  rules/gradient_tracking.cpp
+  rules/isvr.cpp
+  rules/pdmm_sgd.cpp
+  rules/push_sum.cpp)
+
+caps_sources(kernels GROUP compression
+  compression/caps_skipping.cpp
+  compression/change_detection.cpp
+  compression/chunked_top_k.cpp
+  compression/compressed_vector.cpp
+  compression/error_feedback.cpp
+  compression/low_bit.cpp
+  compression/low_rank.cpp
+  compression/magnitude_filter.cpp
+  compression/packed_indices.cpp
+  compression/packed_ranges.cpp
+  compression/parts.cpp
+  compression/powersgd.cpp
+  compression/quantize8.cpp
+  compression/selection.cpp
+  compression/sparse_indexing.cpp
+  compression/sparse_mean.cpp
+  compression/sparsifiers.cpp
+  compression/value_format.cpp
+  compression/varint.cpp)
 
 caps_sources(models GROUP data
   data/array_data.cpp
@@ -39,7 +81,6 @@ caps_sources(models GROUP data
   data/file_data.cpp
   data/file_dataset.cpp
   data/idx.cpp
-  data/image_dataset.cpp
   data/least_squares.cpp
   data/mnist.cpp
   data/partition.cpp
@@ -68,6 +109,8 @@ caps_sources(models GROUP data
   io/weights.cpp)
 
 caps_sources(models GROUP nets
+  kernels/device/device.cpp
+  kernels/device/thread_stream.cpp
   nets/built_in_nets.cpp
   nets/classic_cnns.cpp
   nets/gpt.cpp
@@ -76,13 +119,46 @@ caps_sources(models GROUP nets
   nets/least_squares.cpp
   nets/logistic.cpp
   nets/loss.cpp
-  nets/max_pool.cpp
   nets/mlp.cpp
   nets/net.cpp
   nets/net_builder.cpp
   nets/resnet.cpp
   nets/vgg.cpp
+  tensor/flat_buffer.cpp
+  tensor/memory.cpp
+  tensor/memory_traffic.cpp
+  tensor/parameter_layout.cpp
+  tensor/parameter_shards.cpp
+  tensor/parameter_vector.cpp
+  tensor/random_state.cpp
+  tensor/state_values.cpp
+  tensor/tensor_mask.cpp
+  tensor/threads.cpp)
+
+caps_sources(models GROUP training
+  compression/built_in_compressors.cpp
+  compression/built_in_stream_compressors.cpp
+  compression/external_compressor.cpp
+  compression/replica.cpp
+  compression/skip_threshold.cpp
+  compression/stream_compressor.cpp
+  compression/stream_size.cpp
+  mixing/contraction_factor.cpp
+  mixing/fastest_mixing.cpp
+  mixing/mixing.cpp
+  optim/built_in_optimizers.cpp
+  optim/custom_step.cpp
+  optim/decay_ranges.cpp
+  optim/optimizer.cpp
+  optim/optimizer_size.cpp
+  optim/outer_optimizer.cpp
+  optim/parameter_groups.cpp
+  optim/per_tensor_optimizer.cpp
+  optim/schedule.cpp
+  optim/task_optimizer.cpp
+  optim/update.cpp
   training/accumulation.cpp
+  training/byzantine.cpp
   training/classification.cpp
   training/confusion.cpp
   training/evaluation.cpp
@@ -96,76 +172,3 @@ caps_sources(models GROUP nets
   training/task.cpp
   training/task_evaluation.cpp
   training/timing_task.cpp)
-
-caps_sources(models GROUP rules
-  mixing/contraction_factor.cpp
-  mixing/fastest_mixing.cpp
-  mixing/mixing.cpp
-  optim/adam.cpp
-  optim/built_in_optimizers.cpp
-  optim/custom_step.cpp
-  optim/decay_ranges.cpp
-  optim/delayed_nesterov.cpp
-  optim/lars.cpp
-  optim/muon.cpp
-  optim/optimizer.cpp
-  optim/optimizer_size.cpp
-  optim/outer_optimizer.cpp
-  optim/outer_step.cpp
-  optim/parameter_groups.cpp
-  optim/per_tensor_optimizer.cpp
-  optim/schedule.cpp
-  optim/sgd.cpp
-  optim/task_optimizer.cpp
-  optim/update.cpp
-  rules/averaging.cpp
-  rules/c_admm.cpp
-  rules/choco.cpp
-  rules/d_squared.cpp
-  rules/delay_compensation.cpp
-  rules/distance.cpp
-  rules/dual_edge.cpp
-  rules/elastic.cpp
-  rules/gossip.cpp
-  rules/gradient_tracking.cpp
-  rules/isvr.cpp
-  rules/pdmm_sgd.cpp
-  rules/push_sum.cpp)
-
-caps_sources(models GROUP robust
-  compression/stream_size.cpp
-  kernels/trimmed_mean.cpp
-  rules/aggregation.cpp
-  training/byzantine.cpp)
-
-caps_sources(models GROUP sparse
-  compression/chunked_top_k.cpp
-  compression/sparse_mean.cpp)
-
-caps_sources(models GROUP compression
-  compression/built_in_compressors.cpp
-  compression/built_in_stream_compressors.cpp
-  compression/caps_skipping.cpp
-  compression/change_detection.cpp
-  compression/compressed_vector.cpp
-  compression/error_feedback.cpp
-  compression/external_compressor.cpp
-  compression/low_bit.cpp
-  compression/low_rank.cpp
-  compression/magnitude_filter.cpp
-  compression/packed_indices.cpp
-  compression/packed_ranges.cpp
-  compression/parts.cpp
-  compression/powersgd.cpp
-  compression/quantize8.cpp
-  compression/replica.cpp
-  compression/selection.cpp
-  compression/skip_threshold.cpp
-  compression/sparse_indexing.cpp
-  compression/sparsifiers.cpp
-  compression/stream_compressor.cpp
-  compression/value_format.cpp
-  compression/varint.cpp)
-
-target_link_libraries(caps_models PRIVATE caps::minizip caps::xxhash
-  Boost::headers)

@@ -1,10 +1,19 @@
-# One library per module. A module depends only on those listed before it.
-set(modules os scenario bridge engine recording cluster reporting run
-  experiments cli)
-foreach(module IN LISTS modules)
+# A module depends only on those listed before it. Small modules share a library,
+# because each library is a translation unit.
+caps_library(engine OPTIMIZE -O1 PRECOMPILE # os, scenario, bridge and engine
+  LINK caps::actors spdlog::spdlog tomlplusplus::tomlplusplus Threads::Threads)
+target_compile_definitions(caps_engine PRIVATE CAPS_VERSION="${PROJECT_VERSION}")
+caps_library(recording OPTIMIZE -O1 PRECOMPILE
+  LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite::SQLite3)
+caps_library(cluster OPTIMIZE -Og PRECOMPILE
+  LINK caps::recording CAF::io OpenSSL::SSL)
+caps_library(reporting OPTIMIZE -Og PRECOMPILE
+  LINK caps::cluster caps::event_messages caps::prometheus-cpp-core)
+caps_library(runtime OPTIMIZE -Og PRECOMPILE # run, experiments and cli
+  LINK caps::reporting CLI11::CLI11 CURL::libcurl)
+foreach(module os scenario bridge engine recording cluster reporting run experiments cli)
   add_subdirectory(${module})
 endforeach()
-add_library(caps::runtime ALIAS caps_cli)
 
 # Plugins resolve their symbols against the program, so it exports every
 # function of the libraries whose headers are installed.
@@ -13,7 +22,7 @@ set_target_properties(caps_runtime_program PROPERTIES
   OUTPUT_NAME caps_runtime
   ENABLE_EXPORTS ON
   LINK_LIBRARY_OVERRIDE
-    "WHOLE_ARCHIVE,caps_base,caps_messages,caps_models,caps_actors,caps_scenario"
+    "WHOLE_ARCHIVE,caps_base,caps_messages,caps_models,caps_actors,caps_engine"
   INSTALL_RPATH_USE_LINK_PATH ON)
 caps_use_jemalloc(caps_runtime_program)
 target_link_libraries(caps_runtime_program PRIVATE caps::runtime)

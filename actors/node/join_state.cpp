@@ -29,7 +29,7 @@ uint64_t checksum_of(const tensor_payload& payload) {
 }
 
 /// Covers weights and buffers; `rest` has its own checksums.
-uint64_t digest_of(const state_transfer& x) {
+uint64_t transfer_digest(const state_transfer& x) {
   std::array both{checksum_of(x.weights), checksum_of(x.buffers)};
   return checksum(std::as_bytes(std::span{both}));
 }
@@ -60,12 +60,12 @@ state_transfer join_state::make_transfer(int64_t view) {
   state_writer rest;
   visit_shared(rest);
   transfer.rest = to_payload_chunks(to_safetensors(rest.contents()));
-  transfer.digest = digest_of(transfer);
+  transfer.digest = transfer_digest(transfer);
   return transfer;
 }
 
 bool join_state::load_transfer(const state_transfer& transfer) {
-  if (transfer.digest != digest_of(transfer))
+  if (transfer.digest != transfer_digest(transfer))
     throw input_error(
       fmt::format("the state transfer from node {} is corrupt: digest mismatch",
                   transfer.stamp.source));

@@ -1,5 +1,5 @@
 # Errors, options, registries, random streams and files. No CAF or LibTorch.
-caps_library(base OPTIMIZE -O3
+caps_library(base OPTIMIZE -O2
   LINK fmt::fmt OpenSSL::Crypto)
 
 caps_sources(base GROUP base

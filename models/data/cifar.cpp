@@ -55,8 +55,8 @@ int64_t count_records(const byte_source& source, const cifar_layout& layout) {
 }
 
 /// Appends the records of a file, with the label of kind `label`.
-void append(image_set& images, byte_source& source, int64_t count,
-            const cifar_layout& layout, size_t label) {
+void append_records(image_set& images, byte_source& source, int64_t count,
+                    const cifar_layout& layout, size_t label) {
   std::vector<uint8_t> record(static_cast<size_t>(layout.record_bytes()));
   for (int64_t i = 0; i < count; ++i) {
     source.read(record, "a record");
@@ -92,7 +92,7 @@ image_set load(const data_directory& folder, const cifar_layout& layout,
     auto expected = static_cast<size_t>(result.size() + files_left * count);
     result.labels.reserve(expected);
     result.pixels.reserve(expected * pixel_bytes);
-    append(result, source, count, layout, label);
+    append_records(result, source, count, layout, label);
     --files_left;
   }
   return result;

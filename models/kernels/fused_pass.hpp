@@ -143,17 +143,20 @@ void run_elements(element_range range, const std::array<flat_view, Outs>& outs,
   auto run = [&](element_range part) {
     loop(part, element_rule<T>(part, outs, ins, rule));
   };
-  if (is_long<T>(outs[0].numel(), range)) {
-    auto head = unaligned_head(range);
-    run({range.offset, head});
-    range = {range.offset + head, range.numel - head};
-    auto done
-      = run_streaming_pass(range.numel, elements_from<T>(range.offset, outs),
-                           elements_from<const T>(range.offset, ins),
-                           [=](const auto& out, const auto& in) {
-                             return element_rule(out, in, rule);
-                           });
-    range = {range.offset + done, range.numel - done};
+  // Large models have single precision, and each variant costs build time.
+  if constexpr (std::is_same_v<T, float>) {
+    if (is_long<T>(outs[0].numel(), range)) {
+      auto head = unaligned_head(range);
+      run({range.offset, head});
+      range = {range.offset + head, range.numel - head};
+      auto done
+        = run_streaming_pass(range.numel, elements_from<T>(range.offset, outs),
+                             elements_from<const T>(range.offset, ins),
+                             [=](const auto& out, const auto& in) {
+                               return element_rule(out, in, rule);
+                             });
+      range = {range.offset + done, range.numel - done};
+    }
   }
   run(range);
   for (const auto& x : outs)

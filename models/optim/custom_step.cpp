@@ -42,14 +42,14 @@ std::unique_ptr<optimizer> custom_step_optimizer::lend() {
 void custom_step_optimizer::take_back(std::unique_ptr<optimizer> lent,
                                       const at::Tensor& pseudo_gradient) {
   rule_ = std::move(lent);
-  pending_norm_ = norm(pseudo_gradient, {0, pseudo_gradient.numel()});
+  pending_norm_ = caps::norm(pseudo_gradient, {0, pseudo_gradient.numel()});
 }
 
 void custom_step_optimizer::step(const at::Tensor& weights,
                                  const at::Tensor& gradient,
                                  const at::Tensor& next) {
   auto expected = std::exchange(pending_norm_, std::nullopt);
-  auto actual = norm(gradient, {0, gradient.numel()});
+  auto actual = caps::norm(gradient, {0, gradient.numel()});
   if (actual != expected && !std::isnan(actual)) // divergence has its own error
     refuse_custom_step();
   auto target = next;

@@ -180,7 +180,7 @@ class polynomial_factory : public annealing_factory {
 };
 
 template <class Factory>
-std::unique_ptr<schedule_factory> make_factory() {
+std::unique_ptr<schedule_factory> make_schedule_factory() {
   return std::make_unique<Factory>();
 }
 
@@ -188,16 +188,16 @@ std::unique_ptr<schedule_factory> make_factory() {
 
 registry<schedule_factory> built_in_schedules() {
   registry<schedule_factory> result{"schedule"};
-  result.add(
-    {"constant", "constant learning rate", make_factory<constant_factory>});
+  result.add({"constant", "constant learning rate",
+              make_schedule_factory<constant_factory>});
   result.add({"step", "decays by gamma at fixed intervals, as StepLR",
-              make_factory<step_factory>});
+              make_schedule_factory<step_factory>});
   result.add({"exponential", "decays by gamma every unit, as ExponentialLR",
-              make_factory<exponential_factory>});
+              make_schedule_factory<exponential_factory>});
   result.add({"cosine", "cosine annealing (Loshchilov and Hutter 2017)",
-              make_factory<cosine_factory>});
+              make_schedule_factory<cosine_factory>});
   result.add({"polynomial", "polynomial decay, as used with LARS",
-              make_factory<polynomial_factory>});
+              make_schedule_factory<polynomial_factory>});
   return result;
 }
 

@@ -37,17 +37,17 @@ void align_to_tensors(std::vector<int64_t>& boundaries,
 } // namespace
 
 std::vector<int64_t> shard_boundaries(const parameter_layout& layout,
-                                      int64_t shards, bool whole_tensors,
+                                      int64_t shard_count, bool whole_tensors,
                                       std::string_view key) {
-  if (shards == 1) // also without shared parameters
+  if (shard_count == 1) // also without shared parameters
     return {0, layout.numel()};
-  if (shards > layout.numel())
+  if (shard_count > layout.numel())
     throw input_error(
       fmt::format("protocol.{2}: cannot shard {0} parameters across {1} {2}",
-                  layout.numel(), shards, key));
+                  layout.numel(), shard_count, key));
   std::vector<int64_t> result;
-  for (int64_t i = 0; i <= shards; ++i)
-    result.push_back(layout.numel() * i / shards);
+  for (int64_t i = 0; i <= shard_count; ++i)
+    result.push_back(layout.numel() * i / shard_count);
   if (whole_tensors)
     align_to_tensors(result, layout, key);
   return result;

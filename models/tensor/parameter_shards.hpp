@@ -11,11 +11,11 @@ namespace caps {
 /// Returns the `shards + 1` ascending offsets that delimit the shards
 /// of the parameter vector. Shard sizes differ by at most one, unless
 /// `whole_tensors` moves each boundary to the nearest start of a tensor.
-/// @pre shards > 0
+/// @pre shard_count > 0
 /// @param key the option of [protocol] that errors name
 /// @throws input_error if a shard would be empty
 std::vector<int64_t> shard_boundaries(const parameter_layout& layout,
-                                      int64_t shards, bool whole_tensors,
+                                      int64_t shard_count, bool whole_tensors,
                                       std::string_view key = "servers");
 
 } // namespace caps

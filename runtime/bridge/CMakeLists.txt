@@ -1,8 +1,5 @@
 # The C++ side of Python workers, which run users' tasks and protocols.
-caps_library(bridge OPTIMIZE -O1 PRECOMPILE
-  LINK caps::scenario)
-
-caps_sources(bridge GROUP protocols
+caps_sources(engine GROUP protocols
   method_call.cpp
   protocol_class.cpp
   protocol_worker.cpp
@@ -26,7 +23,7 @@ caps_sources(bridge GROUP protocols
   rank_operation.cpp
   rank_role.cpp)
 
-caps_sources(bridge GROUP tasks
+caps_sources(engine GROUP tasks
   forked_worker.cpp
   python_optimizer.cpp
   python_task.cpp
@@ -76,5 +73,6 @@ add_custom_command(OUTPUT ${archive}
   DEPENDS ${embed} ${worker_paths}
   WORKING_DIRECTORY ${package}
   VERBATIM)
-target_sources(caps_bridge PRIVATE ${archive})
-set_source_files_properties(${archive} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+add_library(caps_worker_archive STATIC ${archive})
+target_link_libraries(caps_worker_archive PRIVATE caps_options)
+target_link_libraries(caps_engine PRIVATE caps_worker_archive)

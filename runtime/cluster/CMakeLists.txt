@@ -1,7 +1,4 @@
 # Runs across processes and hosts.
-caps_library(cluster OPTIMIZE -Og PRECOMPILE
-  LINK caps::recording CAF::io OpenSSL::SSL)
-
 caps_sources(cluster GROUP connections
   pki/certificate.cpp
   pki/identity.cpp

@@ -1,7 +1,4 @@
 # Turns a scenario into a plan and runs it on either clock.
-caps_library(engine OPTIMIZE -O1 PRECOMPILE
-  LINK caps::bridge)
-
 caps_sources(engine GROUP planning
   planning/accountant.cpp
   planning/built_in_components.cpp

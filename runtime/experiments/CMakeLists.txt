@@ -1,9 +1,6 @@
 # Tools that build on runs: comparisons, calibration, analyses, chaos tests, the
 # protocol conformance suite and dataset downloads.
-caps_library(experiments OPTIMIZE -Og PRECOMPILE
-  LINK caps::run)
-
-caps_sources(experiments GROUP experiments
+caps_sources(runtime GROUP experiments
   calibration/calibrate_run.cpp
   calibration/calibration.cpp
   calibration/compute_fit.cpp
@@ -21,15 +18,12 @@ caps_sources(experiments GROUP experiments
   scaffold/copy_examples.cpp
   scaffold/new_protocol.cpp
   scaffold/templates.cpp
-  download/download_dataset.cpp)
-
-caps_sources(experiments GROUP network_fit
+  download/download_dataset.cpp
   calibration/nelder_mead.cpp
   calibration/network_fit.cpp
   calibration/traffic_replay.cpp)
-target_link_libraries(caps_experiments PRIVATE CURL::libcurl)
 
-caps_sources(experiments GROUP analysis
+caps_sources(runtime GROUP analysis
   analysis/analyze_races.cpp
   analysis/compare_scenarios.cpp
   analysis/compare_topologies.cpp

@@ -1,9 +1,5 @@
 # Signals, resource limits, subprocesses, and all calls that only Linux has.
-caps_library(os OPTIMIZE -Og
-  LINK caps::models CAF::core Boost::headers spdlog::spdlog
-    tomlplusplus::tomlplusplus Threads::Threads)
-
-caps_sources(os GROUP os
+caps_sources(engine GROUP os
   cpu_kernels.cpp
   failure_detector.cpp
   fd_passing.cpp
@@ -26,5 +22,3 @@ caps_sources(os GROUP os
   tcp_status.cpp
   this_process.cpp
   version.cpp)
-
-target_compile_definitions(caps_os PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

@@ -1,7 +1,4 @@
 # The recording format, its writer, replay and the replay debugger.
-caps_library(recording OPTIMIZE -O1 PRECOMPILE
-  LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite::SQLite3)
-
 caps_sources(recording GROUP store
   format/delta_codec.cpp
   format/lock_probe.cpp

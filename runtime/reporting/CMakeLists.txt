@@ -1,7 +1,4 @@
 # Output files, metrics, reports and the viewer.
-caps_library(reporting OPTIMIZE -Og PRECOMPILE
-  LINK caps::cluster caps::event_messages caps::prometheus-cpp-core)
-
 caps_sources(reporting GROUP outputs
   metrics/live_status_tracker.cpp
   metrics/status_text.cpp
@@ -86,7 +83,8 @@ add_subdirectory(tensorboard)
 
 # The viewer's bundle is embedded in the program; see viewer/README.md.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
-set_source_files_properties(viewer/embedded_assets.cpp PROPERTIES
+set_source_files_properties(viewer/embedded_assets.cpp TARGET_DIRECTORY caps_reporting
+  PROPERTIES SKIP_PRECOMPILE_HEADERS ON
   OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licenses.txt"
   COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\"")
 
@@ -94,5 +92,6 @@ set_source_files_properties(viewer/embedded_assets.cpp PROPERTIES
 # uninstrumented library. The files remain instrumented.
 if(CAPS_SANITIZE STREQUAL "thread")
   set_source_files_properties(tensorboard/event_file.cpp tensorboard/hyperparameters.cpp
+    TARGET_DIRECTORY caps_reporting
     PROPERTIES COMPILE_OPTIONS -U__SANITIZE_THREAD__ SKIP_PRECOMPILE_HEADERS ON)
 endif()

@@ -1,8 +1,5 @@
 # The library's entry points: run, check, resume and fork.
-caps_library(run OPTIMIZE -Og PRECOMPILE
-  LINK caps::reporting)
-
-caps_sources(run GROUP run
+caps_sources(runtime GROUP run
   execution.cpp
   final_diagnosis.cpp
   fork_run.cpp

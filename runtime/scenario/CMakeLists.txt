@@ -1,8 +1,5 @@
 # Scenario parsing, component registries, plugins and topologies.
-caps_library(scenario OPTIMIZE -Og PRECOMPILE
-  LINK caps::actors caps::os tomlplusplus::tomlplusplus)
-
-caps_sources(scenario GROUP scenario
+caps_sources(engine GROUP scenario
   access_policy.cpp
   documentation.cpp
   host_cost_options.cpp
@@ -25,5 +22,3 @@ caps_sources(scenario GROUP scenario
   source_files.cpp
   tensor_policies.cpp
   topology/edge_list.cpp)
-
-target_compile_definitions(caps_scenario PRIVATE CAPS_VERSION="${PROJECT_VERSION}")

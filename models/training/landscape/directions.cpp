@@ -74,7 +74,7 @@ void draw(const parameter_layout& layout, const at::Tensor& origin,
 /// Calls `f(first, rows)` for each chunk of elements. `rows` has one row of
 /// doubles per point.
 template <class F>
-void for_each_part(std::span<const at::Tensor> points, F f) {
+void for_each_column_block(std::span<const at::Tensor> points, F f) {
   auto numel = points.front().numel();
   for (int64_t first = 0; first < numel; first += numel_at_once) {
     std::vector<at::Tensor> rows;
@@ -88,7 +88,7 @@ void for_each_part(std::span<const at::Tensor> points, F f) {
 at::Tensor gram_matrix(std::span<const at::Tensor> points) {
   auto n = static_cast<int64_t>(points.size());
   auto result = at::zeros({n, n}, at::kDouble);
-  for_each_part(points, [&](int64_t, const at::Tensor& rows) {
+  for_each_column_block(points, [&](int64_t, const at::Tensor& rows) {
     result += at::matmul(rows, rows.t());
   });
   return result;
@@ -170,7 +170,7 @@ principal_directions_of(std::span<const at::Tensor> points) {
       shares = shares.neg();
     shares = (shares - shares.mean()) / std::sqrt(value);
     auto x = at::empty_like(points.front());
-    for_each_part(points, [&](int64_t first, const at::Tensor& rows) {
+    for_each_column_block(points, [&](int64_t first, const at::Tensor& rows) {
       x.narrow(0, first, rows.size(1)).copy_(at::matmul(shares, rows));
     });
     return x;

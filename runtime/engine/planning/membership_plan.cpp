@@ -15,7 +15,7 @@ namespace caps {
 
 namespace {
 
-fault_kind kind_of(std::string_view text) {
+fault_kind fault_kind_of(std::string_view text) {
   using enum fault_kind;
   constexpr std::array all{crash, restart, pause, leave, join, partition, heal};
   return *std::ranges::find(all, text,
@@ -122,7 +122,7 @@ private:
   fault read_one() {
     const auto& x = entry();
     fault result;
-    result.kind = kind_of(x.kind);
+    result.kind = fault_kind_of(x.kind);
     result.at = x.at;
     at_key("nodes", [&] {
       for (auto node : x.nodes)

@@ -2,6 +2,7 @@
 
 #include "actors/links/link_traffic.hpp"
 #include "actors/network/network_model.hpp"
+#include "actors/node/node_context.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -26,10 +27,6 @@ constexpr double overlapped_weight = 0.05;
 /// The factor of the error of a message that arrived sooner than the network
 /// allows. With packet loss, this bound is sharper than the typical delay.
 constexpr double too_fast_penalty = 50;
-
-double to_seconds(std::chrono::nanoseconds x) {
-  return std::chrono::duration<double>(x).count();
-}
 
 bool has_packet_loss(const network_topology& network) {
   return std::ranges::any_of(network.links(),

@@ -96,8 +96,8 @@ std::string from_planes(const std::string& planes,
 }
 
 template <class Word>
-double distance_of(std::span<const std::byte> bytes,
-                   std::span<const std::byte> base) {
+double word_distance(std::span<const std::byte> bytes,
+                     std::span<const std::byte> base) {
   auto words = bytes.size() / sizeof(Word);
   size_t bits = 0, samples = 0;
   for (size_t i = 0; i < words; i += words_per_sample, ++samples)
@@ -153,8 +153,8 @@ std::string delta_decode(std::span<const std::byte> packed,
 
 double distance(std::span<const std::byte> bytes,
                 std::span<const std::byte> base, word_size word) {
-  return word == word_size::four ? distance_of<uint32_t>(bytes, base)
-                                 : distance_of<uint64_t>(bytes, base);
+  return word == word_size::four ? word_distance<uint32_t>(bytes, base)
+                                 : word_distance<uint64_t>(bytes, base);
 }
 
 } // namespace caps

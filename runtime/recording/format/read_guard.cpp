@@ -21,7 +21,7 @@ using namespace std::string_view_literals;
 /// SQLite VM instructions between deadline checks; a few hundred events' worth.
 constexpr int instructions_between_checks = 4000;
 
-constexpr std::array<std::pair<int, int>, 7> settings{{
+constexpr std::array<std::pair<int, int>, 7> guard_settings{{
   {SQLITE_DBCONFIG_DEFENSIVE, 1},
   {SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0},
   {SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0},
@@ -58,7 +58,7 @@ constexpr std::array allowed_sql_functions{
   "typeof"sv, "upper"sv};
 
 template <class Words>
-bool holds(const Words& words, const char* word) {
+bool lists_word(const Words& words, const char* word) {
   return word != nullptr
          && std::ranges::find(words, std::string_view{word}) != words.end();
 }
@@ -67,7 +67,7 @@ bool holds(const Words& words, const char* word) {
 
 read_guard::read_guard(SQLite::Database& connection) : connection_(connection) {
   auto db = connection.getHandle();
-  for (auto [what, value] : settings)
+  for (auto [what, value] : guard_settings)
     sqlite3_db_config(db, what, value, nullptr);
   for (auto [what, value] : limits)
     sqlite3_limit(db, what, value);
@@ -123,9 +123,9 @@ int read_guard::authorize(void* guard, int action, const char* first,
     case SQLITE_SELECT:
       return SQLITE_OK;
     case SQLITE_READ:
-      return yes(!tables_restricted || holds(public_tables, first));
+      return yes(!tables_restricted || lists_word(public_tables, first));
     case SQLITE_FUNCTION:
-      return yes(holds(allowed_sql_functions, second));
+      return yes(lists_word(allowed_sql_functions, second));
     default:
       return SQLITE_DENY;
   }

@@ -140,7 +140,8 @@ first_times(const shard_hosts& all,
   return result;
 }
 
-std::string text_of(const clock_offset& offset, const std::string& name) {
+std::string describe_offset(const clock_offset& offset,
+                            const std::string& name) {
   auto drift = offset.drift == 0
                  ? std::string{}
                  : fmt::format(" and {} {:.1f} us per second",
@@ -270,7 +271,7 @@ shard_clock_offsets(const shard_list& parts,
     if (!first[i])
       continue; // the host has no events
     if (found[i]) {
-      remarks.push_back(text_of(*found[i], all.name(i)));
+      remarks.push_back(describe_offset(*found[i], all.name(i)));
       continue;
     }
     found[i] = clock_offset{};

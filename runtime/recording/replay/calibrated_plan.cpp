@@ -21,11 +21,12 @@ namespace fs = std::filesystem;
 /// Longer traces are subsampled at a fixed stride.
 constexpr size_t times_max = 50'000;
 
-using times = std::vector<int64_t>;
+using time_samples = std::vector<int64_t>;
 
 /// Writes the times in seconds and returns the path to use in the scenario.
 std::string write_trace(const fs::path& folder, const std::string& name,
-                        const times& all, const std::string& description) {
+                        const time_samples& all,
+                        const std::string& description) {
   auto file = folder / name;
   auto text = fmt::format("# {}, in seconds\n", description);
   auto every = (all.size() + times_max - 1) / times_max;
@@ -37,8 +38,8 @@ std::string write_trace(const fs::path& folder, const std::string& name,
 }
 
 template <class Map>
-times pooled(const Map& all) {
-  times result;
+time_samples pooled(const Map& all) {
+  time_samples result;
   for (const auto& [key, x] : all)
     result.insert(result.end(), x.begin(), x.end());
   return result;

@@ -12,8 +12,6 @@ namespace caps {
 namespace {
 
 namespace fs = std::filesystem;
-using json = nlohmann::json;
-
 int64_t column_at(recording_file& file, const char* column, int64_t event) {
   query q{file, fmt::format("SELECT {} FROM event WHERE sequence = ?", column)};
   return q.bind(event).next() ? q.integer(0).value_or(0) : 0;
@@ -21,11 +19,12 @@ int64_t column_at(recording_file& file, const char* column, int64_t event) {
 
 /// Identifies a recording's events up to `event`. The chain alone would be
 /// predictable for a public scenario, so the wall-clock time is included.
-json fingerprint(recording_file& file, int64_t event) {
+nlohmann::json fingerprint(recording_file& file, int64_t event) {
   return {column_at(file, "chain", event), column_at(file, "wall", event)};
 }
 
-bool is_parent(const fs::path& path, int64_t event, const json& expected) {
+bool is_parent(const fs::path& path, int64_t event,
+               const nlohmann::json& expected) {
   // Opening any other SQLite database could write to its WAL index.
   if (path.extension() != ".caps")
     return false;
@@ -44,11 +43,11 @@ std::string describe_parent(recording_file& parent, int64_t after,
                             const fs::path& out) {
   // A relative path stays valid when both runs move together.
   auto path = fs::proximate(parent.path(), fs::absolute(out));
-  return json{{"path", path.string()},
-              {"after", after},
-              {"time", column_at(parent, "time", after)},
-              {"fingerprint", fingerprint(parent, after)}}
-    .dump(-1, ' ', false, json::error_handler_t::replace);
+  return nlohmann::json{{"path", path.string()},
+                        {"after", after},
+                        {"time", column_at(parent, "time", after)},
+                        {"fingerprint", fingerprint(parent, after)}}
+    .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::optional<fork_parent> find_parent(recording_file& fork) {
@@ -56,7 +55,7 @@ std::optional<fork_parent> find_parent(recording_file& fork) {
   if (!text)
     return std::nullopt;
   try {
-    auto meta = json::parse(*text);
+    auto meta = nlohmann::json::parse(*text);
     fork_parent result;
     meta.at("after").get_to(result.event);
     meta.at("time").get_to(result.time);
@@ -69,7 +68,7 @@ std::optional<fork_parent> find_parent(recording_file& fork) {
     if (is_parent(path, result.event, meta.at("fingerprint")))
       result.recording = path;
     return result;
-  } catch (const json::exception&) {
+  } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   } catch (const data_error&) {
     return std::nullopt;

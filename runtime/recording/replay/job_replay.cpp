@@ -19,7 +19,7 @@ namespace {
 /// Recomputed gradients differ by less than this fraction of their norm.
 constexpr double recomputation_tolerance = 0.01;
 
-at::Tensor widened(const at::Tensor& x) {
+at::Tensor in_double_precision(const at::Tensor& x) {
   return x.cpu().to(at::kDouble);
 }
 
@@ -28,7 +28,7 @@ double finite_or_infinity(double x) {
 }
 
 double length_of(const at::Tensor& x) {
-  return finite_or_infinity(widened(x).norm().item<double>());
+  return finite_or_infinity(in_double_precision(x).norm().item<double>());
 }
 
 class job_replay final : public replayed_gradient {
@@ -59,8 +59,8 @@ public:
   std::string describe(int64_t sample) const override {
     try {
       auto x = environment_->train->gather({&sample, 1}, at::kDouble);
-      auto input = widened(x.input).flatten();
-      auto target = widened(x.target).flatten();
+      auto input = in_double_precision(x.input).flatten();
+      auto target = in_double_precision(x.target).flatten();
       auto index = input.abs().argmax().item<int64_t>();
       return fmt::format("input {:.3g} at index {}, target {:.3g}",
                          input[index].item<double>(), index,
@@ -95,11 +95,11 @@ public:
   }
 
   std::optional<gradient_mismatch> verify() const override {
-    auto used = widened(used_);
+    auto used = in_double_precision(used_);
     if (environment_->model->describe().has_custom_step
         || std::isinf(length_of(used)))
       return std::nullopt;
-    auto correct = widened(compute(batches_).tensors.gradient);
+    auto correct = in_double_precision(compute(batches_).tensors.gradient);
     auto difference = used - correct;
     auto length = length_of(correct);
     if (std::isfinite(length)

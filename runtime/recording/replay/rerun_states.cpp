@@ -22,7 +22,7 @@ namespace caps {
 
 namespace {
 
-std::vector<double> values_of(const at::Tensor& x) {
+std::vector<double> tensor_elements(const at::Tensor& x) {
   auto host = x.cpu().to(at::kDouble).contiguous();
   auto data = host.data_ptr<double>();
   return {data, data + host.numel()};
@@ -68,14 +68,14 @@ std::vector<state_tensor> widen_parts(const std::vector<named_tensor>& parts) {
   std::vector<state_tensor> result;
   for (const auto& part : parts)
     result.push_back(
-      {part.name, part.value.sizes().vec(), values_of(part.value)});
+      {part.name, part.value.sizes().vec(), tensor_elements(part.value)});
   return result;
 }
 
 /// Splits a flat vector into its named parameters or buffers.
 template <class Entries>
 std::vector<state_tensor> cut(const at::Tensor& flat, const Entries& entries) {
-  auto values = values_of(flat);
+  auto values = tensor_elements(flat);
   std::vector<state_tensor> result;
   for (const auto& entry : entries) {
     auto first = values.begin() + entry.offset;

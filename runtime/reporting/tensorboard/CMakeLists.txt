@@ -19,6 +19,7 @@ add_library(caps::event_messages ALIAS caps_event_messages)
 set_target_properties(caps_event_messages PROPERTIES
   UNITY_BUILD OFF
   CXX_CLANG_TIDY "")
+caps_optimize(caps_event_messages -Og)
 target_compile_features(caps_event_messages PUBLIC cxx_std_20)
 target_include_directories(caps_event_messages SYSTEM PUBLIC ${events_folder})
 target_link_libraries(caps_event_messages PUBLIC protobuf::libprotobuf)

@@ -36,7 +36,8 @@ tensorboard::Event event_at(const event_time& time) {
 
 /// Builds a unit-width bucket around each value and empty buckets for gaps, so
 /// that bar heights equal counts.
-tensorboard::Histogram histogram_of(const std::map<int64_t, double>& counts) {
+tensorboard::Histogram
+histogram_message(const std::map<int64_t, double>& counts) {
   tensorboard::Histogram result;
   std::optional<double> end;
   for (const auto& [place, count] : counts) {
@@ -96,7 +97,7 @@ void event_file::append(const event_time& time,
   for (const auto& x : histograms) {
     auto& value = *summary.add_values();
     value.set_tag(x.tag);
-    *value.mutable_histogram() = histogram_of(x.counts);
+    *value.mutable_histogram() = histogram_message(x.counts);
   }
   if (!summary.values().empty())
     out_.append(event.SerializeAsString());

@@ -1,0 +1,35 @@
+#include "runtime/cli/program.hpp"
+
+#include "models/tensor/memory.hpp"
+#include "models/tensor/threads.hpp"
+#include "runtime/cli/command_line.hpp"
+#include "runtime/os/limits.hpp"
+#include "runtime/os/program_exit.hpp"
+#include "runtime/os/standard_streams.hpp"
+#include "runtime/os/this_process.hpp"
+
+#include <csignal>
+
+namespace caps {
+
+void run_program(int argc, char** argv) {
+  // After re-executing itself, the process would be named "exe".
+  set_process_name("caps_runtime");
+  // An ignored SIGCHLD is inherited from the parent and would break `waitpid`.
+  std::signal(SIGCHLD, SIG_DFL);
+  ensure_standard_streams();
+  set_external_memory_limit(cgroup_memory_limit());
+  command_line cli;
+  if (auto code = cli.parse({argv + 1, argv + argc}))
+    exit_immediately(*code);
+  install_terminate_handler();
+  ignore_sigxfsz();
+  exit_immediately(run_guarded_main([&cli] {
+    ensure_threads(0, available_cores());
+    init_math_threads();
+    use_batch_scheduling();
+    return cli.execute();
+  }));
+}
+
+} // namespace caps
