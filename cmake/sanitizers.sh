@@ -1,4 +1,4 @@
-# Implements `bootstrap sanitize`: runs the default tests under ASan and UBSan,
+# Implements `bootstrap sanitize`: runs the full tier under ASan and UBSan,
 # all concurrent ones under TSan, and all fuzzers. Sourced by bootstrap, whose
 # functions and variables it uses.
 

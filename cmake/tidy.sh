@@ -25,7 +25,7 @@ tidy() {
     done
   done < <(ninja -C "$folder" -t targets all | sed -n 's/\.o: .*/.o/p')
   ((${#objects[@]})) || die "no sources in $*"
-  say "sources to check: ${#objects[@]} (the first run takes several minutes)"
+  say "sources to check: ${#objects[@]} (each takes up to a minute)"
   local log=$folder/tidy.log findings
   if ninja -C "$folder" -k 0 "${objects[@]}" >"$log" 2>&1; then
     say "clang-tidy found no issues"

@@ -21,7 +21,7 @@ build_wheel() {
   release=$(wheel_build_folder)
   CAPS_DEPENDENCIES=conda
   locked prepare_release
-  locked build "$release" caps_runtime_program
+  locked build_program "$release"
   local tools=$release/venv-wheel
   bash "$root/tests/runtime/python/make_venv.sh" "$CONDA_PREFIX/bin/python3" \
     "$tools" "$root/cmake/wheel_requirements.txt" >&2

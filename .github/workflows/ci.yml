@@ -24,7 +24,7 @@ jobs:
       options: --init --privileged --shm-size=2g
     steps:
       - uses: actions/checkout@v5
-      - run: ./bootstrap test
+      - run: .ci/run
 
   conda:
     name: Tests, wheel and manual on conda-forge's packages
@@ -34,7 +34,7 @@ jobs:
       CAPS_DEPENDENCIES: conda
     steps:
       - uses: actions/checkout@v5
-      - run: ./bootstrap test
+      - run: .ci/run
       - run: ./bootstrap wheel
       - run: sudo env HOME="$HOME" tests/wheel/run build/tests/wheel/systems sysroot
       - uses: actions/upload-artifact@v6

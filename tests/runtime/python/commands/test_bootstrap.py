@@ -73,7 +73,15 @@ def test_unknown_source_is_refused(shell):
 )
 def test_jobs_fit_the_machine(shell, cores, gigabytes, jobs):
     machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
-    assert shell(f"{machine}; job_count") == str(jobs)
+    assert shell(f"{machine}; job_count 2") == str(jobs)
+
+
+@pytest.mark.parametrize(("cores", "gigabytes", "minutes"), [(2, 24, 11), (2, 4, 22), (64, 512, 5)])
+def test_only_the_first_build_is_announced(shell, cores, gigabytes, minutes):
+    machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
+    announce = f"{machine}; announce_build program it 22 2>&1"
+    assert f"about {minutes} minutes" in shell(announce)
+    assert shell(f"touch program; {announce}") == ""
 
 
 def test_only_other_dependencies_reset_the_build(shell):
