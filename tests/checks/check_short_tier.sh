@@ -4,11 +4,11 @@
 set -euo pipefail
 
 entries=$(find "$1/tests" -name CTestTestfile.cmake -exec \
-  sed -n 's/^add_test([[=]*\([[:alnum:]_.]*\).*/\1/p' {} +)
+  sed -n 's/^add_test([^[:alpha:]]*\([[:alnum:]_.]*\).*/\1/p' {} +)
 set -o noglob
 status=0
-for pattern in $(grep -o '^[^# ]\+' "$(dirname "$0")/../short_tier.txt"); do
-  if ! grep -Eqx "$pattern" <<<"$entries"; then
+for pattern in $(sed 's/#.*//' "$(dirname "$0")/../short_tier.txt"); do
+  if ! grep -qx "${pattern//\*/.*}" <<<"$entries"; then
     echo "tests/short_tier.txt: no entry matches $pattern"
     status=1
   fi
