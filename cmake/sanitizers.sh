@@ -10,7 +10,7 @@ sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime|web)\.'
 thread_tests+='|^engine\.real_compute$'
 thread_tests+='|^models\.(evaluation|plane_losses|thread_stream)$'
-thread_targets=(caps_runtime_program tests_{models,replay,web}
+thread_targets=(caps_runtime_program forking tests_{models,replay,web}
   tests/{actors,cluster,messages,plugins,runtime}/all)
 # Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
 thread_tests_not='^plugins\.(out_of_tree|conformance)$'
