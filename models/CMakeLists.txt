@@ -11,9 +11,13 @@ caps_library(kernels OBJECT OPTIMIZE -O2
   LINK caps::base caps::torch nlohmann_json::nlohmann_json Boost::headers)
 target_compile_options(caps_kernels PRIVATE
   "$<$<CXX_COMPILER_ID:GNU>:-fvect-cost-model=dynamic;-fpeel-loops;-funswitch-loops>")
+# A square root that may set errno keeps a loop, such as Adam's, from being
+# vectorized. The results have the same bits.
+target_compile_options(caps_kernels PRIVATE -fno-math-errno)
 target_sources(caps_models PRIVATE $<TARGET_OBJECTS:caps_kernels>)
 
 caps_sources(kernels GROUP rules
+  data/file_dataset.cpp
   data/image_dataset.cpp
   kernels/fused_pass.cpp
   kernels/linear_sum.cpp
@@ -21,6 +25,7 @@ caps_sources(kernels GROUP rules
   kernels/trimmed_mean.cpp
   kernels/vector_loop.cpp
   kernels/vector_shards.cpp
+  nets/logistic.cpp
   nets/max_pool.cpp
   optim/adam.cpp
   optim/delayed_nesterov.cpp
@@ -79,7 +84,6 @@ caps_sources(models GROUP data
   data/dataset.cpp
   data/device_samples.cpp
   data/file_data.cpp
-  data/file_dataset.cpp
   data/idx.cpp
   data/least_squares.cpp
   data/mnist.cpp
@@ -117,7 +121,6 @@ caps_sources(models GROUP nets
   nets/initialize.cpp
   nets/layers.cpp
   nets/least_squares.cpp
-  nets/logistic.cpp
   nets/loss.cpp
   nets/mlp.cpp
   nets/net.cpp

@@ -37,7 +37,7 @@ struct channel_strides {
 
 namespace {
 
-double magnitude_of(const channel_summary& x) {
+double max_magnitude(const channel_summary& x) {
   return std::max(std::abs(x.min), std::abs(x.max));
 }
 
@@ -81,7 +81,7 @@ std::vector<channel_summary> summarize_reals(size_t channel_count,
     [&](size_t c, auto x) { extend_range(result[c], static_cast<double>(x)); });
   std::vector<scaled_moments> moments(channel_count);
   for (size_t c = 0; c < channel_count; ++c)
-    if (auto magnitude = magnitude_of(result[c]); magnitude > 0)
+    if (auto magnitude = max_magnitude(result[c]); magnitude > 0)
       moments[c].unit = std::ldexp(1.0, std::ilogb(magnitude));
   for_each([&](size_t c, auto x) { moments[c].add(static_cast<double>(x)); });
   for (size_t c = 0; c < channel_count; ++c) {
@@ -116,7 +116,7 @@ std::vector<int64_t> sample_shape(const array_samples& source) {
 
 bool channel_summary::is_constant() const {
   return max - min
-         <= 2 * std::numeric_limits<double>::epsilon() * magnitude_of(*this);
+         <= 2 * std::numeric_limits<double>::epsilon() * max_magnitude(*this);
 }
 
 channel_summary summarize_values(std::span<const double> values) {
