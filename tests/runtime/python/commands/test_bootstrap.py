@@ -1,10 +1,11 @@
-"""How bootstrap provides dependencies. A script stands in for micromamba."""
+"""How bootstrap provides dependencies and selects tests. A script stands in for micromamba."""
 
 import ast
 import hashlib
 import importlib
 import os
 import platform
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -153,3 +154,53 @@ def test_archives_are_verified(tmp_path, monkeypatch):
 @pytest.mark.parametrize("name", ["conda_environment", "release_archives"])
 def test_scripts_have_the_syntax_of_python_3_6(name):
     ast.parse((ROOT / f"cmake/{name}.py").read_text(), feature_version=(3, 6))
+
+
+@pytest.fixture
+def run_tier(shell, tmp_path):
+    """Runs `./bootstrap test` on five entries. Returns those that ran, and the output."""
+    for folder in ("build", "tests"):
+        (tmp_path / folder).mkdir()
+    (tmp_path / "tests/short_tier.txt").write_text("short.*  # a comment\n")
+    (tmp_path / "build/CTestTestfile.cmake").write_text("""
+        add_test(short.a true)
+        add_test(short.b true)
+        add_test(rest.a true)
+        add_test(rest.fails false)
+        add_test(long.a true)
+        set_tests_properties(short.b rest.a PROPERTIES LABELS python)
+        set_tests_properties(long.a PROPERTIES LABELS long)
+    """)
+    build = Path(os.environ["CAPS_TEST_EXECUTABLE"]).parent
+    shutil.copy(build / "CTestCustom.cmake", tmp_path / "build")
+
+    def run(arguments):
+        output = shell(f"prepare_tests() {{ :; }}; (main test {arguments}) || true")
+        return " ".join(sorted(re.findall(r"Start +\d+: (\S+)", output))), output
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("arguments", "entries", "is_short"),
+    [
+        ("", "short.a short.b", True),
+        ("-j1 -L python", "short.b", True),
+        ("-R '[.]a'", "rest.a short.a", False),
+        ("-L python --full", "rest.a short.b", False),
+        ("--full -LE python", "rest.fails short.a", False),
+        ("--rest", "rest.a rest.fails", False),
+        ("--rest -E fails", "rest.a", False),
+        ("-R '[.]a' --rest", "rest.a", False),
+    ],
+)
+def test_tiers_combine_with_the_arguments_of_ctest(run_tier, arguments, entries, is_short):
+    found, output = run_tier(arguments)
+    assert found == entries
+    assert ("It left out 2 entries" in output) == is_short
+
+
+@pytest.mark.parametrize("first", ["--rest", "--full -E short", "-R fails"])
+def test_the_failed_entry_is_rerun(run_tier, first):
+    run_tier(first)
+    assert run_tier("--rerun-failed")[0] == "rest.fails"
