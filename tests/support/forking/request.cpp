@@ -58,6 +58,10 @@ std::string socket_name(const std::string& program) {
     if (starts_with_any(line, inherited_attributes))
       state << line << '\n';
   std::error_code unknown;
+  // A server must not stand in for a rebuilt program. An interpreter is a link,
+  // which may be created only after its server was offered.
+  if (fs::is_regular_file(fs::symlink_status(program, unknown)))
+    state << fs::last_write_time(program, unknown).time_since_epoch().count();
   for (const auto* link : {"ns/mnt", "ns/net", "ns/pid", "ns/time", "ns/user"})
     state << fs::read_symlink(fs::path{"/proc/self"} / link, unknown);
   for (const auto* file : {"/proc/self/limits", "/proc/self/cgroup"})
@@ -159,8 +163,12 @@ int listen_for(const fs::path& folder, const std::string& program) {
   return listen(result, SOMAXCONN) == 0 ? result : -1;
 }
 
-int connect_to(const fs::path& folder, const std::string& program) {
-  return open_socket(folder, program, connect);
+int connect_to(const fs::path& parent, const std::string& program) {
+  std::error_code missing;
+  for (const auto& folder : fs::directory_iterator{parent, missing})
+    if (auto result = open_socket(folder, program, connect); result >= 0)
+      return result;
+  return -1;
 }
 
 } // namespace caps::test::forking

@@ -51,7 +51,8 @@ std::optional<request> receive_request(int socket);
 /// server only if a fork behaves like a new process.
 int listen_for(const std::filesystem::path& folder, const std::string& program);
 
-/// Returns a connection to the matching `listen_for`, or -1 if there is none.
-int connect_to(const std::filesystem::path& folder, const std::string& program);
+/// Returns a connection to a matching `listen_for` in any folder of `parent`,
+/// or -1 if there is none.
+int connect_to(const std::filesystem::path& parent, const std::string& program);
 
 } // namespace caps::test::forking

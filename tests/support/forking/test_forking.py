@@ -37,6 +37,13 @@ def test_only_a_matching_client_gets_a_fork():
     assert python("-I", "-c", IS_FORK).stdout == "False\n"
 
 
+def test_a_second_test_run_leaves_the_servers_of_the_first():
+    start = Path(PROGRAM).with_name("start_servers")
+    other = os.environ | {"OMP_NUM_THREADS": "3"}  # so that its servers cannot serve this run
+    subprocess.run(["sh", "-c", '"$0" && true', start], env=other, check=True)
+    assert python("-c", IS_FORK).stdout == "True\n"
+
+
 @pytest.mark.parametrize("command", [["-c", STATE], ["-u", "-m", "state"], ["-B", "state.py"]])
 def test_a_fork_has_the_state_of_a_new_interpreter(tmp_path, command):
     (tmp_path / "state.py").write_text(STATE)
