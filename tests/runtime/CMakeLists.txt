@@ -72,6 +72,7 @@ caps_test(PROGRAM tests_end_to_end FILE cli/explicit_settings_test.cpp TIMEOUT 1
 caps_test(PROGRAM tests_end_to_end FILE cli/command_reference_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_end_to_end FILE run/earlier_results_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_end_to_end FILE run/estimate_test.cpp TIMEOUT 240)
+caps_test_without_forks(runtime.estimate) # it measures memory
 caps_test(PROGRAM tests_end_to_end FILE experiments/analysis/evaluate_test.cpp TIMEOUT 240)
 caps_test(PROGRAM tests_end_to_end FILE run/failure_test.cpp)
 caps_test(PROGRAM tests_end_to_end FILE run/fork_outputs_test.cpp TIMEOUT 240)

@@ -114,7 +114,7 @@ endforeach()
 caps_test_without_shortcuts(python.checkpoints)
 caps_test_without_forks(python.fork_server python.hostile_directories
   python.hostile_directories_matrix python.install python.memory python.old_kernel
-  python.python_commands)
+  python.python_commands python.transport)
 
 # A task, a recipe and a launched script on the PyTorch of environment.yml. A
 # conda-forge build runs all tests on it.

@@ -146,7 +146,8 @@ def test_a_rejected_run_keeps_earlier_results(finished):
 
 
 @pytest.mark.parametrize("sent", [signal.SIGINT, signal.SIGKILL])
-def test_a_signal_to_the_caller_stops_the_run_and_keeps_its_results(sent):
+def test_a_signal_to_the_caller_stops_the_run_and_keeps_its_results(sent, monkeypatch):
+    monkeypatch.setenv("CAPS_TEST_NO_FORK", "1")  # a fork is in another process group
     scenario = {**SCENARIO, "training": {"epochs": 100000}}
     script = f"""
 import signal, caps_runtime
