@@ -261,9 +261,9 @@ def test_idle_nodes_finish_with_their_neighbors(sandbox):
 )
 @pytest.mark.matrix(2)
 def test_a_run_that_would_not_end_fails(sandbox, settings, text):
-    with sandbox.start("--scenario=protocols.toml", *(f"--set={x}" for x in settings)) as process:
-        assert text in process.communicate()[0]
-    assert process.returncode > 0
+    code, output = sandbox.execute("--scenario=protocols.toml", *(f"--set={x}" for x in settings))
+    assert text in output
+    assert code > 0
 
 
 @pytest.mark.parametrize(

@@ -70,9 +70,8 @@ def blobs(shared_sandbox):
 def train(sandbox, *settings, scenario="blobs", flags=()):
     """Returns the output of a run that succeeds or diverges."""
     arguments = [f"--scenario={scenario}.toml", "--out=out", "--force", *flags]
-    with sandbox.start(*arguments, *(f"--set={x}" for x in settings)) as process:
-        output = process.communicate(timeout=300)[0]
-    assert process.returncode in (0, 4), output
+    code, output = sandbox.execute(*arguments, *(f"--set={x}" for x in settings))
+    assert code in (0, 4), output
     return output
 
 
