@@ -168,7 +168,7 @@ def test_processes_become_hosts(sandbox):
 
 
 def test_given_keys_are_not_fitted(sandbox):
-    record(sandbox, SYNC, network(10, 10, 5))
+    record(sandbox, SYNC, network(10, 10, 5), "training.steps=4")
     report, fit = calibrate(sandbox, "--set=network.latency=1ms", "--set=network.packet_loss=1e-4")
     assert (fit["network"]["latency"], fit["network"]["packet_loss"]) == ("1ms", 1e-4)
     assert report["status"]["network.latency"] == "given"

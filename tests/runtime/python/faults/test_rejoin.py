@@ -63,7 +63,8 @@ def test_push_sum_converges_to_the_initial_mean(sandbox, faults, failure_timeout
 
 def test_push_sum_loses_the_mass_of_a_node_that_crashes(sandbox):
     faults = "fault=[{kind='restart', node=2, at='15ms', duration='100ms'}]"
-    sandbox.train("tiny", *AVERAGING, faults, "membership.failure_timeout=30ms")
+    settings = "membership.failure_timeout=30ms", "training.epochs=40"
+    sandbox.train("tiny", *AVERAGING, faults, *settings)
     assert distance_from_initial_mean(sandbox) > 1e-2
     assert np.ptp(parameters(sandbox, "out"), axis=0).max() < 1e-5
     sandbox.command("replay", "out/run.caps", "--verify")

@@ -57,7 +57,8 @@ def blobs(shared_sandbox):
 
 
 def train(sandbox, *settings, out="out", flags=(), **options):
-    sandbox.train("blobs", *settings, out=out, flags=["--force", *flags], **options)
+    """A quiet run takes no time to diagnose the attack."""
+    sandbox.train("blobs", *settings, out=out, flags=["--force", "--quiet", *flags], **options)
     return summary(sandbox, out)
 
 
@@ -265,7 +266,10 @@ def test_an_attack_defeats_protocols_without_a_robust_rule(blobs, protocol):
 def test_an_attack_is_reproducible(blobs, settings):
     node = 0 if settings == PEERS else 7
     fault = 'fault=[{kind="byzantine", node=2, attack="noise", scale=5}]'
-    settings = [*settings, "protocol.aggregation=centered_clipping"]
+    short = ["training.steps=50", "evaluation.every_steps=25", "recording.snapshot_every_steps=25"]
+    # FedAvg needs some more rounds to sample the second attacker.
+    length, near_end = ([], "1.8s") if settings == FEDAVG else (short, "450ms")
+    settings = [*settings, *length, "protocol.aggregation=centered_clipping"]
     event = train(blobs, *settings, fault, out="first")["recording"]["events"] * 6 // 10
     expected = weights(blobs, node, "first")
     for flags, threads in [([], 2), (["--clock=real"], 1), (["--processes=2"], 1)]:
@@ -274,11 +278,12 @@ def test_an_attack_is_reproducible(blobs, settings):
         blobs.command("replay", "out/run.caps", "--verify")
 
     def fork(*more):
-        blobs.command("fork", "first/run.caps", f"--at={event}", "--out=fork", "--force", *more)
+        options = f"--at={event}", "--out=fork", "--force", "--quiet"
+        blobs.command("fork", "first/run.caps", *options, *more)
         return weights(blobs, node, "fork")
 
     assert np.array_equal(fork(), expected)
-    later = fault.replace("]", ', {kind="byzantine", node=4, at="1.8s"}]')
+    later = fault.replace("]", f', {{kind="byzantine", node=4, at="{near_end}"}}]')
     train(blobs, *settings, later)
     assert np.array_equal(fork(f"--set={later}"), weights(blobs, node))
     assert not np.array_equal(weights(blobs, node), expected)

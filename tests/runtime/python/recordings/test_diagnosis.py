@@ -67,12 +67,17 @@ def blobs(shared_sandbox):
     return shared_sandbox
 
 
-def train(sandbox, *settings, scenario="blobs", flags=()):
+def output_of(sandbox, *settings, scenario="blobs", flags=()):
     """Returns the output of a run that succeeds or diverges."""
     arguments = [f"--scenario={scenario}.toml", "--out=out", "--force", *flags]
     code, output = sandbox.execute(*arguments, *(f"--set={x}" for x in settings))
     assert code in (0, 4), output
     return output
+
+
+def train(sandbox, *settings, scenario="blobs"):
+    """A quiet run takes no time to diagnose itself, unless it diverges."""
+    output_of(sandbox, *settings, scenario=scenario, flags=["--quiet"])
 
 
 def diagnose(sandbox, trust=False):
@@ -108,7 +113,7 @@ def byzantine(node, attack="sign_flip", scale=8, at="150ms"):
 
 @variants("peers")
 def test_corrupt_sample(blobs, settings):
-    output = train(blobs, *settings, "data.path=huge.npz")
+    output = output_of(blobs, *settings, "data.path=huge.npz")
     found = only_finding(blobs, "data")
     assert found.samples == [CORRUPT]
     assert found.layer in ("fc1.weight", "fc2.weight")
@@ -124,7 +129,7 @@ def test_corrupt_sample(blobs, settings):
 
 @variants("federated")
 def test_learning_rate(blobs, settings):
-    output = train(blobs, *settings, "optimizer.lr=30")
+    output = output_of(blobs, *settings, "optimizer.lr=30")
     found = only_finding(blobs, "learning_rate")
     assert found.step <= 3
     assert found.summary in output
@@ -172,7 +177,7 @@ def test_staleness_and_a_high_rate_are_alternatives(blobs):
     ids=["NaN", "hidden by batch normalization"],
 )
 def test_corrupt_sample_of_a_python_task(blobs, options, layer):
-    output = train(blobs, f"task.options={{sample=101, {options}}}", scenario="task")
+    output = output_of(blobs, f"task.options={{sample=101, {options}}}", scenario="task")
     assert "extreme results for training sample 101 " in output
     found = only_finding(blobs, "unknown", trust=True)
     assert (found.samples, found.layer) == ([101], layer)
@@ -236,7 +241,7 @@ def test_harmless_sample_does_not_hide_a_much_later_fault(blobs):
 
 
 def test_loss_that_never_falls_is_an_observation(blobs):
-    assert "debug:" not in train(blobs, "optimizer.lr=1e-6", "protocol.compressor=top_k")
+    assert "debug:" not in output_of(blobs, "optimizer.lr=1e-6", "protocol.compressor=top_k")
     assert "loss stays high" in only_finding(blobs, "unknown").summary
 
 
@@ -340,7 +345,7 @@ def test_usual_rate_is_not_blamed_for_unscaled_data(blobs):
 
 
 def test_run_without_events_says_how_to_record_them(blobs):
-    assert "--record events" in train(blobs, "optimizer.lr=1e30", flags=["--record=metrics"])
+    assert "--record events" in output_of(blobs, "optimizer.lr=1e30", flags=["--record=metrics"])
     assert "--record events" in diagnose(blobs).remark
 
 
@@ -375,7 +380,7 @@ def test_wrong_gradients_of_a_normal_size(blobs):
 )
 @pytest.mark.matrix(2)
 def test_healthy_run(blobs, settings):
-    assert "debug:" not in train(blobs, *settings)
+    assert "debug:" not in output_of(blobs, *settings)
     assert str(diagnose(blobs)) == "No abnormal event was found."
 
 
@@ -384,7 +389,7 @@ def test_healthy_fine_tuning(blobs):
     (blobs.path / "out/0.safetensors").rename(blobs.path / "trained.safetensors")
     start = ["model.init_from=trained.safetensors", "optimizer.lr=0", "training.steps=100"]
     for seed in range(5):
-        assert "debug:" not in train(blobs, *start, "training.batch_size=4", f"seed={seed}")
+        assert "debug:" not in output_of(blobs, *start, "training.batch_size=4", f"seed={seed}")
 
 
 # -- the debugger ---------------------------------------------------------------------------------

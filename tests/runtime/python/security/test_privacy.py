@@ -2,6 +2,7 @@
 
 import contextlib
 import csv
+import functools
 import json
 import signal
 import sqlite3
@@ -503,10 +504,14 @@ class Clinic(Pair):
         self.write("approved.toml", "\n".join(["include = 's.toml'", *lines]))
         return ["--scenario=../approved.toml", "--max-epsilon=1"]
 
+    @functools.cached_property
+    def initial_weights(self):
+        self.train(*self.ATTACK, "optimizer.lr=1e-30", code=0)
+        return {name: x.clone() for name, x in self.head.weights(node=2).items()}
+
     def reconstruct(self, *settings, **options):
         """Returns how well the update of the weight matrix correlates with the secret row."""
-        self.train(*self.ATTACK, "optimizer.lr=1e-30", code=0)
-        before = self.head.weights(node=2)
+        before = self.initial_weights
         self.train(*self.ATTACK, *settings, code=0, **options)
         name = max(before, key=lambda x: before[x].dim())
         update = (self.head.weights(node=2)[name] - before[name])[0]
