@@ -294,6 +294,20 @@ TEST_CASE("sender and receiver replicas stay identical",
   }
 }
 
+TEST_CASE("only error feedback sends a dropped change of the weights later",
+          "[stream_compressor]") {
+  caps::random_stream stream{4};
+  auto error_feedback = GENERATE(true, false);
+  auto sender = make("top_k", {{"error_feedback", error_feedback}});
+  auto weights = normal_vector(1, stream);
+  sender->start(at::zeros_like(weights));
+  auto largest_sent = [&] {
+    return largest(decompressed(sender->encode_parameters(weights, stream)));
+  };
+  CHECK(largest_sent() > 0);
+  CHECK((largest_sent() > 0) == error_feedback);
+}
+
 TEST_CASE("the replica error of caps is bounded by its rounding step",
           "[stream_compressor]") {
   caps::random_stream stream{4};

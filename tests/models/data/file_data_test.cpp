@@ -3,6 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/image_dataset.hpp"
+#include "models/data/preprocessing.hpp"
 #include "models/io/safetensors.hpp"
 #include "tests/support/array_maker.hpp"
 #include "tests/support/files.hpp"
@@ -224,6 +225,19 @@ TEST_CASE("CSV files load with text or numeric labels", "[file_data]") {
   check_error("a,b\n1,2\n", R"(has no column 'c'; it has "a", "b")",
               {{"label", std::string{"c"}}});
   check_error("", "b.csv: the file is empty");
+}
+
+TEST_CASE("saved weights need the normalization of their training data",
+          "[file_data]") {
+  const caps::preprocessing saved{.divisor = 255, .statistics = {{0.5, 2}}};
+  auto mismatch = [&](double divisor, caps::channel_statistics statistics) {
+    return caps::preprocessing_mismatch(
+      saved, {.divisor = divisor, .statistics = {statistics}});
+  };
+  CHECK(mismatch(255, {0.5, 2}).empty());
+  CHECK_THAT(mismatch(1, {0.5, 2}), contains("divided by 255"));
+  CHECK_THAT(mismatch(255, {0, 2}), contains("different mean"));
+  CHECK_THAT(mismatch(255, {0.5, 1}), contains("standard deviation"));
 }
 
 } // namespace file_data_test

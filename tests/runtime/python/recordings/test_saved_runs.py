@@ -106,6 +106,18 @@ def test_it_resumes_from_a_snapshot(sandbox, family, saved, fresh):
     assert resumed and resumed == uninterrupted
 
 
+def test_an_extended_fork_keeps_its_parent(sandbox):
+    def parent():
+        with closing(sqlite3.connect(sandbox.path / "fork/run.caps")) as file:
+            return dict(file.execute("SELECT key, value FROM meta"))["parent"]
+
+    unpack("peers", sandbox)
+    sandbox.command("fork", "saved/run.caps", "--at=20", "--out=fork")
+    before = parent()
+    sandbox.command("resume", "fork", f"--set={longer('peers')}")
+    assert before and parent() == before
+
+
 @pytest.mark.long
 def test_it_has_a_report(sandbox, saved):
     assert "report.html: 1 run" in sandbox.command("report", "saved")

@@ -34,6 +34,12 @@ def test_peers_do_not_average_counters(recorded):
     assert recorded.weights("pairs")["1.num_batches_tracked"] == 9
 
 
+def test_a_joining_peer_continues_the_counters_of_its_donor(recorded):
+    recorded.train("ring", "fault=[{kind='join', node=2, at='25ms'}]", out="joined")
+    donor, joiner = (recorded.weights("joined", node)["1.num_batches_tracked"] for node in (0, 2))
+    assert joiner == donor == 6
+
+
 @pytest.mark.parametrize("protocol", ["dsgd", "ad_psgd"])
 @pytest.mark.matrix(2)
 def test_peers_do_not_spread_an_initial_infinity(sandbox, protocol):

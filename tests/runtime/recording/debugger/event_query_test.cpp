@@ -56,6 +56,14 @@ TEST_CASE_METHOD(fixture, "conditions select events", "[event_query]") {
   CHECK(count("loss = (select min(loss) from event)") == 3);
 }
 
+TEST_CASE_METHOD(fixture, "a further condition applies to both sides of an OR",
+                 "[event_query]") {
+  event_query either{file(), {"node = 0 or node = 1", {}, {}}};
+  auto starts = either.ask("count(*)", "AND kind = 'start'");
+  REQUIRE(starts.next());
+  CHECK(starts.integer(0) == 2);
+}
+
 TEST_CASE_METHOD(fixture, "metrics are columns", "[event_query]") {
   CHECK(count("test_loss < 0.4") == 6);
   CHECK(count("test_loss < 0.4 and node = 1") == 2);
