@@ -213,6 +213,9 @@ def test_report_of_a_hierarchy(sandbox):
     (sent,) = [x for x in curves.run_charts(run) if x.name == "bytes_sent"]
     names = {x.name for x in sent.lines}
     assert names == {"clients", "sites", "server 10", "mean of sampled clients"}
+    lowest, highest = curves.mean_line(run, "bytes_sent", "time").band
+    clients = [x["bytes_sent"] for x in summary(sandbox)["nodes"][:10]]
+    assert (lowest.iloc[-1], highest.iloc[-1]) == (min(clients), max(clients))
     assert run.analysis.time_breakdown["overview"][0]["compute"] == approx(0.12 * 1.15)
     (mean,) = [x for x in curves.step_loss_chart(run).lines if x.weight == "bold"]
     assert list(mean.y) == approx([x["train_loss"] for x in run.means])
