@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from conftest import EXECUTABLE
+
 ROOT = Path(__file__).resolve().parents[4]
 
 MICROMAMBA = """#!/bin/bash
@@ -171,7 +173,7 @@ def run_tier(shell, tmp_path):
         set_tests_properties(short.b rest.a PROPERTIES LABELS python)
         set_tests_properties(long.a PROPERTIES LABELS long)
     """)
-    build = Path(os.environ["CAPS_TEST_EXECUTABLE"]).parent
+    build = Path(EXECUTABLE).parent
     shutil.copy(build / "CTestCustom.cmake", tmp_path / "build")
 
     def run(arguments):
