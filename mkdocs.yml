@@ -72,6 +72,7 @@ nav:
           - Training recipes: runtime/python/recipes.md
           - Your own data: models/own.md
           - Training in steps: scenarios/steps.md
+          - Training by time: scenarios/time.md
           - Federated learning: actors/protocols/federated.md
           - Differential privacy: scenarios/privacy.md
           - Compression: actors/protocols/compression.md

@@ -115,7 +115,15 @@ caps_sources(actors GROUP coordination
   coordination/coordinator.cpp
   coordination/host.cpp
   coordination/hub.cpp
+  evaluation/early_stopping.cpp
+  evaluation/evaluation_queue.cpp
   evaluation/evaluator.cpp
+  evaluation/model_scorer.cpp
+  evaluation/node_reports.cpp
+  evaluation/peer_cuts.cpp
+  evaluation/restart_history.cpp
+  evaluation/server_cuts.cpp
+  evaluation/spill_file.cpp
   evaluation/stopping_options.cpp
   evaluation/stopping_rule.cpp
   membership/fault_schedule.cpp
@@ -141,6 +149,7 @@ caps_sources(actors GROUP node
   links/moshpit.cpp
   links/node_grid.cpp
   node/batch_metrics.cpp
+  node/evaluation_gate.cpp
   node/event_tracer.cpp
   node/gradient_runner.cpp
   node/gradient_job.cpp
@@ -154,6 +163,7 @@ caps_sources(actors GROUP node
   node/join_state.cpp
   node/message_digest.cpp
   node/message_projection.cpp
+  node/model_selector.cpp
   node/node.cpp
   node/node_config.cpp
   node/node_membership.cpp

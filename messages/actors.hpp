@@ -37,6 +37,8 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<node_failed>,
   // Stops the run early, keeping the results so far.
   caf::reacts_to<stop_training>,
+  // Requests an evaluation or ends training, as the run's `time_plan` says.
+  caf::reacts_to<caf::tick_atom>,
   // Checks the stop timeout.
   caf::reacts_to<caf::timeout_atom>>;
 
@@ -55,6 +57,8 @@ using evaluator_actor = caf::typed_actor<
   caf::reacts_to<node_offline>,
   // Resumes waiting for a node that has rejoined.
   caf::reacts_to<node_online>,
+  // Tells whether the reports so far have stopped the run early.
+  caf::replies_to<caf::get_atom>::with<bool>,
   // Reports the rows that still wait for other nodes.
   caf::replies_to<caf::flush_atom>::with<caf::ok_atom>>;
 

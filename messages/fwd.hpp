@@ -44,6 +44,8 @@ struct edge_record;
 struct node_report;
 struct node_event;
 struct node_snapshot;
+struct evaluation_due;
+struct evaluator_status;
 struct node_finished;
 struct node_failed;
 struct progress;

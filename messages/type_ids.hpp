@@ -62,5 +62,7 @@ CAF_BEGIN_TYPE_ID_BLOCK(caps_messages, first_custom_type_id)
   CAF_ADD_TYPE_ID(caps_messages, (caps::snapshot_chunk))
   CAF_ADD_TYPE_ID(caps_messages, (caps::update_rejected))
   CAF_ADD_TYPE_ID(caps_messages, (caps::protocol_message))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::evaluation_due))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::evaluator_status))
 
 CAF_END_TYPE_ID_BLOCK(caps_messages)

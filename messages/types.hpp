@@ -77,7 +77,7 @@ struct privacy_event {
 /// a run uses a `run_snapshot` instead.
 struct node_snapshot {
   message_stamp stamp;
-  /// The completed epoch or global step, or the one in which the node ends.
+  /// The completed epoch, step or interval, or the one in which the node ends.
   /// 0 before the first step; unique among a node's snapshots.
   int64_t position = 0;
   /// Whether this is the node's last snapshot.
@@ -115,6 +115,31 @@ struct node_snapshot {
   std::vector<privacy_event> privacy_events{};
   /// Whether its privacy budget allows no further step.
   bool is_budget_spent = false;
+
+  /// Whether it has a model, or at least a worker's private tensors.
+  bool has_model() const noexcept {
+    return !weights.empty() || !buffers.empty();
+  }
+
+  /// Whether an `evaluator_status` confirms it on the real clock.
+  bool needs_confirmation() const noexcept { return !final && has_model(); }
+};
+
+/// Asks a node for a `node_snapshot`, at a multiple of `evaluation.interval`.
+struct evaluation_due {
+  /// The number of intervals that have passed.
+  int64_t position = 0;
+};
+
+/// The number of evaluations by which a node may lead the evaluator.
+inline constexpr int64_t unscored_reports_max = 2;
+
+/// Tells a node on the real clock whether the evaluator keeps up.
+struct evaluator_status {
+  /// Whether the node's oldest unconfirmed snapshot has been scored.
+  bool confirms_report = false;
+  /// Whether all nodes must suspend training.
+  bool must_wait = false;
 };
 
 /// The parameters of a peer, sent to the evaluator every `report_every`
@@ -227,6 +252,9 @@ struct peer_table {
   std::function<caf::actor(node_id)> resolve_peer{};
   /// Receives the `transfer`s to other hosts; null to send them directly.
   caf::actor network{};
+  /// Receives the last report of a stopped node, to save its model at once. If
+  /// it is also the `evaluator`, it confirms the node's reports.
+  caf::actor evaluation_queue{};
 };
 
 template <class Inspector>
@@ -292,6 +320,17 @@ typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
     snapshot.messages_sent, snapshot.edges, snapshot.weights, snapshot.buffers,
     snapshot.train_samples, snapshot.train_metrics, snapshot.compute_time,
     snapshot.batches, snapshot.privacy_events, snapshot.is_budget_spent);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, evaluation_due& x) {
+  return f(caf::meta::type_name("evaluation_due"), x.position);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, evaluator_status& x) {
+  return f(caf::meta::type_name("evaluator_status"), x.confirms_report,
+           x.must_wait);
 }
 
 template <class Inspector>

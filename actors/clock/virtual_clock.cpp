@@ -41,6 +41,13 @@ bool virtual_clock::deliver_next() {
   return true;
 }
 
+bool virtual_clock::is_idle_through(time_point time) const {
+  if (heap_.empty() ? timeouts_.empty() : heap_.front().due <= time)
+    return false;
+  return std::ranges::all_of(timeouts_,
+                             [&](const delivery& x) { return x.due > time; });
+}
+
 virtual_clock::delivery virtual_clock::pop_next() {
   auto timeout = std::ranges::min_element(timeouts_, is_earlier);
   if (timeout != timeouts_.end()

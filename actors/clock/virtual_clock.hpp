@@ -37,6 +37,9 @@ public:
   /// there is none.
   bool deliver_next();
 
+  /// Whether a message is scheduled, but none until after `time`.
+  bool is_idle_through(time_point time) const;
+
   /// Returns all pending deliveries in order. Adding or removing a delivery
   /// invalidates the pointers.
   std::vector<const delivery*> pending_deliveries() const;

@@ -38,6 +38,9 @@ public:
   duration end_gradient(duration now);
 
   /// @pre `backlog` has scheduled all collected work
+  /// Discounts the time for which a finished gradient has waited for its node.
+  void exclude_wait(duration time) noexcept { gradient_start_ += time; }
+
   void visit_state(state_visitor& visitor);
 
 private:

@@ -16,6 +16,8 @@ struct actor_handles {
   caf::actor membership;
   /// The `network_injector`, or a worker process's client of it.
   caf::actor network;
+  /// On the real clock, `evaluator` is this actor too.
+  caf::actor evaluation_queue{};
 };
 
 } // namespace caps

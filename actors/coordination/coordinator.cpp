@@ -1,5 +1,6 @@
 #include "actors/coordination/coordinator.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "actors/coordination/livelock_detector.hpp"
 #include "messages/error_code.hpp"
 #include "models/tensor/state.hpp"
@@ -16,10 +17,6 @@ namespace {
 
 using coordinator_pointer
   = coordinator_actor::stateful_pointer<coordinator_state>;
-
-/// Evaluations that are still queued when training ends may take long; this
-/// bound only keeps a broken evaluator from hanging the run.
-constexpr auto flush_timeout = std::chrono::minutes{60};
 
 /// The stop timeout is split into this many checks, so that a system suspend or
 /// a load spike of any length consumes only one.
@@ -49,7 +46,7 @@ void report_end(coordinator_pointer self) {
 
 void flush(coordinator_pointer self) {
   auto& st = self->state;
-  self->request(st.config.evaluator, flush_timeout, caf::flush_atom::value)
+  self->request(st.config.evaluator, caf::infinite, caf::flush_atom::value)
     .then([self](caf::ok_atom) { report_end(self); },
           [self](const caf::error& problem) {
             auto& end = self->state.end;
@@ -66,17 +63,50 @@ void schedule_idle_check(coordinator_pointer self) {
                      caf::timeout_atom::value);
 }
 
-void stop(coordinator_pointer self) {
-  auto& st = self->state;
-  if (st.stopping)
-    return;
-  st.stopping = true;
+void stop_nodes(const coordinator_state& st) {
   for (const auto& node : st.config.nodes)
-    if (st.running.count(node.id) > 0)
+    if (st.running.contains(node.id))
       caf::anon_send(node.handle, stop_training{});
+}
+
+void end_training(const coordinator_state& st) {
+  stop_nodes(st);
   if (st.config.membership)
     caf::anon_send(st.config.membership, stop_training{});
+}
+
+/// Ends training, and gives up on the nodes that do not respond.
+void stop(coordinator_pointer self) {
+  if (std::exchange(self->state.stopping, true))
+    return;
+  end_training(self->state);
   schedule_idle_check(self);
+}
+
+std::chrono::nanoseconds time_since_start(coordinator_pointer self) {
+  return self->clock().now().time_since_epoch() - self->state.started;
+}
+
+/// On the virtual clock, the driver sends the ticks instead: each must follow
+/// all other events of its instant, and must not hide a deadlock.
+void schedule_tick(coordinator_pointer self, std::chrono::nanoseconds now) {
+  const auto& times = self->state.config.times;
+  if (times.is_enabled() && virtual_scheduler::of(self->system()) == nullptr)
+    self->delayed_send(self, times.next_after(now).value_or(now) - now,
+                       caf::tick_atom::value);
+}
+
+void follow_time_plan(coordinator_pointer self) {
+  const auto& st = self->state;
+  const auto& times = st.config.times;
+  if (st.stopping || st.running.empty())
+    return;
+  auto now = time_since_start(self);
+  if (times.is_over(now))
+    return end_training(st);
+  if (times.has_interval())
+    caf::anon_send(st.config.evaluator, evaluation_due{now / times.interval});
+  schedule_tick(self, now);
 }
 
 bool is_server(const coordinator_state& st, node_id id) {
@@ -85,8 +115,7 @@ bool is_server(const coordinator_state& st, node_id id) {
 
 /// Converts a failure to an event at the current time.
 node_event event_of(coordinator_pointer self, const node_failed& x) {
-  auto now = self->clock().now().time_since_epoch();
-  return {x.stamp, (now - self->state.started).count(), x.text};
+  return {x.stamp, time_since_start(self).count(), x.text};
 }
 
 /// Reports a lost node to the observer.
@@ -183,11 +212,8 @@ void leave(coordinator_pointer self, const message_stamp& last) {
 void end_workers(coordinator_pointer self) {
   const auto& st = self->state;
   auto runs = [&](node_id id) { return st.running.contains(id); };
-  if (!st.config.shared_steps || std::ranges::any_of(st.config.servers, runs))
-    return;
-  for (const auto& node : st.config.nodes)
-    if (runs(node.id))
-      caf::anon_send(node.handle, stop_training{});
+  if (st.config.shared_steps && std::ranges::none_of(st.config.servers, runs))
+    stop_nodes(st);
 }
 
 /// Fails the run if the crashed node is a server, whose model is then lost.
@@ -230,6 +256,7 @@ void start_nodes(coordinator_pointer self) {
       caf::anon_send(node.handle, start_training{});
   if (st.config.membership)
     self->send(st.config.membership, start_training{elapsed.count()});
+  schedule_tick(self, time_since_start(self));
   if (st.running.empty()) // the snapshot was taken as the last node finished
     flush(self);
 }
@@ -341,6 +368,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         end = {exit_code::interrupted, "interrupted"};
       stop(self);
     },
+    [self](caf::tick_atom) { follow_time_plan(self); },
     [self](caf::timeout_atom) {
       if (self->state.running.empty())
         return;

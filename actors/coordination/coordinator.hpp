@@ -2,6 +2,7 @@
 
 #include "actors/observation/barrier_aligner.hpp"
 #include "actors/observation/run_observer.hpp"
+#include "actors/observation/time_plan.hpp"
 #include "messages/actors.hpp"
 
 #include <caf/stateful_actor.hpp>
@@ -21,6 +22,7 @@ struct coordinator_state;
 struct coordinator_config {
   /// All nodes. Each must have received its `peer_table` before the run starts.
   std::vector<node_handle> nodes;
+  /// The `evaluation_queue`.
   caf::actor evaluator;
   /// The parameter servers, which decide whether the run survives the loss of a
   /// worker. Without servers, losing a node ends the run.
@@ -29,6 +31,7 @@ struct coordinator_config {
   bool shared_steps = false;
   /// Whether the workers idle between requests, and so never time out.
   bool has_idle_nodes = false;
+  time_plan times;
   /// The membership actor; null if membership is fixed.
   membership_actor membership{};
   /// Outlives the coordinator.
@@ -73,7 +76,8 @@ struct coordinator_state {
 
 /// The actor that controls a run's lifecycle. It starts all nodes, stops them
 /// if one fails, and reports the end once all have finished and the evaluator
-/// is flushed. A run fails if no node survives.
+/// is flushed. A run fails if no node survives. It also requests the
+/// evaluations by time, and ends training at `training.duration`.
 ///
 ///   started ──node_finished of all──> flushing the evaluator ──> ended
 ///      │                                   ^

@@ -385,6 +385,8 @@ void membership_state::lose(const nodes_lost& message) {
                                      lost.size() > 1 ? "s" : "",
                                      fmt::join(lost, ", ")),
                          duration{message.silent});
+  if (stopped)
+    stop(); // these nodes cannot return any more
   abandon_offline_nodes();
 }
 

@@ -71,7 +71,7 @@ step_request request_for(const node_environment& environment,
 void gradient_job::bind(training_state& training) {
   auto& vectors = training.vectors();
   tensors.weights = vectors.weights().read();
-  if (!function)
+  if (!function && !only_evaluates)
     tensors.gradient = vectors.gradient().target();
   if (auto custom = training.custom_step())
     optimizer = custom->lend();
@@ -100,6 +100,8 @@ void gradient_job::run() {
   auto weights = tensors.weights;
   if (function)
     run_function();
+  else if (only_evaluates)
+    compute_loss();
   else
     compute_gradient();
   if (tensors.weights.is_same(weights))
@@ -121,6 +123,14 @@ void gradient_job::run_function() {
               .node = own.node,
               .optimizers = [&] { return own.optimizers.reset(); },
               .work = call});
+}
+
+void gradient_job::compute_loss() {
+  auto request = request_for(*environment, batches, step);
+  request.only_evaluates = true;
+  summary = environment->disclosures.release(
+    environment->model->step_gradient(tensors, request),
+    std::ssize(batches.front().samples));
 }
 
 void gradient_job::compute_gradient() {

@@ -86,6 +86,8 @@ struct gradient_job {
   event_origin origin{.kind = event_kind::gradient_ready};
   /// The job still runs to completion, but its result is discarded.
   bool abandoned = false;
+  /// See `step_request::only_evaluates`. `tensors.gradient` is then undefined.
+  bool only_evaluates = false;
 
   /// Takes the node's current model as the input.
   void bind(training_state& training);
@@ -111,6 +113,7 @@ struct gradient_job {
                    training_state& training);
 
 private:
+  void compute_loss();
   void compute_gradient();
   void run_function();
 };

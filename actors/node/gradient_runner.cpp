@@ -205,6 +205,7 @@ gradient_job& gradient_runner::draw(const model_work& work,
   // does not depend on when or where the job runs.
   pending_ = acquire_job();
   auto& job = *pending_;
+  job.only_evaluates = work.only_evaluates;
   if (work.function && work.batches == 0) {
     job.batches.clear();
   } else if (work.same_batch && !last_batches_.empty()) {

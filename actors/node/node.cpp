@@ -33,6 +33,13 @@ event_origin origin_of(std::string_view kind, int64_t number) {
   return result;
 }
 
+template <class Message>
+bool is_protocol_timer([[maybe_unused]] const Message& message) {
+  if constexpr (std::is_same_v<Message, observed_message>)
+    return message.origin.kind == event_kind::timer;
+  return std::is_same_v<Message, deadline_tick>;
+}
+
 } // namespace
 
 node::node(caf::actor_config& config,
@@ -75,11 +82,30 @@ auto node::unless_paused() {
 }
 
 template <class Message>
+auto node::unless_suspended() {
+  auto pass = [this](const Message& message) {
+    if (is_protocol_timer(message))
+      if (auto delay = parts_.reporter.gate().timer_delay(); delay.count() > 0)
+        return parts_.messenger.send_after(delay, caf::make_message(message));
+    unless_paused<Message>()(message);
+  };
+  return [this, pass](const Message& message) {
+    if (!parts_.reporter.gate().is_closed())
+      return pass(message);
+    parts_.reporter.gate().hold([this, pass, message, since = clock().now()] {
+      if (std::is_same_v<Message, computed>)
+        parts_.device.exclude_wait(clock().now() - since);
+      pass(message);
+    });
+  };
+}
+
+template <class Message>
 auto node::once_started() {
   return [this](const Message& message) -> caf::result<void> {
     if (parts_.status.is_idle() && !parts_.status.is_paused())
       return caf::skip();
-    unless_paused<Message>()(message);
+    unless_suspended<Message>()(message);
     return caf::unit;
   };
 }
@@ -106,7 +132,7 @@ node::behavior_type node::make_behavior() {
     });
   // CAF finds a handler by comparing type names, so frequent messages go first.
   return {
-    unless_paused<computed>(),
+    unless_suspended<computed>(),
     once_started<protocol_message>(),
     once_started<observed_message>(),
     once_started<sent_in_view>(),
@@ -115,8 +141,10 @@ node::behavior_type node::make_behavior() {
     unless_paused<peer_table>(),
     unless_paused<start_training>(),
     at_once<stop_training>(),
-    unless_paused<node_finished>(),
-    unless_paused<snapshot_marker>(),
+    at_once<evaluation_due>(),
+    at_once<evaluator_status>(),
+    unless_suspended<node_finished>(),
+    unless_suspended<snapshot_marker>(),
     unless_paused<node_visit>(),
     unless_paused<crash_due>(),
     at_once<resume_node>(),
@@ -166,7 +194,9 @@ void node::run_event(const event_origin& origin, const caf::message& content,
       parts_.messenger.send_queued();
   }
   if (parts_.status.take_end())
-    report_end(node_reporter::trigger::end_of_training);
+    report_end(origin.kind == event_kind::stop
+                 ? node_reporter::trigger::stop
+                 : node_reporter::trigger::end_of_training);
   parts_.messenger.links().end_event();
   events.end(origin, content, parts_.step(), parts_.training.stored_weights(),
              parts_.training.weights_version() != version);
@@ -227,6 +257,7 @@ void node::handle(const start_training& signal) {
   else if (parts_.config.absent)
     origin.stamp.sequence = late_join_sequence;
   origin.stamp.step = signal.step;
+  origin.stamp.version = static_cast<uint64_t>(signal.elapsed); // for replay
   run_event(origin, no_message, [&] {
     parts_.messenger.set_time(duration{signal.elapsed});
     if (signal.step > 0) {
@@ -257,7 +288,10 @@ void node::handle(const start_training& signal) {
     if (parts_.environment->evaluates_at_start && signal.step == 0
         && parts_.config.duties.reports_model)
       stepper_.report_results(node_reporter::trigger::start);
-    parts_.status.guarded([&] { parts_.protocol->process_start(duration{0}); });
+    parts_.status.guarded([&] {
+      parts_.protocol->process_start(duration{0});
+      parts_.reporter.models().reset();
+    });
   });
   schedule_crash();
 }
@@ -383,6 +417,19 @@ std::vector<waiting> node::waits() const {
   return parts_.protocol->waits();
 }
 
+// -- evaluations --------------------------------------------------------------
+
+void node::handle(evaluation_due request) {
+  if (parts_.status.is_training()
+      && parts_.reporter.joins_cut(request.position))
+    run_event(origin_of(event_kind::evaluation, request.position), no_message,
+              [&] { stepper_.report_cut(request.position); });
+}
+
+void node::handle(evaluator_status status) {
+  parts_.reporter.gate().update(status, parts_.step());
+}
+
 // -- snapshots ----------------------------------------------------------------
 
 void node::handle(const node_visit& visitor) {
@@ -436,7 +483,7 @@ void node::handle(stop_training) {
       fmt::format("node {} was offline when the run was stopped", id()));
   else if (!parts_.status.is_finished())
     run_event({.kind = event_kind::stop}, no_message,
-              [this] { parts_.status.conclude(); });
+              [this] { stepper_.stop(); });
 }
 
 void node::handle(abandon_training) {

@@ -127,6 +127,9 @@ private:
   /// Holds the message during a pause.
   template <class Message>
   auto unless_paused();
+  /// Also holds it while the `evaluation_gate` is closed.
+  template <class Message>
+  auto unless_suspended();
   /// Also leaves it in the mailbox until this node has started: others may
   /// start earlier.
   template <class Message>
@@ -140,6 +143,8 @@ private:
   void handle(const peer_table& peers);
   void handle(const start_training& signal);
   void handle(stop_training);
+  void handle(evaluation_due request);
+  void handle(evaluator_status status);
   void handle(computed);
   void handle(const protocol_message& message);
   void handle(const observed_message& message);

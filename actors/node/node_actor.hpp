@@ -48,6 +48,10 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<start_training>,
   // Ends training early, keeping the results so far.
   caf::reacts_to<stop_training>,
+  // Reports the current model, for a cut by time.
+  caf::reacts_to<evaluation_due>,
+  // Suspends training while the evaluator is behind, or continues it.
+  caf::reacts_to<evaluator_status>,
   // A neighbor in another process will send nothing more.
   caf::reacts_to<node_finished>,
   // Saves the node for a run snapshot, if no event will.
@@ -63,7 +67,7 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<view_proposal>,
   // Queues a view, which may admit or evict the node.
   caf::reacts_to<node_view>,
-  // Holds all further messages, except for faults and `stop_training`.
+  // Holds all further messages, except for faults, evaluations and stops.
   caf::reacts_to<pause_node>,
   // Crashes the node, permanently or until it rejoins.
   caf::reacts_to<inject_crash>,

@@ -19,6 +19,13 @@ node_config::attack_at(std::chrono::nanoseconds time) const {
   return std::prev(next)->second;
 }
 
+bool training_config::is_synchronous() const {
+  if (!servers.empty())
+    return !protocol->servers().update_per_gradient;
+  return communication.mode != communication_mode::async
+         && protocol->modes() != std::vector{communication_mode::async};
+}
+
 node_config complete(node_config config, const node_environment& environment) {
   if (config.part.numel == 0)
     config.part = {0, environment.layout().numel()};

@@ -7,6 +7,7 @@
 #include "actors/node/state_store.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/progress_unit.hpp"
+#include "actors/observation/time_plan.hpp"
 #include "models/data/dataset.hpp"
 #include "models/data/partition.hpp"
 #include "models/data/sampler.hpp"
@@ -80,8 +81,11 @@ struct training_config {
   /// number. Smaller shards wrap around. 1 in a run that counts rounds. If the
   /// length of an epoch is unknown, it is so large that no epoch ends.
   int64_t steps_per_epoch = 0;
+  /// The unit in which nodes count their own progress; never `interval`.
   progress_unit unit = progress_unit::epoch;
-  /// Nodes report to the evaluator at the multiples of these positions.
+  time_plan times;
+  /// Nodes report to the evaluator at the multiples of these positions; empty
+  /// if they are evaluated by time.
   std::vector<int64_t> evaluation_intervals{1};
   /// Whether they also report their initial models, as position 0.
   bool evaluates_at_start = false;
@@ -117,6 +121,9 @@ struct training_config {
   /// Describes `model`. Without one, it has no tensors.
   const task_description& describe_model() const;
 
+  /// Whether the peers or workers wait for each other in each round.
+  bool is_synchronous() const;
+
   /// The shape of `train`. Without it, there are no classes and no tokens.
   data_shape train_shape() const {
     return train ? train->shape() : data_shape{};
@@ -124,8 +131,11 @@ struct training_config {
 
   const parameter_layout& layout() const { return *describe_model().layout; }
 
-  /// Optimizer steps of each training node in the whole run.
+  /// Optimizer steps of each training node in the whole run. A run that ends at
+  /// a time has a number that no node reaches.
   int64_t steps_total() const noexcept {
+    if (times.has_duration())
+      return count_max;
     return steps > 0 ? steps : epochs * steps_per_epoch;
   }
 
@@ -135,6 +145,18 @@ struct training_config {
 
   /// Length of the run in `unit`.
   int64_t length() const noexcept { return steps_total() / steps_per_unit(); }
+
+  /// Whether a learning rate follows the fraction of `training.duration`.
+  bool schedules_by_time() const noexcept {
+    return (rates && rates->unit() == schedule_unit::percent)
+           || (times.has_duration() && outer_optimizer
+               && outer_optimizer->rates);
+  }
+
+  /// The unit of the positions of evaluations, and so of metrics.csv.
+  progress_unit report_unit() const noexcept {
+    return times.has_interval() ? progress_unit::interval : unit;
+  }
 };
 
 /// What the nodes of one execution share: a copy of the configuration, which

@@ -83,6 +83,11 @@ public:
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }
   void set_global_step(int64_t step) { training_.set_global_step(step); }
+  int64_t elapsed_percent() const { return training_.elapsed_percent(); }
+  int64_t schedule_percent() const { return training_.schedule_percent(); }
+  void set_schedule_percent(int64_t percent) {
+    training_.set_schedule_percent(percent);
+  }
   void skip_to(int64_t step) { training_.skip_to(step); }
   void repeat_from(int64_t step) { training_.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) {

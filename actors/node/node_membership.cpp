@@ -288,6 +288,7 @@ void node_membership::join(const std::string& origin,
     return;
   if (take && parts_.environment->layout().private_numel() == 0)
     parts_.training.set_reset(false);
+  parts_.training.follow_time(messenger.now());
   parts_.stalls.joined(messenger.now());
   parts_.reporter.log(event_severity::info,
                       fmt::format("node {} begins in view {} at step {}{}{}",
@@ -296,6 +297,7 @@ void node_membership::join(const std::string& origin,
   caf::anon_send(service_, node_joined{membership_stamp(parts_), view.number});
   parts_.reporter.send_online();
   parts_.protocol->process_start(messenger.now());
+  parts_.reporter.models().reset();
   stop_waiting();
   enter_views();
 }

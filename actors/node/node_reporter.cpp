@@ -6,6 +6,8 @@
 #include "messages/membership.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <ATen/ops/cat.h>
+
 #include <caf/send.hpp>
 
 #include <fmt/format.h>
@@ -26,20 +28,24 @@ node_reporter::node_reporter(const node_environment& environment,
                              running_protocol& running)
   : environment_(environment), config_(config), disclosures_(disclosures),
     training_(training), events_(events), status_(status),
-    messenger_(messenger), protocol_(running) {}
+    messenger_(messenger), models_(environment, config, training, running) {}
 
 void node_reporter::open(const peer_table& peers) {
   coordinator_ = peers.coordinator;
   evaluator_ = peers.evaluator;
+  evaluation_queue_ = peers.evaluation_queue;
 }
 
 void node_reporter::close() {
   coordinator_ = nullptr;
   evaluator_ = nullptr;
+  evaluation_queue_ = nullptr;
 }
 
 void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
+  if (environment_.times.has_interval())
+    visit_value(visitor, "reported_activity", reported_activity_);
 }
 
 void node_reporter::send_marker(const snapshot_marker& x) {
@@ -69,47 +75,47 @@ bool node_reporter::reports_own_model() const {
 }
 
 void node_reporter::add_model(trigger when, node_snapshot& snapshot) {
-  const auto& vectors = training_.vectors();
-  if (reports_model()) {
-    // Before it starts, a protocol has no weights of its own to report.
-    snapshot.weights = when == trigger::start
-                         ? to_payload(vectors.weights().read())
-                         : weights_payload();
-    snapshot.buffers = to_payload(vectors.all_buffers());
-    return;
-  }
-  auto is_due = snapshot.final || config_.duties.reports_every_round
+  // For these, the evaluator adds the servers' parameters to private tensors.
+  auto uses_server_model = snapshot.final || when == trigger::interval;
+  auto is_due = uses_server_model || config_.duties.reports_every_round
                 || training_.is_evaluation_due(training_.step());
-  if (!reports_own_model() || !is_due)
+  if (!reports_model() && !(reports_own_model() && is_due))
     return;
-  if (config_.duties.has_personal_model)
-    snapshot.weights = weights_payload();
-  if (snapshot.weights.empty()) {
-    if (vectors.layout().private_numel() == 0 || training_.step() == 0)
-      return;
-    // In the end, the evaluator adds the servers' parameters instead.
-    if (!snapshot.final)
-      snapshot.weights = to_payload(vectors.weights().read());
+  auto model = select_model(when);
+  if (model.weights.defined()) {
+    snapshot.weights = to_payload(model.weights);
+    snapshot.stamp.version = static_cast<uint64_t>(model.step);
   }
-  snapshot.buffers = to_payload(vectors.all_buffers());
+  if (!reports_model() && snapshot.weights.empty()) {
+    auto steps = training_.idles() ? model.step : training_.step();
+    if (environment_.layout().private_numel() == 0 || steps == 0)
+      return;
+    if (!uses_server_model)
+      snapshot.weights = to_payload(training_.vectors().weights().read());
+  }
+  snapshot.buffers
+    = to_payload(model.local.numel() > 0 ? at::cat({model.buffers, model.local})
+                                         : model.buffers);
 }
 
-tensor_payload node_reporter::weights_payload() {
-  const auto& own = training_.vectors().weights().read();
+reported_model node_reporter::select_model(trigger when) {
+  // Before it starts, a protocol has no model of its own to report.
+  if (when == trigger::start)
+    return models_.own_model();
   try {
-    auto reported = protocol_ ? protocol_->reported_weights() : at::Tensor{};
-    if (reported.defined()) {
-      if (reported.sizes() != own.sizes() || reported.dtype() != own.dtype())
-        throw error(fmt::format("expected {} elements of the model's dtype in "
-                                "one dimension",
-                                own.numel()));
-      return to_payload(reported.clone(at::MemoryFormat::Contiguous));
-    }
+    if ((when == trigger::end_of_training || when == trigger::stop)
+        && models_.lacks_reported_buffers())
+      note("reported_weights does not cover buffers, so its model was scored "
+           "and saved with the node's own, such as BatchNorm statistics; give "
+           "it its own with reported_buffers, as the example ditto.py does");
+    return models_.select(
+      environment_.times.is_enabled()
+      && (when == trigger::interval || when == trigger::stop));
   } catch (const std::exception& e) {
     status_.fail_in_report(
-      fmt::format("node {}: reported_weights: {}", config_.id, message_of(e)));
+      fmt::format("node {}: {}", config_.id, message_of(e)));
   }
-  return training_.idles() ? tensor_payload{} : to_payload(own);
+  return models_.own_model();
 }
 
 void node_reporter::add_privacy_steps(node_snapshot& snapshot,
@@ -123,19 +129,50 @@ void node_reporter::add_privacy_steps(node_snapshot& snapshot,
   }
 }
 
+int64_t node_reporter::completed_position() const {
+  const auto& times = environment_.times;
+  // A cut follows all other events of its instant.
+  return times.has_interval()
+           ? std::max(reported_, times.intervals_begun(messenger_.now()) - 1)
+           : training_.position();
+}
+
+int64_t node_reporter::next_position(trigger when) const {
+  if (when == trigger::start)
+    return reported_;
+  if (when == trigger::interval)
+    return reported_ + 1;
+  if (environment_.times.has_interval())
+    return completed_position() + 1;
+  return std::max(training_.units_begun(), reported_ + 1);
+}
+
+int64_t node_reporter::activity() const {
+  return training_.step() + training_.units_begun()
+         + static_cast<int64_t>(messenger_.links().messages_sent());
+}
+
+bool node_reporter::joins_cut(int64_t position) const {
+  if (position <= reported_ || gate_.is_behind())
+    return false;
+  return !training_.idles()
+         || (disclosures_.allows(disclosure::participation)
+             && (config_.duties.reports_own_model
+                 || activity() != reported_activity_));
+}
+
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  privacy_budget* privacy) {
   const auto& links = messenger_.links();
   node_snapshot snapshot;
   snapshot.stamp = next_stamp();
   auto was_idle = training_.units_begun() <= reported_;
-  if (when != trigger::start)
-    reported_ = std::max(training_.units_begun(), reported_ + 1);
-  snapshot.position = reported_;
-  snapshot.final = when == trigger::end_of_training || when == trigger::crash;
+  snapshot.position = reported_ = next_position(when);
+  reported_activity_ = activity();
   snapshot.crashed = when == trigger::crash;
-  if (when == trigger::end_of_training && training_.is_reset()
-      && config_.duties.reports_model) {
+  auto has_ended = when == trigger::end_of_training || when == trigger::stop;
+  snapshot.final = has_ended || snapshot.crashed;
+  if (has_ended && training_.is_reset() && config_.duties.reports_model) {
     snapshot.crashed = true;
     degrade(fmt::format("node {} has no final model: it was reset, and has "
                         "neither trained nor recovered its state since",
@@ -159,10 +196,14 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   if (!snapshot.crashed)
     add_model(when, snapshot);
   // The final model of an idle client is a result of the whole run.
-  if (training_.idles() && was_idle
-      && !(snapshot.weights.empty() && snapshot.buffers.empty()))
+  if (training_.idles() && was_idle && snapshot.has_model()
+      && !environment_.times.is_enabled())
     snapshot.position = environment_.length();
-  caf::anon_send(evaluator_, disclosures_.release(std::move(snapshot)));
+  snapshot = disclosures_.release(std::move(snapshot));
+  if (evaluator_ == evaluation_queue_ && snapshot.needs_confirmation())
+    gate_.count_report();
+  caf::anon_send(when == trigger::stop ? evaluation_queue_ : evaluator_,
+                 std::move(snapshot));
 }
 
 bool node_reporter::is_round_due(int64_t step) const {
@@ -176,7 +217,9 @@ void node_reporter::send_round_if_due() {
     caf::anon_send(
       evaluator_,
       node_report{next_stamp(), messenger_.now().count(),
-                  reports_model() ? weights_payload() : tensor_payload{}});
+                  reports_model()
+                    ? to_payload(select_model(trigger::periodic).weights)
+                    : tensor_payload{}});
 }
 
 void node_reporter::send_offline() {
@@ -185,7 +228,7 @@ void node_reporter::send_offline() {
 
 void node_reporter::send_online() {
   auto position
-    = disclosures_.allows(disclosure::participation) ? training_.position() : 0;
+    = disclosures_.allows(disclosure::participation) ? completed_position() : 0;
   caf::anon_send(evaluator_, node_online{next_stamp(), position});
 }
 
@@ -207,7 +250,7 @@ bool node_reporter::is_progress_due() const {
   // Progress messages consume sequence numbers. They must not depend on
   // `training.steps`, or a recorded run could not be extended.
   auto span
-    = environment_.steps > 0
+    = environment_.steps > 0 || environment_.times.has_duration()
         ? static_cast<int64_t>(std::bit_ceil(static_cast<uint64_t>(step)))
         : training_.steps_total();
   return step % std::max<int64_t>(1, span / reports_per_span) == 0;

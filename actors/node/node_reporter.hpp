@@ -1,7 +1,9 @@
 #pragma once
 
 #include "actors/node/batch_metrics.hpp"
+#include "actors/node/evaluation_gate.hpp"
 #include "actors/node/event_tracer.hpp"
+#include "actors/node/model_selector.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_log.hpp"
 #include "actors/node/node_messenger.hpp"
@@ -24,7 +26,16 @@ namespace caps {
 class node_reporter final : public node_log {
 public:
   /// The reason for a report.
-  enum class trigger : uint8_t { start, periodic, end_of_training, crash };
+  enum class trigger : uint8_t {
+    start,
+    /// The node has completed an epoch, step or round.
+    periodic,
+    /// A cut by time. Like `stop`, it may come in the middle of a step.
+    interval,
+    end_of_training,
+    stop,
+    crash,
+  };
 
   /// The referenced objects must outlive this one.
   node_reporter(const node_environment& environment, const node_config& config,
@@ -40,9 +51,11 @@ public:
   void close();
 
   /// Treats all completed positions as reported; call after a restart.
-  void skip_completed_positions() { reported_ = training_.position(); }
+  void skip_completed_positions() { reported_ = completed_position(); }
 
   void visit_state(state_visitor& visitor);
+
+  model_selector& models() noexcept { return models_; }
 
   /// Sends a snapshot marker to both recipients.
   void send_marker(const snapshot_marker& x);
@@ -58,8 +71,17 @@ public:
   /// round, and the final report covers the run's last round.
   bool is_round_unreported() const {
     auto position = training_.position();
-    return position > reported_ && position < environment_.length();
+    return !environment_.times.has_interval() && position > reported_
+           && position < environment_.length();
   }
+
+  /// Whether the node has a report for the cut by time at `position`.
+  bool joins_cut(int64_t position) const;
+
+  /// Makes `position` that of the next report.
+  void skip_cuts_before(int64_t position) { reported_ = position - 1; }
+
+  evaluation_gate& gate() noexcept { return gate_; }
 
   /// Sends the parameters every `training_config::report_every` rounds.
   void send_round_if_due();
@@ -108,15 +130,18 @@ public:
   bool needs_model_after(int64_t step) const;
 
 private:
+  int64_t completed_position() const;
+  int64_t next_position(trigger when) const;
+  /// Increases whenever a client trains or sends.
+  int64_t activity() const;
   bool is_round_due(int64_t step) const;
   bool are_weights_due(int64_t step) const;
   message_stamp next_stamp();
   bool reports_model() const;
   bool reports_own_model() const;
   bool is_byzantine() const;
-  /// Returns the weights to evaluate and save: the protocol's
-  /// `reported_weights`, or else the parameters, unless the node is a client.
-  tensor_payload weights_payload();
+  /// Returns the model to evaluate and save.
+  reported_model select_model(trigger when);
   void add_privacy_steps(node_snapshot& snapshot, privacy_budget& privacy);
   /// Sets the weights and buffers of a report, if the node has any to report.
   void add_model(trigger when, node_snapshot& snapshot);
@@ -128,11 +153,14 @@ private:
   event_tracer& events_;
   node_status& status_;
   node_messenger& messenger_;
-  running_protocol& protocol_;
+  model_selector models_;
   caf::actor coordinator_;
   caf::actor evaluator_;
+  caf::actor evaluation_queue_;
+  evaluation_gate gate_{environment_};
   /// The last reported position.
   int64_t reported_ = 0;
+  int64_t reported_activity_ = 0;
 };
 
 } // namespace caps

@@ -34,6 +34,7 @@ void node_snapshotter::visit_state(state_visitor& visitor) {
       parts_.protocol->visit_state(visitor);
       visitor.leave();
     }
+    parts_.reporter.models().visit_state(visitor);
   });
 }
 

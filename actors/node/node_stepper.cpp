@@ -48,7 +48,11 @@ std::unique_ptr<optimizer> node_stepper::make_task_outer_optimizer() {
   auto offset = is_server ? period - 1 : 0;
   return outer->make_self_scheduling(
     parameters().layout_ptr(), parameters().weights().read().options(),
-    [this, period, offset] { return (step() + offset) / period; });
+    [this, period, offset] {
+      return parts_.environment->times.has_duration()
+               ? schedule_percent()
+               : (step() + offset) / period;
+    });
 }
 
 int64_t node_stepper::steps_per_pass() const {
@@ -133,7 +137,7 @@ std::optional<backward_pass> node_stepper::pending_backward_pass() const {
 
 std::optional<early_gradient> node_stepper::pending_gradient() const {
   if (!is_settled() || completed_job() == nullptr
-      || gradients_.in_progress()->function)
+      || !gradients_.in_progress()->tensors.gradient.defined())
     return std::nullopt;
   const auto& job = *gradients_.in_progress();
   return early_gradient{job.tensors.gradient, job.count()};
@@ -189,12 +193,15 @@ std::optional<std::string> node_stepper::complete_computation() {
     return std::nullopt;
   }
   auto norm = record ? record->norm : job->tensors.norm;
+  auto has_gradient = record || job->tensors.gradient.defined();
   if (record)
     count_memory_traffic(record->memory_traffic);
   else
     commit_gradient(*job);
-  if (parts_.events.is_traced())
+  if (parts_.events.is_traced() && has_gradient)
     trace_gradient(*job, summary.loss, norm);
+  else if (parts_.events.is_traced() && has_batch_statistics())
+    parts_.events.add_loss(summary.loss);
   auto count = job->count();
   gradients_.recycle(std::move(job));
   parts_.protocol->process_gradient({summary.loss, correct_predictions(summary),
@@ -205,7 +212,8 @@ std::optional<std::string> node_stepper::complete_computation() {
 
 void node_stepper::commit_gradient(gradient_job& job) {
   auto trains = parts_.protocol->trains_on_gradient();
-  optimizer().missing_gradients(std::move(job.tensors.missing));
+  if (job.tensors.gradient.defined())
+    optimizer().missing_gradients(std::move(job.tensors.missing));
   job.commit(parameters(), trains);
   if (auto personal = std::move(job.personal_gradient);
       personal.defined() && trains)
@@ -269,6 +277,7 @@ void node_stepper::recover(int64_t step, const at::Tensor& weights) {
   parts_.training.resume_from(step, weights, parameters().buffers().read());
   if (parameters().layout().averaged_numel() == 0) // these are not recovered
     parts_.training.set_reset(false);
+  parts_.reporter.models().reset();
 }
 
 bool node_stepper::finish_step() {
@@ -277,6 +286,9 @@ bool node_stepper::finish_step() {
   auto& reporter = parts_.reporter;
   auto is_repeated = training.steps_to_repeat() > 0;
   training.count_step();
+  reporter.models().count_step();
+  if (!training.idles()) // a client keeps its rate for the round
+    training.follow_time(parts_.messenger.now());
   if (is_repeated || training.idles()) // a client reports in `end_round`
     return parts_.status.is_training();
   if (environment.is_elastic)
@@ -295,8 +307,7 @@ bool node_stepper::finish_step() {
   reporter.record_weights_if_due();
   if (environment.states && (measured || training.ends_epoch(step())))
     parts_.joining.save_checkpoint(*environment.states);
-  // A worker restarts from its last reported step and must not report an epoch
-  // twice.
+  // A worker restarts from its last reported step.
   if (reporter.is_progress_due()
       || (measured && parts_.config.role == node_role::worker))
     reporter.send_progress();
@@ -309,6 +320,7 @@ void node_stepper::end_round() {
   if (reports && parts_.reporter.is_round_unreported())
     report_results(node_reporter::trigger::periodic);
   parts_.training.release_model();
+  parts_.reporter.models().reset();
   if (reports)
     parts_.reporter.send_progress();
 }
@@ -353,6 +365,22 @@ void node_stepper::report_results(node_reporter::trigger when) {
   if (auto stalls = parts_.stalls.take(); parts_.views.number() > 0)
     std::ranges::move(stalls, std::back_inserter(metrics));
   parts_.reporter.send_metrics(std::move(metrics));
+}
+
+void node_stepper::report_cut(int64_t position) {
+  if (!parts_.training.idles()
+      && !ensure_finite(fmt::format("after step {}", step())))
+    return;
+  parts_.reporter.skip_cuts_before(position);
+  report_results(node_reporter::trigger::interval);
+}
+
+void node_stepper::stop() {
+  // With a duration, this is how every run ends, so the model is checked.
+  if (parts_.environment->times.has_duration() && !parts_.training.idles())
+    finish();
+  else
+    parts_.status.conclude();
 }
 
 bool node_stepper::is_settled() const noexcept {

@@ -72,6 +72,13 @@ public:
   /// Reports the model and the training, traffic and protocol metrics.
   void report_results(node_reporter::trigger when);
 
+  /// Reports them for the cut by time at `position`, unless the model has
+  /// diverged.
+  void report_cut(int64_t position);
+
+  /// Ends training between any two events.
+  void stop();
+
   /// Whether no computation is deferred or abandoned.
   bool is_settled() const noexcept;
 
@@ -119,6 +126,17 @@ public:
   void set_global_step(int64_t step) override {
     parts_.training.set_global_step(step);
   }
+  int64_t elapsed_percent() const override {
+    return parts_.environment->schedules_by_time()
+             ? parts_.training.percent_at(parts_.messenger.now())
+             : 0;
+  }
+  int64_t schedule_percent() const override {
+    return parts_.training.percent();
+  }
+  void set_schedule_percent(int64_t percent) override {
+    parts_.training.set_percent(percent);
+  }
   void skip_to(int64_t step) override { parts_.training.set_step(step); }
   void repeat_from(int64_t step) override { parts_.training.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
@@ -128,6 +146,8 @@ public:
   }
   int64_t steps_per_pass() const override;
   void begin_round(int64_t round) override {
+    parts_.training.follow_time(parts_.messenger.now());
+    parts_.reporter.models().begin_client_round();
     parts_.training.begin_round(round);
   }
   void end_round() override;

@@ -40,6 +40,8 @@ struct model_work {
   std::optional<model_function> function{};
   int64_t batches = 0;
   double cost = 0;
+  /// See `step_request::only_evaluates`.
+  bool only_evaluates = false;
 };
 
 /// The simulated time of the backward pass that ends a computation.
@@ -81,7 +83,7 @@ public:
   virtual bool has_private_optimizer() const noexcept { return false; }
 
   /// Creates the task's outer optimizer for this node's parameters; null if it
-  /// has none. Its scheduler follows the node's steps.
+  /// has none. Its scheduler follows the node's steps, or the time.
   virtual std::unique_ptr<caps::optimizer> make_task_outer_optimizer() {
     return nullptr;
   }
@@ -110,7 +112,8 @@ public:
   virtual int64_t step() const noexcept = 0;
 
   /// Local updates after which training ends. With
-  /// `server_requirements::shared_steps`, the total over all workers.
+  /// `server_requirements::shared_steps`, the total over all workers. With
+  /// `training.duration`, a number that no node reaches.
   virtual int64_t steps_total() const noexcept = 0;
 
   /// Whether the next `finish_step` ends training. Never true at a federated
@@ -120,6 +123,14 @@ public:
   /// Sets the run's progress, in updates per node, which may differ from this
   /// node's own count. The learning rate schedule follows it from now on.
   virtual void set_global_step(int64_t step) = 0;
+
+  /// The whole percent of `training.duration` that have passed on this node's
+  /// clock; 0 unless a learning rate follows the time.
+  virtual int64_t elapsed_percent() const { return 0; }
+
+  /// The position of such a schedule. On a ring, only `ring_group` moves it.
+  virtual int64_t schedule_percent() const { return 0; }
+  virtual void set_schedule_percent(int64_t) {}
 
   /// Continues at a later `step`, without the updates in between.
   /// @pre no gradient is being computed, and `step` < `steps_total()`

@@ -102,13 +102,19 @@ public:
   /// Returns the pending waits, for deadlock diagnostics.
   virtual std::vector<waiting> waits() const = 0;
 
-  /// Returns the protocol's metrics since training started. Called at the end
-  /// of every epoch.
+  /// Returns the protocol's metrics since training started. Called at each
+  /// evaluation, which may fall within a step, so it must not affect training.
   virtual std::vector<metric_value> metrics() = 0;
 
   /// Returns the weights, [P], that are evaluated and saved for this node;
   /// undefined for its parameters.
   virtual at::Tensor reported_weights() = 0;
+
+  /// The same for the averaged buffers.
+  virtual at::Tensor reported_buffers() = 0;
+
+  /// Whether further steps of the same round follow the step being counted.
+  virtual bool is_within_round() const = 0;
 
   // -- state ------------------------------------------------------------------
 
@@ -297,6 +303,12 @@ public:
   /// protocol has one. It must then use `node_context::make_outer_optimizer`,
   /// so that a task can replace it.
   virtual std::optional<double> outer_optimizer_vectors() const { return {}; }
+
+  /// Whether peers train replicas of an outer model. Within a round, a peer
+  /// then reports its model from the end of the previous round.
+  virtual bool has_outer_model() const {
+    return outer_optimizer_vectors().has_value();
+  }
 
   /// Whether the peers form a directed ring in place of [topology]. Each
   /// membership view then closes the ring and takes effect immediately. See

@@ -104,6 +104,8 @@ node_snapshot release_policy::release(node_snapshot report) const {
   };
   using all = node_snapshot;
   result.stamp = release(report.stamp);
+  if (!has_data_) // the step of a server's model
+    result.stamp.version = report.stamp.version;
   keep(&all::final, &all::crashed, &all::time, &all::privacy_events,
        &all::is_budget_spent);
   if (allows(disclosure::participation) || !has_data_)

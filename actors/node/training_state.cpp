@@ -173,8 +173,34 @@ void training_state::count_step() {
   else
     ++step_;
   ++global_step_;
+  last_percent_ = percent_;
   is_reset_ = false;
   set_learning_rate();
+}
+
+void training_state::set_percent(int64_t value) {
+  auto changes_rate = value != percent_ && environment_->rates
+                      && environment_->rates->unit() == schedule_unit::percent;
+  if (changes_rate)
+    catch_up();
+  percent_ = value;
+  if (changes_rate)
+    set_learning_rate();
+}
+
+int64_t
+training_state::percent_at(std::chrono::nanoseconds time) const noexcept {
+  constexpr auto whole = static_cast<double>(percent_per_run);
+  auto elapsed = whole * static_cast<double>(time.count())
+                 / static_cast<double>(environment_->times.duration.count());
+  return static_cast<int64_t>(std::clamp(elapsed, 0.0, whole - 1));
+}
+
+void training_state::follow_time(std::chrono::nanoseconds time) {
+  // Also without a schedule by time, because a fork may add one.
+  if (environment_->times.has_duration()
+      && !environment_->protocol->forms_ring())
+    set_percent(percent_at(time));
 }
 
 void training_state::begin_round(int64_t round) {
@@ -256,12 +282,14 @@ void training_state::apply_schedule(caps::optimizer& rule) const {
 
 int64_t training_state::position_after(int64_t step) const {
   const auto& rates = *environment_->rates;
+  if (rates.unit() == schedule_unit::percent)
+    return percent_;
   if (rates.unit() == schedule_unit::epoch)
     return step / steps_per_epoch_;
   // A schedule that is as long as `training.steps` ends with the run, also at a
   // server that makes several updates per step.
-  if (environment_->steps > 0)
-    step /= steps_per_unit_;
+  if (environment_->steps > 0 || environment_->times.has_duration())
+    step /= steps_per_unit_ / environment_->steps_per_unit();
   if (rates.unit() == schedule_unit::round)
     step /= environment_->communication.schedule->round();
   return step;
@@ -273,6 +301,8 @@ double training_state::last_rate() const {
     return *own;
   if (!environment_->rates || idles_)
     return optimizer_->learning_rate();
+  if (environment_->rates->unit() == schedule_unit::percent)
+    return environment_->rates->rate(base_rate_, last_percent_);
   return environment_->rates->rate(
     base_rate_, position_after(std::max<int64_t>(0, schedule_step() - 1)));
 }
@@ -304,6 +334,10 @@ void training_state::visit_local_state(state_visitor& visitor) {
 void training_state::visit_state(state_visitor& visitor) {
   catch_up();
   visit_value(visitor, "step", step_);
+  if (environment_->times.has_duration()) {
+    visit_value(visitor, "percent", percent_);
+    visit_value(visitor, "last_percent", last_percent_);
+  }
   if (environment_->is_elastic) {
     visit_value(visitor, "is_reset", is_reset_);
     visit_value(visitor, "steps_to_repeat", steps_to_repeat_);

@@ -6,6 +6,7 @@
 #include "models/tensor/parameter_vector.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -73,7 +74,8 @@ public:
     return vectors_.weights().version() + version_offset_;
   }
 
-  /// Returns the rate of the step that follows `ahead` further ones.
+  /// Returns the rate of the step that follows `ahead` further ones. A schedule
+  /// by time is assumed to stay at its position; see `set_percent`.
   step_rate rate_after(int64_t ahead) const;
 
   optimizer_copies copy_optimizers();
@@ -178,6 +180,20 @@ public:
   /// Counts an update and advances the learning rate schedule.
   void count_step();
 
+  /// The position of schedules by time, from 0 to 99; 0 without a duration.
+  int64_t percent() const noexcept { return percent_; }
+
+  /// Ends a worker's local steps if they were planned with another rate.
+  void set_percent(int64_t value);
+
+  /// Returns the whole percent of `training.duration` that precede `time`.
+  /// @pre the run has a duration
+  int64_t percent_at(std::chrono::nanoseconds time) const noexcept;
+
+  /// Moves `percent` to the node's `time`, except on a ring, whose replicas
+  /// must agree on it; see `ring_links::percent`.
+  void follow_time(std::chrono::nanoseconds time);
+
   /// Resumes at `step` with copies of the given flat parameters and averaged
   /// buffers.
   void resume_from(int64_t step, const at::Tensor& weights,
@@ -246,6 +262,9 @@ private:
   int64_t global_step_ = 0;
   /// A client's last round, counted from 1.
   int64_t rounds_begun_ = 0;
+  int64_t percent_ = 0;
+  /// Its value in the last counted step.
+  int64_t last_percent_ = 0;
   bool is_reset_ = false;
   mutable std::function<void()> update_;
   uint64_t version_offset_ = 0;

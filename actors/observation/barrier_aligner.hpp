@@ -28,6 +28,9 @@ public:
     waiting_.push_back(std::move(report));
   }
 
+  /// Whether more than two reports per node are buffered.
+  bool is_backlogged() const noexcept { return waiting_.size() > 2 * nodes_; }
+
   /// Counts a marker. The first marker of a newer snapshot abandons the current
   /// one.
   void mark(const snapshot_marker& marker) {

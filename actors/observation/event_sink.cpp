@@ -58,9 +58,10 @@ bool is_message_name(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, is_allowed)
          && std::ranges::count(
               std::array{event_kind::start, event_kind::stop, event_kind::crash,
-                         event_kind::down, event_kind::proposal,
-                         event_kind::view, event_kind::gap,
-                         event_kind::gradient_ready, event_kind::timer},
+                         event_kind::down, event_kind::evaluation,
+                         event_kind::proposal, event_kind::view,
+                         event_kind::gap, event_kind::gradient_ready,
+                         event_kind::timer},
               name)
               == 0;
 }

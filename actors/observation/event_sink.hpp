@@ -220,6 +220,8 @@ namespace event_kind {
 inline constexpr std::string_view start = "start";
 inline constexpr std::string_view stop = "stop";
 inline constexpr std::string_view crash = "crash";
+/// A report for `evaluation.interval`; `stamp.sequence` is its position.
+inline constexpr std::string_view evaluation = "evaluation_due";
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";
 inline constexpr std::string_view view = "view";

@@ -14,20 +14,25 @@ enum class progress_unit : uint8_t {
   step,
   /// Server updates of a federated protocol.
   round,
+  /// Periods of `evaluation.interval`. Only evaluations have this unit; see
+  /// `training_config::report_unit`.
+  interval,
 };
 
-/// Returns "epoch", "step" or "round".
+/// Returns "epoch", "step", "round" or "interval".
 constexpr const char* unit_name(progress_unit unit) {
-  return unit == progress_unit::epoch  ? "epoch"
-         : unit == progress_unit::step ? "step"
-                                       : "round";
+  return unit == progress_unit::epoch   ? "epoch"
+         : unit == progress_unit::step  ? "step"
+         : unit == progress_unit::round ? "round"
+                                        : "interval";
 }
 
-/// Returns "epochs", "steps" or "rounds".
+/// Returns "epochs", "steps", "rounds" or "intervals".
 constexpr const char* unit_plural(progress_unit unit) {
-  return unit == progress_unit::epoch  ? "epochs"
-         : unit == progress_unit::step ? "steps"
-                                       : "rounds";
+  return unit == progress_unit::epoch   ? "epochs"
+         : unit == progress_unit::step  ? "steps"
+         : unit == progress_unit::round ? "rounds"
+                                        : "intervals";
 }
 
 /// Returns the CSV column and JSON key for positions. "step" is already used

@@ -175,6 +175,19 @@ struct snapshot_evaluated {
   metrics_row row;
 };
 
+/// A node's last model, ahead of pending evaluations, so that it can be saved.
+/// The same model follows as a `node_snapshot`, unless one of those evaluations
+/// stops the run early.
+struct last_model {
+  node_snapshot snapshot;
+};
+
+/// The time for which training was suspended until the evaluator had caught up;
+/// at most one per run.
+struct evaluation_wait {
+  std::chrono::nanoseconds time{0};
+};
+
 /// The best value of the metric that [stopping] monitors.
 struct best_evaluation {
   /// In metrics.csv, such as "val_loss".
@@ -218,6 +231,7 @@ using run_event
   = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
                  node_failure, node_event, node_metrics, node_snapshot,
                  snapshot_evaluated, metrics_row, edge_row, round_row, view_row,
-                 link_report, stopping_report, privacy_spent, run_end>;
+                 link_report, stopping_report, privacy_spent, last_model,
+                 evaluation_wait, run_end>;
 
 } // namespace caps

@@ -186,6 +186,15 @@ at::Tensor state_reader::take(const std::string& name) {
   return result;
 }
 
+void visit_unless_zero(state_visitor& visitor, std::string_view name,
+                       int64_t& value) {
+  if (dynamic_cast<state_reader*>(&visitor) != nullptr)
+    value = 0;
+  else if (value == 0)
+    return;
+  visit_added(visitor, name, [&] { visit_value(visitor, "value", value); });
+}
+
 void visit_named_values(state_visitor& visitor, std::string_view name,
                         std::map<std::string, double>& values) {
   if (values.empty() && dynamic_cast<state_writer*>(&visitor) != nullptr)

@@ -108,6 +108,10 @@ void visit_added(state_visitor& visitor, std::string_view name, F visit) {
   visitor.leave();
 }
 
+/// Visits a number that archives omit if it is 0.
+void visit_unless_zero(state_visitor& visitor, std::string_view name,
+                       int64_t& value);
+
 /// Visits numbers with arbitrary names. An empty map is omitted from archives.
 /// @throws input_error if the restored names and values do not match
 void visit_named_values(state_visitor& visitor, std::string_view name,

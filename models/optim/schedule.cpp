@@ -1,9 +1,16 @@
 #include "models/optim/schedule.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <numbers>
 
 namespace caps {
+
+bool schedule::needs_length() const {
+  return std::ranges::any_of(goals_, [](const schedule_milestone& goal) {
+    return goal.option == "length";
+  });
+}
 
 double schedule::rate(double base_rate, int64_t position) const {
   if (position >= start_.length)
@@ -16,7 +23,7 @@ double schedule::rate(double base_rate, int64_t position) const {
 
 namespace {
 
-constexpr std::string_view unit_names[] = {"epoch", "round", "step"};
+constexpr std::string_view unit_names[] = {"epoch", "round", "step", "percent"};
 
 schedule_unit unit_named(std::string_view name) {
   for (size_t i = 0; i < std::size(unit_names); ++i)
@@ -32,7 +39,8 @@ public:
     describe_curve(visitor);
     visitor.choice(
       "unit", unit_, {std::begin(unit_names), std::end(unit_names)},
-      "time unit of the schedule; with training.steps, the default is step");
+      "time unit of the schedule; with training.steps, the default is step, "
+      "and with training.duration it is percent, a hundredth of that time");
     visitor.integer("warmup", start_.length, at_least(0),
                     "length of the linear warm-up, in schedule units");
     visitor.real("warmup_start", start_.start, between(-1, 1),
@@ -133,7 +141,8 @@ class annealing_factory : public schedule_factory_base {
 protected:
   void describe_curve(option_visitor& visitor) override {
     visitor.integer("length", length_, at_least(1),
-                    "length of the decay, in schedule units");
+                    "length of the decay, in schedule units; in percent, the "
+                    "default is the rest of the run");
     visitor.real("end", end_, between(0, 1),
                  "final learning rate as a fraction of the base rate");
   }

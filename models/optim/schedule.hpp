@@ -19,7 +19,12 @@ enum class schedule_unit : uint8_t {
   round,
   /// Mini-batch updates.
   step,
+  /// Hundredths of `training.duration`.
+  percent,
 };
+
+/// The length of a run in `schedule_unit::percent`.
+inline constexpr int64_t percent_per_run = 100;
 
 /// Linear warm-up from `start` to `multiplier` times the base rate over
 /// `length` units. The schedule then starts at position 0, with the final
@@ -56,8 +61,11 @@ public:
     return goals_;
   }
 
+  /// Whether it decays over a `length`, which should be that of the run.
+  bool needs_length() const;
+
   /// Returns the learning rate after `position` completed units: 0 during the
-  /// first epoch, round or step.
+  /// first one.
   /// @pre position >= 0
   double rate(double base_rate, int64_t position) const;
 

@@ -5,8 +5,31 @@
 
 namespace caps {
 
+namespace {
+
+gradient_summary evaluate_step(const task& model,
+                               const gradient_tensors& tensors,
+                               const step_request& request) {
+  gradient_summary total;
+  for (const auto& next : request.batches) {
+    auto sum = model.evaluate(tensors.weights, tensors.buffers, next.data,
+                              next.samples, 1);
+    for (auto& metric : sum.metrics)
+      metric.second /= sum.count;
+    add_batch_summary(total, {.loss = sum.loss / sum.count,
+                              .correct = sum.correct,
+                              .samples = std::ssize(next.samples),
+                              .metrics = sum.metrics});
+  }
+  return total;
+}
+
+} // namespace
+
 gradient_summary task::step_gradient(gradient_tensors& tensors,
                                      const step_request& request) const {
+  if (request.only_evaluates)
+    return evaluate_step(*this, tensors, request);
   auto result
     = accumulate_gradient(tensors, request.batches.size(), describe().sums_loss,
                           [&](gradient_tensors& target, size_t index) {

@@ -82,6 +82,8 @@ struct step_request {
   std::vector<gradient_request> batches{};
   /// Limit on the L2 norm of the accumulated gradient; 0 for none.
   double max_grad_norm = 0;
+  /// Asks only for the summary, in evaluation mode. No tensor is written.
+  bool only_evaluates = false;
 
   // The rest is only for a task that `has_workers`.
 

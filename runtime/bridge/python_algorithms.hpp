@@ -51,6 +51,12 @@ nlohmann::json bind_node(method_call& call, Node& node) {
   call.bind(
     "node.weights", [&] { return node.weights(); },
     [&](const at::Tensor& x) { node.set_weights(x); });
+  call.bind(
+    "node.buffers",
+    [&] { return node.context().parameters().buffers().read(); },
+    [&](const at::Tensor& x) {
+      node.context().parameters().buffers().adopt(x);
+    });
   call.define("optimizer_step", [&](const json&, const named_values& x) {
     node.optimizer_step(x["direction"]);
     return result{};

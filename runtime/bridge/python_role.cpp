@@ -102,13 +102,17 @@ void python_role::declare_messages() {
 }
 
 at::Tensor python_role::reported_weights() {
-  auto name = code_.code().trait("reported_weights").get<std::string>();
+  return reported_state("reported_weights");
+}
+
+at::Tensor python_role::reported_buffers() {
+  return reported_state("reported_buffers");
+}
+
+at::Tensor python_role::reported_state(const std::string& attribute) const {
+  auto name = code_.code().trait(attribute).get<std::string>();
   if (name.empty() || std::string_view{setup_.state} != "state")
     return {};
-  if (const auto& value = state_[name]; value.defined())
-    attributed(protocol_name(), "reported_weights", [&] {
-      require_like(value, weights(), fmt::format("state '{}'", name));
-    });
   return state_[name];
 }
 

@@ -59,6 +59,7 @@ public:
   bool regain(node_id peer) override;
   void neighbor_finished(node_id peer) override;
   at::Tensor reported_weights() override;
+  at::Tensor reported_buffers() override;
   std::string locate_function(const std::string& name) const override;
 
 protected:
@@ -86,6 +87,8 @@ private:
   void run(const std::string& handler, const event& cause);
   void declare_state(const std::string& attribute);
   void declare_messages();
+  /// Returns the entry of the state that an attribute of the class names.
+  at::Tensor reported_state(const std::string& attribute) const;
   named_values call_python(const std::string& method, const event& cause,
                            method_call::access access);
   void offer_state(method_call& call, nlohmann::json& attributes);

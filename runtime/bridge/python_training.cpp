@@ -243,6 +243,11 @@ gradient_summary compute_in_worker(python_worker_pool& pool,
     vector_transfer transfer{worker};
     worker_message message;
     message.fields["step"] = describe_step(request, origin, request.unshared);
+    if (request.only_evaluates) {
+      record = read_step(worker.call("evaluate_step", std::move(message),
+                                     std::ssize(request.batches)));
+      return;
+    }
     if (first.clip_norm > 0)
       message.fields["clip_norm"] = first.clip_norm;
     if (custom != nullptr)

@@ -187,8 +187,8 @@ void declare_resume(CLI::App& app, resume_options& options) {
     ->required()
     ->type_name("PATH");
   add_settings_option(app, options.settings,
-                      "Extend the run, also a finished one (training.steps=N "
-                      "or training.rounds=N)");
+                      "Extend the run, also a finished one (training.steps=N, "
+                      "training.rounds=N or training.duration=TIME)");
   add_consent_options(app, options);
   app.add_flag(
     "--from-start", options.from_start,
@@ -210,7 +210,8 @@ void declare_fork(CLI::App& app, fork_options& options) {
     "Override a key of [network], [host], [site], [link], [edge], [fault], "
     "[compute], "
     "[node], [optimizer], [protocol] or [lr_schedule] after the "
-    "fork, or raise training.steps or training.rounds (key=value); repeatable");
+    "fork, or raise training.steps, training.rounds or training.duration "
+    "(key=value); repeatable");
   app
     .add_option("--out", options.out,
                 "Output directory [runs/<scenario>-fork-<time>]")

@@ -9,6 +9,7 @@ caps_sources(reporting GROUP outputs
   outputs/console.cpp
   outputs/csv_file.cpp
   outputs/csv_outputs.cpp
+  outputs/idle_nodes.cpp
   outputs/json_output.cpp
   outputs/metric_format.cpp
   outputs/metrics_csv.cpp
@@ -44,6 +45,7 @@ caps_sources(reporting GROUP report
   landscape/landscape_inputs.cpp
   landscape/trajectory.cpp
   report/classified_models.cpp
+  report/cost_curves.cpp
   report/csv_reader.cpp
   report/event_statistics.cpp
   report/final_metrics.cpp

@@ -101,7 +101,8 @@ run_end execution::run(const std::filesystem::path& out,
                        const run_services& services, memory_meter& memory,
                        std::optional<uint16_t> metrics_port) {
   live_status_tracker tracker{services.observer, plan_.scenario.name,
-                              plan_.training.nodes, plan_.training.unit};
+                              plan_.training.nodes,
+                              plan_.training.report_unit()};
   std::optional<metrics_server> metrics;
   if (metrics_port)
     metrics.emplace(*metrics_port, [&] { return tracker.current_status(); });

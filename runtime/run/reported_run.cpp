@@ -75,11 +75,12 @@ run_description describe_run(const run_plan& plan,
           .processes = settings.processes,
           .facts = plan.facts,
           .is_elastic = plan.membership != nullptr,
-          .unit = training.unit,
+          .unit = training.report_unit(),
           .selection = plan.metrics,
           .declared = declared_metrics(plan),
           .target = describe_target(plan),
-          .result = plan.result};
+          .result = plan.result,
+          .duration_seconds = to_seconds(training.times.duration)};
 }
 
 /// Simulates the runs from which this one is extrapolated, besides itself.
@@ -322,8 +323,25 @@ void watch_stragglers(const run_plan& plan, status_tracker& status) {
   auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
                 && plan.data.clients.train.empty();
   if (x.clock == "real" && plan.facts.outline.roles.servers > 0
-      && !plan.facts.shares_steps && !is_iid)
+      && !plan.facts.shares_steps && !is_iid
+      && !plan.training.times.has_duration())
     status.watch_stragglers(static_cast<node_id>(x.nodes));
+}
+
+/// Warns of a duration that is too short, or of the lack of one.
+void watch_time_budget(const run_plan& plan, status_tracker& status) {
+  if (!plan.facts.has_model)
+    return;
+  if (plan.training.times.has_duration())
+    status.expect_step(plan.result.are_personal ? std::nullopt
+                                                : plan.result.server);
+  else if (!plan.facts.rounds && !plan.facts.shares_steps)
+    status.watch_idle_nodes(
+      {.training_nodes = static_cast<node_id>(plan.scenario.nodes),
+       .local_steps = plan.facts.outline.local_steps,
+       .is_real_clock = plan.scenario.clock == "real",
+       .absent = plan.membership != nullptr ? plan.membership->absent
+                                            : std::set<node_id>{}});
 }
 
 /// Adds the recorder that the scenario requests; returns null if recording is
@@ -458,14 +476,15 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   all.add<source_writer>(results, *x.sources);
   watch_faults(plan, all);
   watch_stragglers(plan, all);
+  watch_time_budget(plan, all);
   auto& earlier
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);
   earlier.watch(recording);
   auto description = describe_run(plan, settings);
-  all.add<metrics_csv>(out / "metrics.csv", description.declared, x.unit(),
-                       options.on_row);
-  add_edges_csv(all, out / "edges.csv", x.unit());
+  all.add<metrics_csv>(out / "metrics.csv", description.declared,
+                       x.report_unit(), options.on_row);
+  add_edges_csv(all, out / "edges.csv", x.report_unit());
   if (x.rounds_every > 0)
     add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
   const availability* availability_stats = nullptr;
@@ -474,9 +493,9 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     if (!plan.training.has_idle_nodes) // an idle client loses no goodput
       availability_stats = &all.add<availability>(
         x.nodes, plan.membership->absent, !plan.training.servers.empty(),
-        plan.facts.outline.local_steps);
+        plan.facts.outline.local_steps, plan.training.times.has_interval());
   }
-  add_protocol_csv(all, out / "protocol.csv", x.unit());
+  add_protocol_csv(all, out / "protocol.csv", x.report_unit());
   auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
                                      : nullptr;
   auto run_metadata = data_metadata(plan);
@@ -486,7 +505,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   if (checkpoint_options checkpointing{
         intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
         x.checkpoint_keep, x.checkpoint_best, plan.nodes.size(), plan.metrics,
-        x.unit()};
+        x.report_unit()};
       checkpointing.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               checkpointing, plan.model, run_metadata);
@@ -502,7 +521,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto clients = x.evaluation_per_client
                    ? &all.add<client_report>(describe_clients(plan))
                    : nullptr;
-  add_run_log(all, log, x.unit());
+  add_run_log(all, log, x.report_unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->make_observer(plan));
   if (!options.quiet && !options.json) {

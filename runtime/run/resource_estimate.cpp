@@ -8,6 +8,7 @@
 #include "models/tensor/threads.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"
+#include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -57,7 +58,7 @@ double steps_of_clients(const run_plan& plan, const federated_rounds& rounds) {
   auto clients = plan.scenario.nodes;
   return sum / static_cast<double>(clients)
          * static_cast<double>(rounds.uploads_of(clients))
-         * static_cast<double>(e.length());
+         * static_cast<double>(estimated_steps(plan));
 }
 
 double bytes_of(const run_plan& plan, int64_t numel) {
@@ -68,7 +69,9 @@ double bytes_of(const run_plan& plan, int64_t numel) {
 /// Number of evaluations per model, including the final one.
 int64_t evaluation_count(const run_plan& plan) {
   const auto& every = plan.training.evaluation_intervals;
-  auto last = plan.training.length() - 1;
+  if (every.empty())
+    return estimated_positions(plan);
+  auto last = estimated_positions(plan) - 1;
   auto a = every.front(), b = every.back();
   auto common = last / a / (b / std::gcd(a, b));
   return last / a + last / b - common + 1;
@@ -125,7 +128,7 @@ double optimizer_share(const run_plan& plan, const node_config& node) {
   if (rounds
       && steps_of_all(plan)
            <= static_cast<double>(rounds->uploads_of(plan.scenario.nodes))
-                * static_cast<double>(plan.training.length()))
+                * static_cast<double>(estimated_steps(plan)))
     return 0;
   return static_cast<double>(resident_models(plan))
          / static_cast<double>(plan.nodes.size());
@@ -182,6 +185,12 @@ memory_cost memory_of_nodes(const run_plan& plan,
     auto own = e.protocol->memory(setting_of(plan, *node, 0));
     own.resident += outer_change * outer_share(plan, *node);
     own.stored += outer_change * outer_share(plan, *node);
+    // The model of the last complete round; see `model_selector`.
+    if (e.times.is_enabled() && e.servers.empty() && e.is_synchronous()
+        && !e.protocol->has_outer_model()) {
+      own.resident += 1;
+      own.stored += 1;
+    }
     auto moments = optimizer * optimizer_share(plan, *node);
     // The result of a worker's local steps waits beside the node's own model.
     if (e.describe_model().has_workers && node->duties.has_data
@@ -216,10 +225,11 @@ int64_t snapshot_rounds(const run_plan& plan) {
   const auto& e = plan.training;
   auto frequency = intervals_of(plan).snapshots;
   if (frequency.per_epoch > 0)
-    return (e.steps_total() - 1)
+    return (estimated_steps(plan) - 1)
            * std::min(frequency.per_epoch, e.steps_per_epoch)
            / e.steps_per_epoch;
-  return frequency.every > 0 ? (e.length() - 1) / frequency.every : 0;
+  auto last = (estimated_steps(plan) - 1) / e.steps_per_unit();
+  return frequency.every > 0 ? last / frequency.every : 0;
 }
 
 double run_snapshot_bytes(const run_plan& plan, const memory_cost& state) {
@@ -274,7 +284,7 @@ double node_snapshot_bytes(const run_plan& plan) {
   auto rounds = snapshot_rounds(plan);
   if (auto frequency = intervals_of(plan).snapshots;
       frequency.per_epoch == 0 && !frequency.is_required)
-    rounds = std::min(rounds, (steps_per_node(plan) - 1)
+    rounds = std::min(rounds, (estimated_steps(plan) - 1)
                                 / std::max<int64_t>(1, x.recording_steps));
   // Equal initial parameters are stored once.
   auto first = x.shared_init ? vector_bytes(plan) : reported_bytes(plan);
@@ -296,7 +306,7 @@ double recording_bytes(const run_plan& plan, const memory_cost& state) {
     return 0;
   auto messages = traffic_of(plan).messages;
   // Federated clients report each round that they take part in.
-  auto rows = x.unit() == progress_unit::round
+  auto rows = x.report_unit() == progress_unit::round
                 ? messages / 2
                 : static_cast<double>(evaluation_count(plan) * x.nodes);
   auto result = recorded_bytes_per_evaluation * rows;
@@ -317,7 +327,7 @@ double recording_bytes(const run_plan& plan, const memory_cost& state) {
 double other_file_bytes(const run_plan& plan, const memory_cost& state) {
   const auto& x = plan.scenario;
   auto every = intervals_of(plan).checkpoint;
-  auto checkpoints = every > 0 ? plan.training.length() / every : 0;
+  auto checkpoints = every > 0 ? estimated_positions(plan) / every : 0;
   if (x.checkpoint_keep > 0)
     checkpoints = std::min(checkpoints, x.checkpoint_keep);
   auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
@@ -414,7 +424,7 @@ double unawaited_message_memory(const run_plan& plan) {
   auto step_time = plan.nodes.front().compute.step_time;
   auto exchanges = std::min(to_seconds(x.link.latency)
                               / std::max(1e-3, to_seconds(step_time)),
-                            static_cast<double>(steps_per_node(plan)))
+                            static_cast<double>(estimated_steps(plan)))
                    / static_cast<double>(plan.facts.outline.local_steps);
   return exchanges * distinct_bytes_sent(plan);
 }
@@ -521,6 +531,8 @@ step_profile probe_step(const run_plan& plan) {
 double wall_seconds(const run_plan& plan, const step_profile& step,
                     size_t threads) {
   const auto& x = plan.scenario;
+  if (x.clock == "real" && plan.training.times.has_duration())
+    return to_seconds(x.duration);
   auto sent = traffic_of(plan);
   auto steps = steps_of_all(plan);
   auto training
@@ -550,21 +562,17 @@ double weights_bytes(const run_plan& plan) {
   if (const auto& rounds = plan.facts.rounds) {
     auto clients = plan.scenario.nodes;
     auto uploads = static_cast<double>(rounds->uploads_of(clients))
-                   * static_cast<double>(plan.training.length());
+                   * static_cast<double>(estimated_steps(plan));
     auto sampled = std::min(static_cast<double>(clients), uploads);
     models = 1 + (plan.result.are_personal ? static_cast<int64_t>(sampled) : 0);
   }
   return static_cast<double>(models) * vector_bytes(plan);
 }
 
-int64_t steps_per_node(const run_plan& plan) {
-  return plan.training.steps_total();
-}
-
 double steps_of_all(const run_plan& plan) {
   if (const auto& rounds = plan.facts.rounds)
     return steps_of_clients(plan, *rounds);
-  return static_cast<double>(steps_per_node(plan) * plan.scenario.nodes);
+  return static_cast<double>(estimated_steps(plan) * plan.scenario.nodes);
 }
 
 traffic traffic_of(const run_plan& plan, const target_model* target) {
@@ -588,7 +596,7 @@ traffic traffic_of(const run_plan& plan, const target_model* target) {
   }
   // An incomplete last round of local steps sends as much as a complete one.
   auto local = plan.facts.outline.local_steps;
-  auto steps = (steps_per_node(plan) + local - 1) / local * local;
+  auto steps = (estimated_steps(plan) + local - 1) / local * local;
   auto rounds
     = static_cast<double>(steps) / static_cast<double>(result.steps_per_round);
   result.messages = rounds * result.messages_per_round;

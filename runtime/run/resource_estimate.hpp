@@ -9,7 +9,7 @@
 
 // Predicts the traffic, memory, disk space and time of a run. Protocols declare
 // what their nodes send and hold (`protocol_factory::cost` and `memory`); the
-// task is measured.
+// task is measured. With a duration, totals follow from `estimated_steps`.
 
 namespace caps {
 
@@ -31,9 +31,6 @@ double vector_bytes(const run_plan& plan);
 
 /// Total size of all nodes' weight files in bytes.
 double weights_bytes(const run_plan& plan);
-
-/// Gradient computations per node; rounds in a federated run.
-int64_t steps_per_node(const run_plan& plan);
 
 /// Gradient computations of all nodes; the expected number with client
 /// sampling.

@@ -167,8 +167,8 @@ exit_code resume_run(const resume_options& options,
   auto length = take_length_settings(others);
   if (!others.empty())
     throw input_error(
-      fmt::format("--set {}: resume can change only training.steps or "
-                  "training.rounds; use 'fork' instead",
+      fmt::format("--set {}: resume can change only training.steps, "
+                  "training.rounds or training.duration; use 'fork' instead",
                   others.front()));
   run_settings settings;
   settings.threads = options.thread_count();

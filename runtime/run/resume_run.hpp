@@ -15,7 +15,7 @@ struct external_observer;
 struct resume_options : placement_options {
   /// The run directory, or the run.caps in it.
   std::filesystem::path recording;
-  /// Scenario overrides (key=value); only `training.steps` can be raised.
+  /// Scenario overrides (key=value); only the run's length can be raised.
   std::vector<std::string> settings;
   /// Re-execute from the first event instead of restoring a run snapshot.
   bool from_start = false;

@@ -12,6 +12,7 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
 #include "runtime/engine/planning/node_data.hpp"
+#include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -100,18 +101,40 @@ void print_privacy(const run_plan& plan) {
   print("# {}\n", privacy_report{plan, false, no_outputs}.forecast());
 }
 
-void print_estimate(const run_options& options, const resource_estimate& x) {
+/// Whether only the run will tell how many steps it takes.
+bool has_unknown_steps(const run_plan& plan) {
+  return plan.scenario.clock == "real" && plan.training.times.has_duration();
+}
+
+/// Whether that holds for its steps or its evaluations, and so for its files.
+bool has_unknown_files(const run_plan& plan) {
+  return plan.scenario.clock == "real" && plan.training.times.is_enabled();
+}
+
+/// Qualifies a figure that is proportional to `estimated_steps`.
+std::string qualified_total(const run_plan& plan, const std::string& figure) {
+  if (has_unknown_steps(plan))
+    return "unknown";
+  return plan.training.times.has_duration() ? "up to " + figure : figure;
+}
+
+void print_estimate(const run_plan& plan, const run_options& options,
+                    const resource_estimate& x) {
+  auto files
+    = has_unknown_files(plan)
+        ? std::string{"unknown size"}
+        : qualified_total(plan, fmt::format("{} ({} with all files)",
+                                            human_bytes(x.recording_bytes),
+                                            human_bytes(x.disk_bytes)));
   auto threads = options.thread_count();
-  print("# estimate: {} of memory, a recording of {} ({} with all files), {} "
-        "on {} thread{}\n",
-        human_bytes(x.memory_bytes), human_bytes(x.recording_bytes),
-        human_bytes(x.disk_bytes), human_seconds(x.wall_seconds), threads,
-        threads == 1 ? "" : "s");
+  print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
+        human_bytes(x.memory_bytes), files, human_seconds(x.wall_seconds),
+        threads, threads == 1 ? "" : "s");
   auto limit = static_cast<double>(memory_limit_bytes(options.processes));
   if (x.memory_bytes > limit)
     print("# warning: only {} of memory available\n", human_bytes(limit));
   auto free = static_cast<double>(std::filesystem::space(".").available);
-  if (x.disk_bytes > free)
+  if (x.disk_bytes > free && !has_unknown_files(plan))
     print("# warning: only {} of disk space available\n", human_bytes(free));
 }
 
@@ -150,32 +173,37 @@ std::string_view traffic_note(const run_plan& plan) {
 }
 
 void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
-  auto length = plan.training.length();
+  auto length = estimated_steps(plan);
   auto uploads = rounds.uploads_of(plan.scenario.nodes);
   print("# rounds: {}, each with {} uploads after {:.4g} local steps on "
         "average, {}\n",
-        length, uploads,
+        qualified_total(plan, std::to_string(length)), uploads,
         steps_of_all(plan) / static_cast<double>(length)
           / static_cast<double>(uploads),
         batch_text(plan.scenario));
   auto sent = charged_traffic(plan);
   print("# traffic: {:.0f} messages and {} per round, {} in total{}\n",
         sent.messages_per_round, human_bytes(sent.bytes_per_round),
-        human_bytes(sent.bytes), traffic_note(plan));
+        qualified_total(plan, human_bytes(sent.bytes)), traffic_note(plan));
 }
 
 void print_steps(const run_plan& plan) {
   const auto& x = plan.scenario;
   auto shared = plan.facts.shares_steps;
+  auto has_duration = plan.training.times.has_duration();
+  auto steps = estimated_steps(plan);
   auto per_epoch = plan.training.steps_per_epoch;
-  auto epochs = x.steps > 0
-                  ? fmt::format("{:.4g}", static_cast<double>(x.steps)
+  auto epochs = x.steps > 0 || has_duration
+                  ? fmt::format("{:.4g}", static_cast<double>(steps)
                                             / static_cast<double>(per_epoch))
                   : std::to_string(x.epochs);
-  print("# steps: {} per {}{}{}, {}\n", steps_per_node(plan),
+  print("# steps: {} per {}{}{}, {}\n",
+        qualified_total(plan, std::to_string(steps)),
         plan.facts.outline.roles.training_role,
-        shared ? " on average, more on faster workers" : "",
-        has_known_epochs(plan)
+        shared         ? " on average, more on faster workers"
+        : has_duration ? " on average"
+                       : "",
+        has_known_epochs(plan) && !has_unknown_steps(plan)
           ? fmt::format(" ({} epochs of {})", epochs, per_epoch)
           : "",
         batch_text(x));
@@ -183,7 +211,7 @@ void print_steps(const run_plan& plan) {
   print("# traffic: {} messages and {} per round of {} step{}, {} in total{}\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
         sent.steps_per_round, sent.steps_per_round == 1 ? "" : "s",
-        human_bytes(sent.bytes), traffic_note(plan));
+        qualified_total(plan, human_bytes(sent.bytes)), traffic_note(plan));
 }
 
 void print_cost(const run_plan& plan) {
@@ -199,6 +227,11 @@ void print_cost(const run_plan& plan) {
           : "");
   if (x.target.is_set())
     print("# target: {}\n", plan.facts.outline.target_note);
+  if (plan.training.times.has_duration())
+    print("# duration: {}; {}\n", to_text(x.duration),
+          has_unknown_steps(plan)
+            ? "on the real clock, only the run will tell its totals"
+            : "totals follow from the mean step times, as if no node waited");
   if (const auto& rounds = plan.facts.rounds)
     print_rounds(plan, *rounds);
   else
@@ -414,7 +447,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     {"tensors", policies},
     {"buffers", layout.unsharded().buffer_numel()},
     {"multiply_adds", plan.model->describe().multiply_adds},
-    {"steps", steps_per_node(plan)},
+    {"steps", estimated_steps(plan)},
     {"steps_per_epoch", plan.training.steps_per_epoch},
     {"messages_a_round", sent.messages_per_round},
     {"bytes_a_round", sent.bytes_per_round},
@@ -444,11 +477,17 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
   if (!has_known_epochs(plan))
     result["steps_per_epoch"] = nullptr;
   if (plan.training.unit == progress_unit::round) {
-    result["rounds"] = plan.training.length();
+    result["rounds"] = estimated_steps(plan);
     result["steps"]
       = steps_of_all(plan) / static_cast<double>(plan.scenario.nodes);
     result["steps_per_epoch"] = result["steps_a_round"] = nullptr;
   }
+  for (auto key : {"steps", "rounds", "bytes_sent"})
+    if (has_unknown_steps(plan) && result.contains(key))
+      result[key] = nullptr;
+  if (has_unknown_files(plan))
+    for (auto key : {"recording_bytes", "disk_bytes"})
+      result["estimate"][key] = nullptr;
   return result;
 }
 
@@ -586,7 +625,7 @@ exit_code validate_scenario(const run_options& options,
   print_task_optimizers(plan.optimizers);
   print_privacy(plan);
   print_cost(plan);
-  print_estimate(options, costs);
+  print_estimate(plan, options, costs);
   print_shards(plan, classes);
   print_roles(plan.model->layout().unsharded());
   print_policies(plan.model->layout());

@@ -163,6 +163,43 @@ void erase_alternatives(toml::table& base, const toml::table& layer) {
   }
 }
 
+/// Returns 0 for an absent or invalid value, which the reader reports later.
+std::chrono::nanoseconds time_or_zero(toml::node_view<const toml::node> value) {
+  try {
+    return parse_duration(value.value_or(std::string{"0s"}));
+  } catch (const input_error&) {
+    return std::chrono::nanoseconds{0};
+  }
+}
+
+/// Makes a time in `layer` replace the counts of `base`, and the reverse.
+void erase_time_alternatives(toml::table& base, const toml::table& layer) {
+  auto erase = [&](const char* name, const char* time_key,
+                   std::initializer_list<const char*> count_keys) {
+    auto table = base[name].as_table();
+    if (table == nullptr)
+      return;
+    for (auto key : count_keys) {
+      if (time_or_zero(layer[name][time_key]).count() > 0)
+        table->erase(key);
+      else if (layer[name][key].value_or(int64_t{0}) > 0)
+        table->erase(time_key);
+    }
+  };
+  erase("training", "duration", {"epochs", "steps", "rounds"});
+  erase("evaluation", "interval", {"every", "every_steps"});
+}
+
+/// Returns a tenth of the duration, unless a key says when to evaluate. It is
+/// rounded up, so that there is no eleventh interval.
+std::chrono::nanoseconds default_interval_of(const toml::table& source) {
+  if (source["evaluation"]["every"]
+      || source["evaluation"]["every_steps"].value_or(int64_t{0}) > 0)
+    return std::chrono::nanoseconds{0};
+  auto total = time_or_zero(source["training"]["duration"]);
+  return (total + std::chrono::nanoseconds{9}) / 10;
+}
+
 /// Removes the digest of a file that `layer` replaces.
 void erase_stale_digests(toml::table& base, const toml::table& layer) {
   for (auto [name, key] : {std::pair{"network", "matrix"},
@@ -385,15 +422,60 @@ bool has_epoch_schedule(std::span<const toml::table> files) {
   return result;
 }
 
-/// Makes "step" the default of `lr_schedule.unit`, unless the rate is constant.
-void default_to_step_schedule(loaded_scenario& x) {
-  if (x.locations.is_set("lr_schedule.unit")
+/// Returns the schedule unit that suits the length of the run for which the
+/// files define their schedule; empty if they lack a schedule or a length.
+std::string written_schedule_unit(std::span<const toml::table> files) {
+  std::string unit;
+  std::string result;
+  bool has_schedule = false;
+  for (const auto& file : files) {
+    auto training = file["training"];
+    if (time_or_zero(training["duration"]).count() > 0)
+      unit = "percent";
+    else if (training["steps"].value_or(int64_t{0}) > 0)
+      unit = "step";
+    else if (training["epochs"] || training["rounds"])
+      unit = "epoch";
+    has_schedule = has_schedule || file.contains("lr_schedule");
+    if (file.contains("lr_schedule") || (has_schedule && result.empty()))
+      result = unit;
+  }
+  return result;
+}
+
+/// Changes the default of a key of [lr_schedule], unless the rate is constant.
+template <class T>
+void set_schedule_default(loaded_scenario& x, const std::string& key, T value) {
+  if (x.locations.is_set("lr_schedule." + key)
       || x.locations.changed_in("lr_schedule").empty())
     return;
-  const toml::table defaults{{"unit", "step"}};
+  toml::table defaults;
+  defaults.insert(key, std::move(value));
   source_map unused;
   table_reader reader{defaults, "lr_schedule", "", unused};
   x.scenario.lr_schedule.describe(reader, "kind");
+}
+
+/// Lets the schedule span `training.duration`. Numbers that were written in
+/// another `unit` keep it.
+void default_to_time_schedule(loaded_scenario& x, std::string unit) {
+  auto make = [&] {
+    return x.locations.locate(
+      "lr_schedule", [&] { return x.scenario.lr_schedule.factory()->make(); });
+  };
+  auto written = make();
+  int64_t warmup = 0;
+  for (const auto& goal : written.goals())
+    if (goal.option == "warmup")
+      warmup = goal.position;
+  if (unit.empty()
+      || (written.needs_length() && warmup == 0
+          && !x.locations.is_set("lr_schedule.length")))
+    unit = "percent";
+  set_schedule_default(x, "unit", unit);
+  if (written.needs_length() && make().unit() == schedule_unit::percent)
+    set_schedule_default(x, "length",
+                         std::max<int64_t>(1, percent_per_run - warmup));
 }
 
 /// Applies `optimizer.groups`. A group's options default to those of
@@ -443,12 +525,14 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
   auto keeps_epochs = has_epoch_schedule({layers.data(), file_count});
+  auto written_unit = written_schedule_unit({layers.data(), file_count});
   toml::table source;
   for (size_t i = 0; i < layers.size(); ++i) {
     auto& layer = layers[i];
     if (i >= file_count)
       set_in_every_table(source, layer, settings[i - file_count]);
     erase_alternatives(source, layer);
+    erase_time_alternatives(source, layer);
     erase_stale_digests(source, layer);
     erase_replaced_keys(source, layer);
     select_python_protocol(source, layer);
@@ -463,6 +547,7 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   loaded_scenario result{scenario{all}, std::move(locations)};
   result.locations.add("", origin);
   scenario_reader reader{source, origin, result.locations, registry.policy};
+  result.scenario.evaluation_interval = default_interval_of(source);
   result.scenario.visit(reader);
   reader.finish();
   read_parameter_groups(source, all, result);
@@ -470,8 +555,10 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   // Store absolute paths, because the scenario may be reloaded from another
   // directory.
   result.scenario.plugins = all.plugins;
-  if (result.scenario.steps > 0 && !keeps_epochs)
-    default_to_step_schedule(result);
+  if (result.scenario.duration.count() > 0 || written_unit == "percent")
+    default_to_time_schedule(result, written_unit);
+  else if (result.scenario.steps > 0 && !keeps_epochs)
+    set_schedule_default(result, "unit", std::string{"step"});
   // Only the training batch of an unknown model is known to fit in memory.
   if (auto& x = result.scenario;
       !x.task.python.empty() && x.batch_size > 0

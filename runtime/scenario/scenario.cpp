@@ -209,6 +209,12 @@ void scenario::visit(scenario_visitor& visitor) {
         v.mark_conflicting("epochs",
                            "it conflicts with training.rounds; a client's "
                            "epochs per round are protocol.local_epochs");
+      v.time("duration", duration,
+             "time on the run's clock at which training ends, instead of "
+             "epochs, steps or rounds; 0s: use those");
+      if (duration.count() > 0)
+        for (auto key : {"epochs", "steps", "rounds"})
+          v.mark_conflicting(key, "it conflicts with training.duration");
       v.integer("batch_size", batch_size, at_least(0),
                 "mini-batch size per node; 0: full batch");
       v.integer(
@@ -372,6 +378,12 @@ void scenario::visit(scenario_visitor& visitor) {
                 "steps between evaluations; 0: use every");
       if (evaluation_every_steps > 0)
         v.mark_conflicting("every", "it conflicts with evaluation.every_steps");
+      v.time("interval", evaluation_interval,
+             "time between evaluations; 0s: use every or every_steps; if none "
+             "of the three is set, a tenth of training.duration");
+      if (evaluation_interval.count() > 0)
+        for (auto key : {"every", "every_steps"})
+          v.mark_conflicting(key, "it conflicts with evaluation.interval");
       v.boolean("at_start", evaluation_at_start,
                 "also evaluate the initial weights, as step 0");
       v.integer("rounds", rounds_every, at_least(0),
@@ -454,10 +466,15 @@ void scenario::visit(scenario_visitor& visitor) {
     [this](option_visitor& v) {
       v.integer("every", checkpoint_every, at_least(0),
                 "epochs between checkpoints of all nodes in checkpoints/, "
-                "written at evaluations (evaluation.every); 0 disables them");
+                "written at evaluations (evaluation.every); with "
+                "evaluation.interval, it counts intervals; 0 disables them");
       v.integer("every_steps", checkpoint_every_steps, at_least(0),
                 "steps between checkpoints, each with an evaluation and a "
                 "snapshot to resume from; 0: use every");
+      if (evaluation_interval.count() > 0)
+        v.mark_conflicting("every_steps",
+                           "the run is evaluated by time, so use "
+                           "checkpoint.every, which counts intervals");
       if (checkpoint_every_steps > 0)
         v.mark_conflicting("every", "it conflicts with checkpoint.every_steps");
       v.integer("keep", checkpoint_keep, at_least(0),

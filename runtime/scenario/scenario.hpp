@@ -135,6 +135,7 @@ struct scenario {
   int64_t epochs = 1;
   int64_t steps = 0;
   int64_t rounds = 0;
+  std::chrono::nanoseconds duration{0};
   int64_t batch_size = 32;
   int64_t accumulation_steps = 1;
   double max_grad_norm = 0;
@@ -164,6 +165,7 @@ struct scenario {
 
   int64_t evaluation_every = 1;
   int64_t evaluation_every_steps = 0;
+  std::chrono::nanoseconds evaluation_interval{0};
   bool evaluation_at_start = false;
   int64_t rounds_every = 0;
   int64_t test_samples = 0;
@@ -205,6 +207,11 @@ struct scenario {
   /// Rounds for a federated protocol; steps if the length or an interval is
   /// given in steps; otherwise epochs.
   progress_unit unit() const;
+
+  /// The unit of the positions of evaluations.
+  progress_unit report_unit() const {
+    return evaluation_interval.count() > 0 ? progress_unit::interval : unit();
+  }
 
   /// The names of the model and the dataset in outputs.
   std::string model_name() const;

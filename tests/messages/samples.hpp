@@ -279,6 +279,24 @@ inline auto fields(const stop_training&) {
   return std::tuple{};
 }
 
+inline evaluation_due sample(of<evaluation_due>, const sample_actors&) {
+  return {12};
+}
+
+inline auto fields(const evaluation_due& x) {
+  const auto& [position] = x;
+  return std::tuple{position};
+}
+
+inline evaluator_status sample(of<evaluator_status>, const sample_actors&) {
+  return {true, true};
+}
+
+inline auto fields(const evaluator_status& x) {
+  const auto& [confirms_report, must_wait] = x;
+  return std::tuple{confirms_report, must_wait};
+}
+
 inline deadline_tick sample(of<deadline_tick>, const sample_actors&) {
   return {};
 }

@@ -294,6 +294,11 @@ void role::set_weights(const at::Tensor& value) {
   node_.parameters().weights().adopt(value.contiguous());
 }
 
+void role::set_buffers(const at::Tensor& value) {
+  require_like(value, buffers(), "the argument of set_buffers");
+  node_.parameters().buffers().adopt(value.contiguous());
+}
+
 const at::Tensor& role::last_gradient() const {
   if (!has_last_gradient())
     throw error("last_gradient is not available while a computation is "
@@ -475,7 +480,9 @@ void role::request_computation() {
   computing_since_ = node_.now();
   const auto& own = *computation_;
   model_work work{.local_steps = plain_steps(),
-                  .same_batch = own.options.same_batch};
+                  .same_batch = own.options.same_batch,
+                  .only_evaluates
+                  = own.use == computation::purpose::evaluation};
   if (own.is_function()) {
     work.function = {locate_function(own.function)};
     for (const auto& [name, value] : own.arguments.fields())
@@ -524,6 +531,18 @@ int64_t role::plain_steps() const {
 
 int64_t role::undisturbed_steps() const {
   return channel_.has_waits() ? 0 : plain_steps();
+}
+
+bool role::is_within_round() const {
+  if (!computation_ || computation_->use != computation::purpose::training)
+    return std::ranges::any_of(groups_, &role_part::has_steps_to_count);
+  // Training for the whole run, or for longer than any `protocol.local_steps`,
+  // is not a round: such a protocol communicates in other handlers.
+  constexpr int64_t local_steps_max = 1'000'000;
+  auto left = computation_->remaining;
+  return computation_->is_round
+         || (left <= local_steps_max
+             && computation_->batches.steps + left < node_.steps_total());
 }
 
 void role::take_local_step() {

@@ -135,6 +135,16 @@ public:
   /// @throws error if the dtype or shape changes
   void set_weights(const at::Tensor& value);
 
+  /// The averaged buffers, such as BatchNorm statistics, as one vector. Replace
+  /// them with `set_buffers` instead of modifying them in place.
+  const at::Tensor& buffers() const {
+    return node_.parameters().buffers().read();
+  }
+
+  /// Replaces the averaged buffers, without copying.
+  /// @throws error if the dtype or shape changes
+  void set_buffers(const at::Tensor& value);
+
   /// The latest mini-batch gradient, [P].
   /// @throws error unless `has_last_gradient`
   const at::Tensor& last_gradient() const;
@@ -171,6 +181,9 @@ public:
 
   /// Override it to evaluate and save other weights, [P], than the parameters.
   at::Tensor reported_weights() override { return {}; }
+
+  /// Override it to give those weights their own `buffers`.
+  at::Tensor reported_buffers() override { return {}; }
 
   /// Sets a metric of this node. Each evaluation writes the latest value to
   /// protocol.csv.
@@ -213,9 +226,9 @@ public:
   /// Returns the `model_function::locator` of that method.
   virtual std::string locate_function(const std::string& name) const;
 
-  /// Measures the loss of the next `batches` mini-batches, without a step. Each
-  /// costs as much as a gradient and replaces `last_gradient`, but is no part
-  /// of the training metrics.
+  /// Measures the loss of the next `batches` mini-batches in evaluation mode,
+  /// without a step. Each takes the simulated time of a gradient, but is no
+  /// part of the training metrics.
   void evaluate(int64_t batches, continuation then);
 
   /// Occupies the node with the work of a program, which counts no step.
@@ -363,6 +376,7 @@ public:
   void process_function(const gradient_ready& batch,
                         function_result result) final;
   int64_t undisturbed_steps() const final;
+  bool is_within_round() const final;
   void process_message(const protocol_message& content) final;
   void process_timer() final;
   void process_loss(node_id peer, const std::string& reason) final;

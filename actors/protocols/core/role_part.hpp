@@ -63,11 +63,16 @@ public:
   /// it from doing so, and later calls `role::finish_step` itself.
   virtual bool delays_last_step() { return false; }
 
+  /// Whether the group counts several steps for one update, and the step being
+  /// counted is not the last of them.
+  virtual bool has_steps_to_count() const { return false; }
+
   /// For groups only: all handlers of an event have returned. It must start no
   /// operation.
   virtual void end_event() {}
 
-  /// Appends metrics since training started, at each evaluation.
+  /// Appends metrics since training started, at each evaluation. That may be
+  /// between any two events, so it must not affect training.
   virtual void add_metrics(std::vector<metric_value>&) {}
 };
 

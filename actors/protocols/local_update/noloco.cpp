@@ -48,6 +48,8 @@ public:
     train(end_of_round() + 1 - step(), "synchronize");
   }
 
+  at::Tensor reported_weights() override { return slow_; }
+
 private:
   /// The last step of the current round; the run may end before it.
   int64_t end_of_round() const {
@@ -122,6 +124,8 @@ public:
     options_.aggregation.describe(visitor);
     options_.compression.describe(visitor);
   }
+
+  bool has_outer_model() const override { return true; }
 
   int64_t local_steps() const override { return options_.local_steps; }
 

@@ -117,6 +117,8 @@ public:
     on("synchronize", &streaming_peer::synchronize);
     on("receive_mean", &streaming_peer::receive_mean);
     state("global", global_);
+    if (node.averages_buffers())
+      state("global_buffers", global_buffers_, never_copied);
     state("outer", outer_);
     declared_state().add_visited("transfers", [this](state_visitor& visitor) {
       visit_list(visitor, "queue", transfers_, {},
@@ -130,11 +132,14 @@ public:
   void start() override {
     if (!global_.defined())
       global_ = weights().clone();
+    if (!global_buffers_.defined() && node().averages_buffers())
+      global_buffers_ = buffers();
     transfers_.clear();
     train_round("synchronize");
   }
 
   at::Tensor reported_weights() override { return global_; }
+  at::Tensor reported_buffers() override { return global_buffers_; }
 
 private:
   /// Returns the number of steps, above `step()`, after which a fragment is
@@ -226,8 +231,10 @@ private:
     auto& own = node().parameters();
     blend(part(own.weights().writable(), transfer.fragment),
           part(global_, transfer.fragment));
-    if (node().averages_buffers())
-      blend(own.buffers().writable(), transfer.buffers);
+    if (!node().averages_buffers())
+      return;
+    blend(own.buffers().writable(), transfer.buffers);
+    global_buffers_ = transfer.buffers.clone(); // a view of the whole mean
   }
 
   streaming_options options_;
@@ -235,6 +242,8 @@ private:
   fragment_optimizer outer_;
   /// The outer parameters theta, [P].
   at::Tensor global_;
+  /// The mean of the buffers that came with the last merged fragment.
+  at::Tensor global_buffers_;
   /// Oldest first.
   std::deque<fragment_transfer> transfers_;
 };

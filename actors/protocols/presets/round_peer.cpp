@@ -10,7 +10,8 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
                        const round_options& options,
                        std::variant<neighbor_options, ring_options> group,
                        std::unique_ptr<optimizer> outer)
-  : role(node, protocol_name), options_(options) {
+  : role(node, protocol_name), options_(options),
+    has_outer_model_(outer != nullptr) {
   on("synchronize", &round_peer::synchronize);
   on("end_round", &round_peer::end_round);
   if (auto ring = std::get_if<ring_options>(&group)) {
@@ -36,6 +37,12 @@ void round_peer::start() {
   if (outer_)
     outer_->begin(weights());
   train_round("synchronize");
+}
+
+at::Tensor round_peer::reported_weights() {
+  // Without `final_sync`, the scenario asks for the replicas in the end.
+  return has_outer_model_ && step() < node().steps_total() ? outer_->anchor()
+                                                           : at::Tensor{};
 }
 
 int64_t round_peer::steps_left_in_round() const {

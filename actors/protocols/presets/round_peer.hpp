@@ -32,6 +32,7 @@ public:
              std::unique_ptr<optimizer> outer);
 
   void start() override;
+  at::Tensor reported_weights() override;
 
 private:
   int64_t steps_left_in_round() const override;
@@ -40,6 +41,7 @@ private:
   void end_round(const event& result);
 
   round_options options_;
+  bool has_outer_model_;
   std::unique_ptr<collective> group_;
   /// Whether the group averages pseudo-gradients instead of parameters.
   bool averages_updates_ = false;

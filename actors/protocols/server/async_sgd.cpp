@@ -42,6 +42,13 @@ struct worker_histograms {
   }
 };
 
+/// Rounds a lead down to two significant digits. A fast worker's lead grows
+/// throughout the run, and would otherwise add a bin with each step.
+int64_t bin_of_lead(int64_t steps) {
+  return steps < 100 ? std::max<int64_t>(0, steps)
+                     : 10 * bin_of_lead(steps / 10);
+}
+
 class async_server final : public role {
 public:
   async_server(node_context& node, const parameter_server_options& serving,
@@ -65,8 +72,7 @@ private:
   void apply(const event& push) {
     auto staleness = step() - static_cast<int64_t>(push.version);
     ++staleness_.counts[push.from][staleness];
-    ++steps_ahead_
-        .counts[push.from][std::max<int64_t>(0, push.step - slowest())];
+    ++steps_ahead_.counts[push.from][bin_of_lead(push.step - slowest())];
     auto slows_down = options_.staleness_rate == "inverse" && staleness > 1;
     if (workers_.update(node().optimizer(),
                         workers_.weighted(push.from, compensated(push)), 1,

@@ -28,6 +28,8 @@ public:
     train(local_steps_, "synchronize");
   }
 
+  at::Tensor reported_weights() override { return anchor_; }
+
 private:
   void synchronize() {
     ring_.all_gather(updates_.compress(anchor_.sub(weights())), "outer_step");
@@ -63,6 +65,8 @@ public:
                     "bits per value; 0 for no quantization");
     sparse_ring_factory::describe(visitor);
   }
+
+  bool has_outer_model() const override { return true; }
 
   int64_t local_steps() const override { return local_steps_; }
 

@@ -88,7 +88,8 @@ receiver_and_claimed_source(node_id receiver, const caf::message& message) {
 bool is_head_command(const caf::message& x) {
   return has_any_type<start_training, stop_training, worker_lost, view_proposal,
                       node_view, inject_crash, pause_node, resume_node,
-                      abandon_training, partition_links, heal_links>(x);
+                      abandon_training, partition_links, heal_links,
+                      evaluation_due, evaluator_status>(x);
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.

@@ -16,6 +16,11 @@ void apply_host_budget(run_plan& plan, const launch_spec& spec) {
       || planned->mode == privacy_mode::server)
     throw policy_refusal("privacy: this host has a privacy budget, but its "
                          "nodes would add no secret noise");
+  if (plan.training.times.has_duration()
+      && plan.scenario.privacy.max_epsilon == 0)
+    throw policy_refusal("privacy: this host has a privacy budget, but "
+                         "training.duration does not limit the run's steps; "
+                         "set privacy.max_epsilon");
   auto privacy = *planned;
   std::filesystem::path folder{policy.ledger_folder};
   accountant accounts{plan.scenario.privacy.accountant, policy.delta};

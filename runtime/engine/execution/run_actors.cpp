@@ -2,6 +2,7 @@
 
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluation_queue.hpp"
 #include "actors/membership/membership.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/initial_weights.hpp"
@@ -58,7 +59,6 @@ membership_config make_membership_config(const run_plan& plan,
     = result.servers.empty()
       && plan.scenario.protocol.factory()->tolerates_drops();
   result.observer = all_nodes.observer;
-  result.evaluator = all_nodes.evaluator;
   return result;
 }
 
@@ -73,6 +73,7 @@ evaluator_config make_evaluator_config(const run_plan& plan,
   result.top = plan.scenario.evaluation_top_k;
   result.mean_model = plan.scenario.evaluation_mean_model;
   result.at_start = plan.training.evaluates_at_start;
+  result.times = plan.training.times;
   result.stopping = stopping_of(plan);
   result.nodes = plan.training.nodes;
   result.servers = plan.training.servers;
@@ -113,6 +114,7 @@ run_actors::run_actors(caf::actor_system& system, const run_plan& plan,
   auto awaits_actors = system.await_actors_before_shutdown();
   system.await_actors_before_shutdown(false);
   if (local.observer == nullptr) {
+    actors_.evaluation_queue = actors_.evaluator;
     spawn_nodes(services, local, remote);
   } else {
     // On the virtual clock, this order determines the order of events.
@@ -176,7 +178,13 @@ void run_actors::spawn_coordination(const actor_services& services,
   coordinator_config config;
   for (const auto& own : plan_.nodes)
     config.nodes.push_back({own.id, resolve_(no_node, own.id)});
-  config.evaluator = actors_.evaluator;
+  actors_.evaluation_queue = adopt(system_.spawn<evaluation_queue>(
+    make_evaluator_config(plan_, *services.environment->compute, observer),
+    actors_.evaluator, config.nodes));
+  if (virtual_scheduler::of(system_) == nullptr)
+    actors_.evaluator = actors_.evaluation_queue;
+  config.evaluator = actors_.evaluation_queue;
+  config.times = training.times;
   for (const auto& shard : training.servers)
     config.servers.push_back(shard.server);
   config.shared_steps = plan_.facts.shares_steps;
@@ -185,6 +193,7 @@ void run_actors::spawn_coordination(const actor_services& services,
   config.stop_timeout += remote.transfer_allowance;
   if (plan_.membership != nullptr) {
     auto rules = make_membership_config(plan_, config);
+    rules.evaluator = actors_.evaluator;
     rules.proposal_timeout = remote.proposal_timeout;
     rules.released = remote.released;
     install_snapshot_hooks(services, rules);
@@ -204,6 +213,7 @@ std::vector<std::pair<caf::actor, peer_table>> run_actors::peer_tables() const {
       table.neighbors.push_back({id, resolve_(own.id, id)});
     table.coordinator = actors_.coordinator;
     table.evaluator = actors_.evaluator;
+    table.evaluation_queue = actors_.evaluation_queue;
     table.membership = actors_.membership;
     table.resolve_peer = std::bind_front(resolve_, own.id);
     table.network = actors_.network;

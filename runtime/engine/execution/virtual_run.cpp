@@ -99,6 +99,39 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
   }
 }
 
+/// Sends the coordinator a tick at each time of a `time_plan`, after all other
+/// events of that instant. No tick is scheduled on the clock, so run snapshots
+/// and the detection of deadlocks need not know of them.
+class tick_source {
+public:
+  /// A resumed run repeats a tick of its first instant, which nodes ignore.
+  tick_source(const time_plan& times, virtual_clock& clock)
+    : times_(times), clock_(clock) {
+    using namespace std::chrono_literals;
+    auto now = clock.now().time_since_epoch() - virtual_start;
+    next_
+      = times.is_over(now) ? now : times.next_after(std::max(0ns, now - 1ns));
+  }
+
+  /// Advances the clock and sends a tick, if that is the next thing to happen.
+  bool send_if_next(const caf::actor& coordinator) {
+    if (!next_)
+      return false;
+    virtual_clock::time_point due{virtual_start + *next_};
+    if (!clock_.is_idle_through(due))
+      return false;
+    clock_.now(due);
+    caf::anon_send(coordinator, caf::tick_atom::value);
+    next_ = times_.next_after(*next_);
+    return true;
+  }
+
+private:
+  time_plan times_;
+  virtual_clock& clock_;
+  std::optional<std::chrono::nanoseconds> next_;
+};
+
 } // namespace
 
 run_end run_virtual(const run_plan& plan, const run_settings& settings,
@@ -171,6 +204,7 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       scheduler.run_ready();
     states.readmit_absent_nodes();
   }
+  tick_source ticks{plan.training.times, time};
   for (int64_t iteration = 0; !watch.end(); ++iteration) {
     auto is_interrupted
       = iteration % events_per_stop_check == 0 && should_stop_run(settings);
@@ -187,6 +221,8 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
     states.change_network(changed_network(plan, *environment), *environment);
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
+    if (!stopping && ticks.send_if_next(actors.get().coordinator))
+      continue;
     if (!time.deliver_next())
       watch.notify(
         run_end{exit_code::lost,

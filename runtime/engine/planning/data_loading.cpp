@@ -39,7 +39,8 @@ bool has_task_scheduler(const run_plan& plan) {
 /// Whether the learning rate depends on the epoch.
 bool schedules_by_epoch(const run_plan& plan) {
   if (has_task_scheduler(plan))
-    return plan.optimizers.inner->unit == schedule_unit::epoch;
+    return plan.optimizers.inner->unit == schedule_unit::epoch
+           && plan.scenario.duration.count() == 0;
   const auto& choice = plan.scenario.lr_schedule;
   auto rates = choice.factory()->make();
   auto is_constant = choice.name() == "constant" && rates.goals().empty();
@@ -129,7 +130,9 @@ void check_data_loading(const run_plan& plan, const source_map& locations) {
                        reason, key);
   };
   auto rounds = scenario.protocol.factory()->servers().rounds;
-  reject("training.epochs", scenario.steps == 0 && scenario.rounds == 0,
+  auto has_duration = scenario.duration.count() > 0;
+  reject("training.epochs",
+         scenario.steps == 0 && scenario.rounds == 0 && !has_duration,
          instead(rounds ? "training.rounds" : "training.steps"));
   // A client knows the length of its own sampler.
   reject("protocol.local_epochs",
@@ -149,13 +152,14 @@ void check_data_loading(const run_plan& plan, const source_map& locations) {
          instead("Task.scheduler_interval = \"step\""));
   reject("lr_schedule.unit", by_epoch, instead("lr_schedule.unit = \"step\""));
   // The interval decides where a run stops, and which model is the best.
-  auto needs_interval = scenario.evaluation_every > 1
+  auto needs_interval = scenario.evaluation_every > 1 || has_duration
                         || scenario.checkpoint_best
                         || scenario.stopping.is_enabled();
+  auto by_time = scenario.evaluation_interval.count() > 0;
   reject("evaluation.every",
-         scenario.evaluation_every_steps == 0 && needs_interval,
+         scenario.evaluation_every_steps == 0 && !by_time && needs_interval,
          instead("evaluation.every_steps"));
-  reject("checkpoint.every", scenario.checkpoint_every > 0,
+  reject("checkpoint.every", scenario.checkpoint_every > 0 && !by_time,
          instead("checkpoint.every_steps"));
   auto snapshots = instead("recording.snapshot_every_steps");
   reject("recording.snapshot_every", scenario.recording_snapshots > 1,
@@ -169,7 +173,8 @@ void warn_of_inexact_epochs(run_plan& plan) {
   const auto& train = *plan.data.train;
   auto rounds = scenario.protocol.factory()->servers().rounds;
   if (auto reason = why_epochs_are_unknown(train); !reason.empty()) {
-    if (!rounds && scenario.evaluation_every_steps == 0)
+    if (!rounds && scenario.evaluation_every_steps == 0
+        && scenario.evaluation_interval.count() == 0)
       plan.warnings.push_back(
         fmt::format("evaluations are {} steps apart instead of one epoch, "
                     "because {}; set evaluation.every_steps",
@@ -183,7 +188,8 @@ void warn_of_inexact_epochs(run_plan& plan) {
     advice = "set protocol.local_steps for an exact length";
   else if (!rounds && scenario.steps == 0 && scenario.epochs > 1)
     advice = "set training.steps for an exact length";
-  else if (!rounds && scenario.steps > 0 && schedules_by_epoch(plan))
+  else if (!rounds && (scenario.steps > 0 || scenario.duration.count() > 0)
+           && schedules_by_epoch(plan))
     advice = "schedule the learning rate by step";
   else
     return;

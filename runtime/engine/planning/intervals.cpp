@@ -39,6 +39,8 @@ snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
 
 run_intervals intervals_of(const run_plan& plan) {
   const auto& x = plan.scenario;
+  if (plan.training.times.has_interval())
+    return {1, x.checkpoint_every, snapshot_frequency_of(plan)};
   return {in_run_units(plan, x.evaluation_every, x.evaluation_every_steps),
           in_run_units(plan, x.checkpoint_every, x.checkpoint_every_steps),
           snapshot_frequency_of(plan)};

@@ -191,6 +191,8 @@ int64_t schedule_units(const run_plan& plan, schedule_unit unit) {
       return (e.steps_total() + e.steps_per_epoch - 1) / e.steps_per_epoch;
     case schedule_unit::round:
       return std::max<int64_t>(1, steps / e.communication.schedule->round());
+    case schedule_unit::percent:
+      return percent_per_run;
     case schedule_unit::step:
       break;
   }
@@ -201,12 +203,16 @@ namespace {
 
 void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
   auto unit = plan.training.rates->unit();
+  auto is_by_time = unit == schedule_unit::percent;
+  if (plan.training.times.has_duration() && !is_by_time)
+    return; // the number of steps is unknown
   auto units = schedule_units(plan, unit);
   if (plan.training.unit == progress_unit::round)
     unit = schedule_unit::round;
-  auto name = unit == schedule_unit::epoch   ? "epoch"
-              : unit == schedule_unit::round ? "round"
-                                             : "step";
+  auto name = is_by_time                     ? "percent"
+              : unit == schedule_unit::epoch ? "epochs"
+              : unit == schedule_unit::round ? "rounds"
+                                             : "steps";
   auto hint = unit == schedule_unit::epoch && plan.scenario.steps > 0
                 ? "; to count steps, set lr_schedule.unit = \"step\""
                 : "";
@@ -214,7 +220,7 @@ void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
     if (goal.position > units)
       locations.warn(
         "lr_schedule." + goal.option,
-        fmt::format("is never completed: it needs {} {}s, but the run has {}{}",
+        fmt::format("is never completed: it needs {} {}, but the run has {}{}",
                     goal.position, name, units, hint));
 }
 
@@ -318,12 +324,16 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
   }
   const auto& e = plan.training;
   auto never_reached
-    = e.unit == progress_unit::round
+    = e.times.has_duration()
+        ? fmt::format("is never reached: the run has {} intervals",
+                      plan.facts.length.value_or(0))
+      : e.unit == progress_unit::round
         ? fmt::format("is never reached: the run has {} rounds", e.length())
       : x.steps > 0
         ? fmt::format("is never reached: training.steps is {}", x.steps)
         : fmt::format("is never reached: training.epochs is {}", x.epochs);
-  auto no_checkpoint = intervals_of(plan).checkpoint > e.length();
+  auto no_checkpoint
+    = intervals_of(plan).checkpoint > plan.facts.length.value_or(count_max);
   auto unit_hint
     = x.steps > 0 ? ", and this key counts epochs; use checkpoint.every_steps"
                   : "";
@@ -334,6 +344,10 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
        "has no effect: the model has no frozen tensors");
   warn("recording.snapshot_every_steps",
        x.recording_every_steps > e.steps_total(), never_reached);
+  warn("protocol.final_sync", e.times.has_duration(),
+       "has no effect: training.duration discards an incomplete last round");
+  warn("protocol.shared_steps", e.times.has_duration(),
+       "does not change the length: all workers train for training.duration");
   warn("link.duplicate", x.clock == "real" && x.link.duplicate > 0,
        "disables run snapshots on the real clock, so `resume` would restart "
        "from the beginning");
@@ -470,7 +484,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                    !has_start && x.model.name() == "gpt",
                    "gpt has its own initialization");
   warn_ineffective("lr_schedule.unit",
-                   plan.training.unit == progress_unit::round,
+                   plan.training.unit == progress_unit::round
+                     && !plan.training.times.has_duration(),
                    "the schedule of a federated run counts rounds");
   warn_ineffective("training.drop_last", x.batch_size <= 1,
                    "every batch is complete");

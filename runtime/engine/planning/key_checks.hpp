@@ -44,6 +44,7 @@ std::string how_to_declare(const scenario& scenario,
                            std::string_view capability);
 
 /// Length of the run in learning rate schedule units; at least 1.
+/// @pre with `training.duration`, `unit` is percent
 int64_t schedule_units(const run_plan& plan, schedule_unit unit);
 
 /// Returns a warning for each non-default key that has no effect.

@@ -1,6 +1,6 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 
-#include "actors/evaluation/evaluator.hpp"
+#include "actors/evaluation/model_scorer.hpp"
 #include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/training/task_evaluation.hpp"

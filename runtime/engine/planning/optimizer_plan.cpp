@@ -48,6 +48,57 @@ void require_one_shard(const run_plan& plan, const task_optimizer& x,
       locations.location("protocol.servers"), x.name));
 }
 
+/// Returns the lowest and highest factor of the positions in [first, end).
+std::pair<double, double> factor_range(const schedule& rates, int64_t first,
+                                       int64_t end) {
+  auto low = rates.rate(1, first);
+  auto high = low;
+  for (auto position = first + 1; position < end; ++position) {
+    low = std::min(low, rates.rate(1, position));
+    high = std::max(high, rates.rate(1, position));
+  }
+  return {low, high};
+}
+
+/// Whether a scheduler that gives `coarse` for 100 steps gives the same curve,
+/// stretched, for a longer run. Rounding may shift it by two positions.
+bool scales_with_length(const task_optimizer& source, const schedule& coarse) {
+  constexpr int64_t stretch = 10;
+  constexpr int64_t shift = 2;
+  auto fine = source.for_length(stretch * percent_per_run).rates.value();
+  auto [lowest, highest] = factor_range(coarse, 0, percent_per_run);
+  auto tolerance = 0.01 * (highest - lowest);
+  for (int64_t position = 0; position < percent_per_run; ++position) {
+    auto [low, high]
+      = factor_range(fine, stretch * std::max<int64_t>(0, position - shift),
+                     stretch * std::min(percent_per_run, position + shift + 1));
+    auto factor = coarse.rate(1, position);
+    if (factor < low - tolerance || factor > high + tolerance)
+      return false;
+  }
+  return lowest < highest; // or else its first milestone may be a later step
+}
+
+/// Returns an optimizer whose scheduler steps once per percent of the duration.
+/// @throws input_error if the scheduler has fixed numbers of steps
+scheduled_optimizer scheduled_by_time(const task_optimizer& source,
+                                      std::string_view field) {
+  auto result = source.for_length(percent_per_run);
+  if (!result.rates)
+    return result;
+  auto rates = *result.rates;
+  if (!scales_with_length(source, rates))
+    throw input_error(fmt::format(
+      "Task.{}: cannot follow training.duration, because its rates do not "
+      "scale with its argument `steps`; derive all its lengths from that, as "
+      "in CosineAnnealingLR(optimizer, steps), or remove training.duration",
+      field));
+  result.rates.emplace(
+    schedule_unit::percent, warm_up{},
+    [rates](int64_t position) { return rates.rate(1, position); });
+  return result;
+}
+
 void adopt_inner(run_plan& plan, const task_optimizer& inner,
                  const source_map& locations) {
   auto& x = plan.scenario;
@@ -70,6 +121,8 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
   if (inner.unit)
     replace_table(plan, "lr_schedule", x.lr_schedule, "scheduler", locations);
   auto [rule, rates] = locations.locate("task.python", [&] {
+    if (training.times.has_duration())
+      return scheduled_by_time(inner, "scheduler");
     return inner.for_length(inner.unit ? schedule_units(plan, *inner.unit) : 1);
   });
   training.optimizer = std::move(rule);
@@ -91,12 +144,21 @@ void adopt_outer(run_plan& plan, const task_optimizer& outer,
         || key == "protocol.slow_lr" || key == "protocol.slow_momentum")
       throw_task_conflict(locations, key, "outer_optimizer");
   require_one_shard(plan, outer, locations);
+  if (outer.unit && training.times.has_duration()
+      && training.protocol->fixed_options().contains("fragments"))
+    throw input_error(fmt::format(
+      "{}: Task.outer_scheduler: cannot follow training.duration, because the "
+      "replicas of {} merge a fragment at different times; remove it, or set "
+      "training.steps instead",
+      locations.location("task.python"), plan.scenario.protocol.name()));
   int64_t steps = 1;
   for (const auto& node : plan.nodes)
     steps = std::max(steps, training.steps_total() * node.updates_per_step);
   auto period = training.protocol->local_steps();
   training.outer_period = period;
   training.outer_optimizer = locations.locate("task.python", [&] {
+    if (training.times.has_duration())
+      return scheduled_by_time(outer, "outer_scheduler");
     return outer.for_length((steps + period - 1) / period);
   });
 }
@@ -131,6 +193,25 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
       [=](int64_t position) { return rates.rate(scale, position); },
       rates.goals());
   }
+}
+
+void check_schedule_unit(const run_plan& plan, const source_map& locations) {
+  const auto& rates = plan.training.rates.value();
+  auto is_by_time = rates.unit() == schedule_unit::percent;
+  auto has_duration = plan.training.times.has_duration();
+  if (is_by_time && !has_duration)
+    throw input_error(fmt::format(
+      "{}: lr_schedule.unit: the schedule counts percent of training.duration, "
+      "which is not set; set it, or set lr_schedule.unit to \"step\" or "
+      "\"epoch\"",
+      locations.location("lr_schedule.unit")));
+  if (has_duration && !is_by_time && rates.needs_length())
+    throw input_error(fmt::format(
+      "{}: lr_schedule.unit: the {} schedule needs the length of the run, "
+      "which training.duration gives only as a time; set lr_schedule.unit = "
+      "\"percent\", with a warmup and a length that add up to 100",
+      locations.location("lr_schedule.unit"),
+      plan.scenario.lr_schedule.name()));
 }
 
 void check_clipping(const run_plan& plan, const source_map& locations) {

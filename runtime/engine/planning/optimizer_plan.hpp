@@ -15,4 +15,8 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations);
 ///   personal tensors
 void check_clipping(const run_plan& plan, const source_map& locations);
 
+/// @throws input_error if a schedule counts percent without
+///   `training.duration`, or needs a number of steps with it
+void check_schedule_unit(const run_plan& plan, const source_map& locations);
+
 } // namespace caps

@@ -179,6 +179,8 @@ int64_t steps_per_epoch(const run_plan& plan, const sampler_options& sampling) {
 /// adds an evaluation for each; a run that counts epochs waits for the next
 /// one.
 std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
+  if (plan.training.times.has_interval())
+    return {};
   auto every = intervals_of(plan);
   if (plan.training.unit != progress_unit::epoch && every.checkpoint > 0)
     return {every.evaluation, every.checkpoint};
@@ -319,7 +321,10 @@ void check_protocol(const run_plan& plan, const source_map& locations) {
   // All nodes share the schedule, whose minimum is at the start or the end.
   locations.locate("lr_schedule", [&] {
     const auto& rates = *plan.training.rates;
-    for (auto position : {int64_t{0}, schedule_units(plan, rates.unit()) - 1})
+    auto has_end = !plan.training.times.has_duration()
+                   || rates.unit() == schedule_unit::percent;
+    int64_t last = has_end ? schedule_units(plan, rates.unit()) - 1 : 0;
+    for (auto position : {int64_t{0}, last})
       check(plan.nodes.front(), rates.rate(learning_rate, position));
   });
 }
@@ -387,10 +392,12 @@ void plan_batches(const run_plan& plan, const source_map& locations,
   if (const auto& loading = training.train->loading();
       !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
     training.shard_sizes = loading.stream_sizes;
-  if (auto rounds = x.protocol.factory()->servers().rounds)
+  if (auto rounds = x.protocol.factory()->servers().rounds) {
     count_rounds(x, *rounds, training);
-  else if (!has_known_epochs(plan))
+  } else if (!has_known_epochs(plan)) {
     training.steps_per_epoch = count_max;
+    training.unit = progress_unit::step; // a duration does not imply this
+  }
 }
 
 training_config plan_training(const run_plan& plan,
@@ -412,6 +419,7 @@ training_config plan_training(const run_plan& plan,
     = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
   result.train = plan.data.train;
   result.unit = x.unit();
+  result.times = {.duration = x.duration, .interval = x.evaluation_interval};
   if (result.train != nullptr)
     plan_batches(plan, locations, result);
   else
@@ -664,7 +672,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   result.communication = &plan.training.communication;
   result.mixing = &plan.mixing;
   result.nodes = plan.training.nodes;
-  result.steps = plan.training.steps_total();
+  result.steps = estimated_steps(plan);
   result.learning_rate = learning_rate;
   if (plan.model != nullptr)
     result.layout = &plan.model->layout();
@@ -728,6 +736,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.training.has_idle_nodes = std::ranges::any_of(
     result.nodes, [](const node_config& own) { return own.duties.idles; });
   adopt_task_optimizers(result, locations);
+  check_schedule_unit(result, locations);
   check_clipping(result, locations);
   assign_devices(result, locations);
   plan_membership(result, locations);
@@ -738,6 +747,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   plan_privacy(result, locations);
   plan_metrics(result, directions, locations);
   plan_compute(result, locations);
+  plan_times(result, locations);
   for (const auto& text : find_ineffective_keys(result, locations))
     result.warn_of_scenario(text);
   if (result.facts.has_model)

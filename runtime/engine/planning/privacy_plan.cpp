@@ -226,6 +226,10 @@ void resolve_privacy(scenario& x, const source_map& locations) {
             "privacy.level",
             "needs noise; set privacy.target_epsilon or "
             "privacy.noise_multiplier");
+  refuse_if(options.target_epsilon > 0 && x.duration.count() > 0,
+            "privacy.target_epsilon",
+            "needs the number of steps, which training.duration leaves open; "
+            "set privacy.noise_multiplier and privacy.max_epsilon instead");
   refuse_if(x.departed_data != "keep", "membership.data",
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");

@@ -45,8 +45,12 @@ run_facts derive_facts(const run_plan& plan) {
       || !protocol.compression_traits().value_or(no_compression).fixed_size
       || training.describe_model().has_custom_step;
   result.parameters = training.layout().numel();
-  if (!runs_program) {
-    result.length = training.length();
+  if (const auto& times = training.times; times.has_duration()) {
+    if (times.has_interval())
+      result.length = times.intervals_begun(times.duration);
+  } else if (!runs_program) {
+    if (!times.has_interval())
+      result.length = training.length();
     result.steps_total
       = (needs.rounds ? 1 : scenario.nodes) * training.steps_total();
   }

@@ -40,10 +40,14 @@ struct run_facts {
 
   /// Number of shared parameters; 0 without a model.
   int64_t parameters = 0;
-  /// In `training_config::unit`; unset if a program decides when it ends.
+  /// In `training_config::report_unit`; unset if only the run will tell.
   std::optional<int64_t> length;
-  /// Steps of all nodes, or the rounds of a federated run; unset like `length`.
+  /// Steps of all nodes, or the rounds of a federated run; unset if a program
+  /// or a duration ends the run.
   std::optional<int64_t> steps_total;
+  /// Mean steps of a node, or federated rounds, per second of the compute
+  /// models if no node waits. Set only with a duration or an interval.
+  std::optional<double> step_rate{};
   /// Set in a federated run.
   std::optional<federated_rounds> rounds;
 

@@ -1,5 +1,6 @@
 #include "runtime/engine/planning/run_length.hpp"
 
+#include "actors/node/node_context.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 
@@ -7,6 +8,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <functional>
 #include <numeric>
 
 namespace caps {
@@ -55,7 +59,107 @@ bool has_built_in_protocol(const scenario& x) {
               > 0;
 }
 
+/// Approximates the mean of a normal time that is clamped at 0, in seconds.
+double clamped_mean_seconds(std::chrono::duration<double> mean,
+                            std::chrono::duration<double> deviation) {
+  return std::max(mean.count(), 0.4 * deviation.count());
+}
+
+/// @param batches the mean number of mini-batches in a step
+double modeled_step_seconds(const compute_model& x, double batches) {
+  auto own = batches * clamped_mean_seconds(x.step_time, x.step_time_std);
+  if (x.trace_times) {
+    std::chrono::duration<double> sum{0};
+    for (auto each : *x.trace_times)
+      sum += each;
+    own = sum.count() / static_cast<double>(x.trace_times->size());
+  }
+  return own * x.slowdown + clamped_mean_seconds(x.delay, x.delay_std);
+}
+
+/// Returns the steps, or a client's uploads, per second of computation.
+double unhindered_rate(const run_plan& plan, const node_config& node) {
+  constexpr double clock_resolution = 1e-9;
+  const auto& training = plan.training;
+  auto batches = has_known_epochs(plan)
+                   ? batches_per_pass(plan, training.sampling, node.id)
+                   : training.accumulation_steps;
+  auto pass = (batches - 1) / training.accumulation_steps + 1;
+  auto each = modeled_step_seconds(node.compute, static_cast<double>(batches)
+                                                   / static_cast<double>(pass));
+  if (each < clock_resolution && training.times.has_duration()
+      && plan.scenario.clock == "virtual")
+    throw input_error(
+      fmt::format("training.duration: the steps of node {} take no simulated "
+                  "time, so the run might never end; raise its "
+                  "compute.step_time",
+                  node.id));
+  if (const auto& rounds = plan.facts.rounds)
+    each *= static_cast<double>(rounds->local_steps_of(pass));
+  return 1 / std::max(each, clock_resolution);
+}
+
+/// If only some clients train at a time, assumes that the fastest do.
+double unhindered_rate(const run_plan& plan) {
+  std::vector<double> rates;
+  for (const auto& node : plan.nodes)
+    if (node.duties.has_data)
+      rates.push_back(unhindered_rate(plan, node));
+  std::ranges::sort(rates, std::greater{});
+  auto nodes = plan.scenario.nodes;
+  auto rounds = plan.facts.rounds.value_or(federated_rounds{});
+  rates.resize(
+    static_cast<size_t>(std::min(nodes, rounds.concurrency_of(nodes))));
+  return std::accumulate(rates.begin(), rates.end(), 0.0)
+         / static_cast<double>(rounds.uploads_of(nodes));
+}
+
+int64_t nearest_length(double x) {
+  return std::llround(std::clamp(x, 1.0, static_cast<double>(count_max)));
+}
+
 } // namespace
+
+void plan_times(run_plan& plan, const source_map& locations) {
+  const auto& times = plan.training.times;
+  if (!times.is_enabled())
+    return;
+  plan.facts.step_rate = locations.locate(
+    "training.duration", [&] { return unhindered_rate(plan); });
+  if (!times.has_interval())
+    return;
+  constexpr int64_t evaluations_max = 1'000'000;
+  auto place = locations.location("evaluation.interval");
+  if (plan.scenario.clock == "real" && !times.has_duration()) {
+    if (times.interval < std::chrono::milliseconds{1})
+      throw input_error(place
+                        + ": evaluation.interval: is too short for the real "
+                          "clock; use at least \"1ms\"");
+  } else if (auto count = estimated_positions(plan); count > evaluations_max) {
+    throw input_error(
+      fmt::format("{}: evaluation.interval: gives {} evaluations, but the "
+                  "limit is {}; use a longer interval",
+                  place, count, evaluations_max));
+  }
+}
+
+int64_t estimated_steps(const run_plan& plan) {
+  const auto& times = plan.training.times;
+  if (!times.has_duration() || !plan.facts.step_rate)
+    return plan.training.steps_total();
+  return nearest_length(*plan.facts.step_rate * to_seconds(times.duration));
+}
+
+int64_t estimated_positions(const run_plan& plan) {
+  const auto& times = plan.training.times;
+  if (!times.has_interval())
+    return (estimated_steps(plan) - 1) / plan.training.steps_per_unit() + 1;
+  if (times.has_duration())
+    return times.intervals_begun(times.duration);
+  return nearest_length(static_cast<double>(estimated_steps(plan))
+                        / plan.facts.step_rate.value()
+                        / to_seconds(times.interval));
+}
 
 int64_t period_of(const run_plan& plan) {
   if (plan.facts.rounds)
@@ -90,6 +194,8 @@ void set_length(run_plan& plan, int64_t length) {
   if (training.unit == progress_unit::epoch)
     training.unit = progress_unit::step;
   training.steps = length;
+  training.times = {};
+  plan.scenario.evaluation_interval = training.times.interval;
   training.evaluation_intervals = {length};
   plan.facts = derive_facts(plan);
 }
@@ -120,6 +226,9 @@ void plan_extrapolation(run_plan& plan, const source_map& locations) {
   auto obstacle = plan.training.unit == progress_unit::epoch
                     ? "epochs instead of training.steps"
                     : source_of_change(plan);
+  if (const auto& times = plan.training.times; times.is_enabled())
+    obstacle
+      = times.has_duration() ? "training.duration" : "evaluation.interval";
   if (target.extrapolate == "auto"
       && (events * static_cast<double>(full_length) <= full_run_events_max
           || !obstacle.empty() || !has_built_in_protocol(plan.scenario)))

@@ -4,11 +4,26 @@
 
 #include <optional>
 
-// Shortens runs whose time grows linearly with their length. Lengths are in the
-// unit of `training_config::steps_total`: steps, or rounds of a federated run.
-// All functions require `run_facts::has_model`.
+// Relates the length of a run to its time. Lengths are in the unit of
+// `training_config::steps_total`: steps, or rounds of a federated run.
 
 namespace caps {
+
+/// Sets `run_facts::step_rate`, once the compute models are planned.
+/// @throws input_error if the run would never reach its duration, or would have
+///   too many evaluations
+void plan_times(run_plan& plan, const source_map& locations);
+
+/// Returns the length of the run; with a duration, its mean over the nodes if
+/// none of them waits. The real clock does not follow the compute models, so
+/// there, that mean may size memory but must not be reported.
+int64_t estimated_steps(const run_plan& plan);
+
+/// Like `estimated_steps`, in `training_config::report_unit`.
+int64_t estimated_positions(const run_plan& plan);
+
+// The functions below shorten runs whose time grows linearly with their length.
+// They require `run_facts::has_model`, and a run without a duration.
 
 /// Returns the length after which the declared pattern of messages repeats.
 int64_t period_of(const run_plan& plan);

@@ -151,10 +151,19 @@ void check_placement(const network_topology& before,
                       "list the same hosts in the same order");
 }
 
-/// Throws `input_error` if the nodes would get other neighbors in their ring.
+/// Throws `input_error` if the nodes would get other neighbors in their ring,
+/// or different learning rates.
 void check_ring(const loaded_scenario& original, const run_plan& plan) {
   if (!plan.training.protocol->forms_ring())
     return;
+  // The messages of a pending operation would lack the time.
+  auto is_by_time = [](const scenario& x) {
+    return x.lr_schedule.factory()->make().unit() == schedule_unit::percent;
+  };
+  if (is_by_time(plan.scenario) && !is_by_time(original.scenario))
+    throw input_error("lr_schedule.unit: cannot become \"percent\" during a "
+                      "run on a ring, whose replicas would differ; start the "
+                      "run with a schedule in percent");
   auto before = plan_ring(original.scenario, original.locations);
   const auto& after = plan.training.communication.ring;
   if (before.positions != after.positions || before.sites != after.sites)

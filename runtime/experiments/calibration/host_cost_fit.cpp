@@ -74,6 +74,9 @@ cost_list costs_to_fit(const std::vector<measured_round>& rows,
 /// Simulates the time of a round, without those of starting and ending.
 double round_seconds(const run_plan& original, const cost_list& costs,
                      const run_settings& settings) {
+  if (original.training.times.has_duration())
+    throw input_error("training.duration: calibrate times a fixed number of "
+                      "rounds; remove this key from the table's scenarios");
   auto changed = original.scenario;
   auto& options = changed.network.costs;
   for (const auto& x : costs)

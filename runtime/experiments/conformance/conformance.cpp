@@ -118,6 +118,11 @@ private:
   /// Keeps no plan, because forked runs must not inherit a task's workers.
   void read_plan() {
     auto plan = make_plan(scenario_with({}));
+    if (plan.training.times.has_duration())
+      throw input_error(fmt::format(
+        "training.duration: test-protocol checks that the nodes finish by "
+        "themselves; add --set training.{}=N",
+        plan.facts.rounds ? "rounds" : "steps"));
     check_simulation_memory(plan);
     nodes_ = plan.nodes.size();
     counts_rounds_ = plan.training.unit == progress_unit::round;

@@ -37,10 +37,12 @@ json_object describe_scenario(loaded_scenario loaded) {
       "compute.measure: each run of a study would get another step time; also "
       "set the compute.measured_step_time that `caps_runtime check` prints");
   return {{"toml", to_toml(resolved)},
-          {"unit", unit_name(resolved.unit())},
+          {"unit", unit_name(resolved.report_unit())},
           {"epochs", resolved.epochs},
           {"steps", resolved.steps},
           {"rounds", resolved.rounds},
+          {"duration_ns", resolved.duration.count()},
+          {"interval_ns", resolved.evaluation_interval.count()},
           {"evaluation_every_steps", resolved.evaluation_every_steps}};
 }
 

@@ -17,7 +17,8 @@ struct study_query_options : common_options {
 /// A query has a `kind`, which selects the answer. The first four also take a
 /// `scenario` file and its `settings` (key=value).
 /// - "scenario": `toml` as a run would save it, the progress `unit`, and the
-///   keys `epochs`, `steps`, `rounds` and `evaluation_every_steps`.
+///   keys `epochs`, `steps`, `rounds`, `duration_ns`, `interval_ns` and
+///   `evaluation_every_steps`.
 /// - "length": `length` in that unit and `steps_per_epoch`, which is null if it
 ///   is unknown. Loads the data.
 /// - "objective": `name`, `minimize`, `scale` and `digits` of the query's

@@ -10,7 +10,8 @@ from typing import Any
 
 Callback = Callable[[dict[str, float]], Any]
 
-_INTEGER_COLUMNS = {"node", "epoch", "round", "global_step", "step", "bytes_sent", "train_samples"}
+_POSITION_COLUMNS = {"epoch", "round", "global_step", "interval"}
+_INTEGER_COLUMNS = {"node", *_POSITION_COLUMNS, "step", "bytes_sent", "train_samples"}
 _BUFFER_SIZE = 1 << 16
 
 

@@ -99,6 +99,18 @@ class Node(_Proxy):
     def weights(self, value: torch.Tensor) -> None:
         self._link.set("node.weights", value)
 
+    @property
+    def buffers(self) -> torch.Tensor:
+        """The averaged buffers, such as BatchNorm statistics, as one vector, which may be empty.
+
+        Assign to them, or modify them in place. Local buffers are not included.
+        """
+        return self._link.get("node.buffers")
+
+    @buffers.setter
+    def buffers(self, value: torch.Tensor) -> None:
+        self._link.set("node.buffers", value)
+
     def optimizer_step(self, direction: torch.Tensor) -> None:
         """Apply the node's optimizer, with `direction`, [P], in place of the gradient.
 

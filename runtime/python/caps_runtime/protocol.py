@@ -189,6 +189,8 @@ class Protocol(_Protocol):
         site_state: The same for a site aggregator.
         reported_weights: Names an entry of `state`, [P], that is evaluated and saved in place of
             the parameters.
+        reported_buffers: Names the entry with the buffers of `reported_weights`, such as its
+            BatchNorm statistics. Declare it as ``State("buffers")``.
         messages: The fields by kind of message, or None for any fields. A kind is the name of an
             `on_message` handler, or the argument ``kind`` of ``reply``, ``post`` and ``exchange``.
         field_sizes: For ``[target]``: how the tensors in messages grow with the model, by name or
@@ -234,6 +236,7 @@ class Protocol(_Protocol):
     server_state: Mapping[str, State | Optimizer] = MappingProxyType({})
     site_state: Mapping[str, State | Optimizer] = MappingProxyType({})
     reported_weights: str = ""
+    reported_buffers: str = ""
     messages: Mapping[str, Mapping[str, Field] | None] = MappingProxyType({})
     compressible: bool = False
     compressed_messages: Sequence[str] = ()

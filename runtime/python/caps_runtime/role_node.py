@@ -67,6 +67,8 @@ class RoleNode(Node):
     Attributes:
         nodes: The number of nodes in the run, including servers and sites.
         steps_total: The steps after which training ends; at a federated server, the rounds.
+            With ``training.duration``, it is at least 10**12, which no node reaches, so do not
+            derive a schedule from it.
         is_late_joiner: Whether the node has joined a run in progress.
     """
 
@@ -271,7 +273,8 @@ class RoleNode(Node):
     def evaluate(self, batches: int | None = None, *, then: Handler, kept: Values = None) -> None:
         """Measure ``event.loss`` on the next training batches, by default one pass, without a step.
 
-        Each batch costs as much as a gradient, and replaces `last_gradient`.
+        The model is in evaluation mode, as after ``model.eval()``. Each batch takes the simulated
+        time of a gradient, but leaves `last_gradient` unchanged.
         """
         count = None if batches is None else operator.index(batches)
         self._operate("evaluate", then=then, kept=kept, batches=count)

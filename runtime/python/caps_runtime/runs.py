@@ -80,7 +80,8 @@ class Run:
             metric: A column of `metrics`, such as "train_loss", "lr" or "consensus_distance", or
                 a name in protocol.csv. By default the primary test metric.
             x: "time" (seconds), "bytes" (sent by all nodes), "step", or by default the unit in
-                which the run counts, such as "epoch".
+                which the run counts, such as "epoch". A run with `evaluation.interval` has only
+                "time", its default, and "bytes".
             label: Plot only the mean, under this name and in a band from the minimum to the
                 maximum over nodes. Use it to overlay runs in the same `ax`.
             ax: The axes to draw into; by default those of a new pyplot figure.
@@ -189,7 +190,7 @@ class Run:
     ) -> Run:
         """Continue an interrupted or killed run in its directory and return it, updated.
 
-        The only override is "training.steps", which extends a run that counts in steps.
+        An override can only raise "training.steps", "training.rounds" or "training.duration".
         """
         for cached in ("summary", "metrics", "events"):
             vars(self).pop(cached, None)

@@ -308,10 +308,10 @@ bool cursor::is_dead(size_t i, const node_progress& node) {
 /// Returns the last event of each epoch. If nodes report separately, the last
 /// report ends the epoch.
 const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
-  if (file_.unit() != progress_unit::epoch)
+  if (file_.report_unit() != progress_unit::epoch)
     throw input_error(
       fmt::format("this run counts {} instead of epochs; move by step or round",
-                  unit_plural(file_.unit())));
+                  unit_plural(file_.report_unit())));
   if (epoch_ends_)
     return *epoch_ends_;
   epoch_ends_.emplace();

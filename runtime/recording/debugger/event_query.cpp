@@ -137,7 +137,7 @@ std::string event_query::wide_rows() const {
     "metric_sequence, node AS metric_node, epoch{} FROM metric GROUP BY "
     "sequence, node, epoch) ON metric_sequence = sequence) AS event",
     event_columns,
-    file_.unit() == progress_unit::epoch
+    file_.report_unit() == progress_unit::epoch
       ? "epoch, NULL AS global_step"
       : "NULL AS epoch, epoch AS global_step",
     names, values);

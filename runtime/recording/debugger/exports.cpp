@@ -186,7 +186,7 @@ int64_t export_metrics(recording_file& recording,
                        const std::filesystem::path& file) {
   export_file out{file};
   out.write(fmt::format("sequence,time,node,{},step,name,value\n",
-                        position_key(recording.unit())));
+                        position_key(recording.report_unit())));
   auto integer = [](const std::optional<int64_t>& x) {
     return x ? std::to_string(*x) : std::string{};
   };

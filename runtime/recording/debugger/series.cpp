@@ -29,10 +29,11 @@ constexpr std::array plottable_event_columns{"loss", "norm", "staleness",
 constexpr size_t points_max = 4096;
 
 /// Collects points and averages adjacent pairs whenever the limit is reached.
+/// A mean is placed at its last point, so that no value appears early.
 class series_downsampler {
 public:
   void add(plot_point x) {
-    open_.x += x.x;
+    open_.x = x.x;
     open_.y += x.y;
     if (++open_count_ < width_)
       return;
@@ -40,8 +41,8 @@ public:
     if (points_.size() < points_max)
       return;
     for (size_t i = 0; i + 1 < points_.size(); i += 2)
-      points_[i / 2] = {(points_[i].x + points_[i + 1].x) / 2,
-                        (points_[i].y + points_[i + 1].y) / 2};
+      points_[i / 2]
+        = {points_[i + 1].x, (points_[i].y + points_[i + 1].y) / 2};
     points_.resize(points_.size() / 2);
     width_ *= 2;
   }
@@ -55,7 +56,7 @@ public:
 private:
   void close() {
     auto n = static_cast<double>(open_count_);
-    points_.push_back({open_.x / n, open_.y / n});
+    points_.push_back({open_.x, open_.y / n});
     open_ = {};
     open_count_ = 0;
   }
@@ -134,10 +135,10 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
                                                               close),
                                   join(valid_names)));
   }
-  if (axis == plot_axis::epoch && file.unit() != progress_unit::epoch)
+  if (axis == plot_axis::epoch && file.report_unit() != progress_unit::epoch)
     throw input_error(
       fmt::format("this run counts {} instead of epochs; use --x step",
-                  unit_plural(file.unit())));
+                  unit_plural(file.report_unit())));
   std::map<int64_t, series_downsampler> by_node;
   auto add = [&](int64_t node, double x, const std::optional<double>& y) {
     auto wanted

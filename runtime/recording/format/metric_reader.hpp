@@ -3,6 +3,7 @@
 #include "runtime/recording/format/query.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -33,7 +34,8 @@ public:
   /// Reads all metrics. `file` must outlive the reader.
   explicit metric_reader(recording_file& file);
 
-  /// Reads only the metric `name`.
+  /// Reads only the metric `name`, for a curve. A value that combines several
+  /// nodes gets the time of its cut, which is that of the latest member.
   metric_reader(recording_file& file, const std::string& name);
 
   /// Returns `nullopt` after the last value.
@@ -41,6 +43,8 @@ public:
 
 private:
   query rows_;
+  /// By position; empty for a metric of single nodes.
+  std::map<int64_t, int64_t> cut_times_;
 };
 
 } // namespace caps

@@ -196,6 +196,10 @@ progress_unit recording_file::unit() {
   return progress_unit::epoch;
 }
 
+progress_unit recording_file::report_unit() {
+  return meta("interval") ? progress_unit::interval : unit();
+}
+
 std::optional<std::string> recording_file::meta(std::string_view key) {
   query q{*this, "SELECT value FROM meta WHERE key = ?"};
   q.bind(std::string{key});

@@ -47,8 +47,11 @@ public:
   /// Looks up a key in the `meta` table.
   std::optional<std::string> meta(std::string_view key);
 
-  /// The unit of the positions in the `metric` and `snapshot` tables.
+  /// The unit of the positions in the `snapshot` table.
   progress_unit unit();
+
+  /// The unit of the positions in the `metric` table.
+  progress_unit report_unit();
 
   /// The schema version and application id in the file header. Only `verify`
   /// checks them.

@@ -37,6 +37,8 @@ struct recording_table {
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
 ///   columns of `metric` and `snapshot` hold the global step
+/// - if the run has them: duration, interval (of evaluations); with an
+///   interval, the `epoch` column of `metric` counts intervals
 /// - with several processes: processes (the count), placement (a JSON array of
 ///   each process's nodes), clock_uncertainty (error bound of the alignment of
 ///   the hosts' clocks)
@@ -57,12 +59,13 @@ struct recording_table {
 /// - kind: a message type such as "parameters", or "start", "stop", "crash"
 ///   (permanent), "down" (temporary), "proposal" and "view" (the two phases of
 ///   a membership change), "gradient_ready", "timer", "gap" (stands for the
-///   events of a missing shard)
+///   events of a missing shard), "evaluation_due" (see `evaluation.interval`)
 /// - source (-1: not a node), destination
 /// - message: the sender's sequence number, starting at v * 10^9 in view v; a
 ///   per-node counter for computations and timers; the view number for
-///   membership events
-/// - step, version: from the message stamp
+///   membership events; the position for "evaluation_due"
+/// - step, version: from the message stamp; the version of a "start" is the
+///   time since training began, which is 0 unless the process joined later
 /// - staleness: receiver updates since that version; 0 if the sender was ahead
 /// - bytes, digest: serialized size and hash of the content
 /// - state: hash of the receiver's parameters, if the event replaced them. In

@@ -1,6 +1,8 @@
 #include "runtime/recording/merge/clock_alignment.hpp"
 
+#include "messages/base/options.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 
@@ -140,6 +142,21 @@ first_times(const shard_hosts& all,
   return result;
 }
 
+bool has_training_duration(recording_shard& part) {
+  auto keys = parse_toml(part.file.meta("scenario").value_or(""), "scenario");
+  auto text = keys["training"]["duration"].value_or(std::string{"0s"});
+  return parse_duration(text).count() > 0;
+}
+
+/// Counts the drift since the `first` event as uncertainty. Correcting it would
+/// change the time between a node's events, so a replay would get other
+/// learning rates from a schedule by time.
+void leave_drift_uncorrected(clock_offset& offset, int64_t first) {
+  offset.uncertainty
+    += std::abs(offset.drift * static_cast<double>(offset.at - first));
+  offset.drift = 0;
+}
+
 std::string describe_offset(const clock_offset& offset,
                             const std::string& name) {
   auto drift = offset.drift == 0
@@ -271,6 +288,8 @@ shard_clock_offsets(const shard_list& parts,
     if (!first[i])
       continue; // the host has no events
     if (found[i]) {
+      if (found[i]->drift != 0 && has_training_duration(*parts.front()))
+        leave_drift_uncorrected(*found[i], *first[i]);
       remarks.push_back(describe_offset(*found[i], all.name(i)));
       continue;
     }

@@ -62,7 +62,7 @@ private:
 
 /// Returns the clock offset of each shard from the first shard. The offset is
 /// zero on the same host and is otherwise estimated from the messages between
-/// nodes.
+/// nodes. It has no drift in a run with `training.duration`.
 /// @param remarks receives one line per remote host, describing its offset
 std::vector<clock_offset>
 shard_clock_offsets(const std::vector<std::unique_ptr<recording_shard>>& parts,

@@ -60,11 +60,15 @@ std::string deliver_control_event(const event_row& event,
                                   const std::vector<caf::actor>& nodes) {
   const auto& to = nodes[static_cast<size_t>(event.destination)];
   if (event.kind == event_kind::start) {
-    caf::anon_send(to, start_training{0, event.step});
+    caf::anon_send(to, start_training{event.version, event.step});
     return {};
   }
   if (event.kind == event_kind::stop) {
     caf::anon_send(to, stop_training{});
+    return {};
+  }
+  if (event.kind == event_kind::evaluation) {
+    caf::anon_send(to, evaluation_due{event.message});
     return {};
   }
   auto due = actor_object<node>(to).crash_time();

@@ -113,8 +113,9 @@ recording_diff diff(recording_file& a, recording_file& b) {
       result.b = y;
     break;
   }
-  result.unit = a.unit();
-  if (b.unit() == result.unit)
+  result.unit = a.report_unit();
+  if (b.report_unit() == result.unit
+      && a.meta("interval") == b.meta("interval"))
     for (const auto& name : compared_curves(a, b))
       add_curve(result, a, b, name);
   return result;

@@ -266,9 +266,10 @@ replay_report check_in_recorded_order(recording_file& file,
 }
 
 /// Whether the user stopped the run, which the scenario alone cannot reproduce.
-bool was_interrupted(recording_file& file) {
-  query rows{file, "SELECT count(*) FROM event WHERE kind = 'stop'"};
-  return rows.next() && rows.integer(0).value_or(0) > 0;
+bool was_interrupted(recording_file& file, const time_plan& times) {
+  query rows{file, "SELECT min(time) FROM event WHERE kind = 'stop'"};
+  auto first = rows.next() ? rows.integer(0) : std::nullopt;
+  return first && !times.is_over(time_plan::nanoseconds{*first});
 }
 
 /// Whether the simulator can reproduce the run from its first event.
@@ -277,7 +278,7 @@ bool is_simulation(recording_file& file, const run_plan& plan) {
   auto has_real_membership
     = plan.membership != nullptr && replay_prefix_length(file) > 0;
   return plan.scenario.clock == "virtual" && !has_real_membership
-         && !was_interrupted(file) && !last_gap(file)
+         && !was_interrupted(file, plan.training.times) && !last_gap(file)
          && failed_events_of(file).empty();
 }
 

@@ -134,8 +134,8 @@ std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
     advance(event - 1);
   }
   auto& node = rerun_->at(row->destination);
-  if (job = node.completed_job();
-      job == nullptr || job->batches.empty() || job->function)
+  if (job = node.completed_job(); job == nullptr || job->batches.empty()
+                                  || job->function || job->only_evaluates)
     throw input_error(fmt::format("event {} has no batch", event));
   return replay_of(*job, node.training().vectors().all_buffers());
 }

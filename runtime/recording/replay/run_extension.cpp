@@ -3,6 +3,8 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/fork.hpp"
+#include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/scenario/overrides.hpp"
 #include "runtime/scenario/source_files.hpp"
 
@@ -37,10 +39,49 @@ bool keeps_task_schedules(const run_plan& shorter, const run_plan& longer) {
                   before.steps_total() / before.outer_period);
 }
 
+bool varies_with_duration(const std::optional<schedule>& rates) {
+  if (!rates || rates->unit() != schedule_unit::percent)
+    return false;
+  for (int64_t percent = 1; percent < percent_per_run; ++percent)
+    if (rates->rate(1, percent) != rates->rate(1, 0))
+      return true;
+  return false;
+}
+
+/// Names what may give the longer run other learning rates; empty if nothing.
+std::string_view schedule_obstacle(recording_file& file,
+                                   const run_plan& shorter,
+                                   const run_plan& longer) {
+  const auto& e = shorter.training;
+  if (!e.times.has_duration())
+    return keeps_task_schedules(shorter, longer)
+             ? ""
+             : "the task's scheduler depends on the length of the run";
+  if (e.times.duration == longer.training.times.duration)
+    return "";
+  if (varies_with_duration(e.rates)
+      || (e.outer_optimizer && varies_with_duration(e.outer_optimizer->rates)))
+    return "its learning rate follows the fraction of the duration";
+  for (const auto& change : changes_of(file))
+    for (const auto& setting : change.settings)
+      if (std::ranges::count(tables_of_setting(setting), "lr_schedule") > 0)
+        return "a fork has changed its learning rate schedule";
+  return "";
+}
+
+/// Returns the key of [training] that sets the length.
+std::string_view length_key_of(const scenario& x) {
+  if (x.duration.count() > 0)
+    return "duration";
+  return x.rounds > 0 ? "rounds" : x.steps > 0 ? "steps" : "epochs";
+}
+
 } // namespace
 
 int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
   const auto& e = plan.training;
+  if (e.times.has_duration())
+    return last_before_stop(file);
   // Local-update protocols shorten or merge their last two rounds. Peers that
   // do not wait suspend failure detection for the last eight.
   auto rounds = e.communication.mode == communication_mode::sync ? 3 : 9;
@@ -62,9 +103,10 @@ take_length_settings(std::vector<std::string>& settings) {
   std::vector<std::string> result;
   for (auto& setting : std::exchange(settings, {})) {
     auto keys = assigned_values({setting});
-    auto is_length = keys.size() == 1
-                     && (keys.contains("training.steps")
-                         || keys.contains("training.rounds"));
+    auto is_length
+      = keys.size() == 1
+        && (keys.contains("training.steps") || keys.contains("training.rounds")
+            || keys.contains("training.duration"));
     (is_length ? result : settings).push_back(std::move(setting));
   }
   return result;
@@ -74,34 +116,36 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
                        const std::vector<std::string>& settings,
                        const components& registry) {
   auto path = file.path().string();
-  auto is_federated = plan.scenario.unit() == progress_unit::round;
-  auto length = is_federated ? &scenario::rounds : &scenario::steps;
-  auto unit = is_federated ? "rounds" : "steps";
-  if (plan.scenario.*length == 0)
+  const auto& before = plan.scenario;
+  auto unit = length_key_of(before);
+  auto key = fmt::format("training.{}", unit);
+  auto start_anew = "start a new run from its weights with model.init_from";
+  for (const auto& [given, value] : assigned_values(settings))
+    if (given != key)
+      throw input_error(fmt::format(
+        "--set {}: cannot extend {}, whose length was set by {}; {}", given,
+        path, key, unit == "epochs" ? start_anew : "raise that key"));
+  if (before.privacy.target_epsilon > 0)
     throw input_error(fmt::format(
-      "--set training.{}: cannot extend {}, whose length was set by "
-      "training.epochs; start a new run from its weights with model.init_from",
-      unit, path));
-  if (plan.scenario.privacy.target_epsilon > 0)
-    throw input_error(fmt::format(
-      "--set training.{}: cannot extend {}, because it has spent "
+      "--set {}: cannot extend {}, because it has spent "
       "privacy.target_epsilon; set privacy.noise_multiplier in a run that may "
       "be extended",
-      unit, path));
-  auto loaded = parse_recorded_scenario(
-    file.meta("scenario").value_or(""), path + " (scenario)", settings,
-    with_sources_of(registry, plan.scenario));
-  if (loaded.scenario.*length < plan.scenario.*length)
+      key, path));
+  auto loaded = parse_recorded_scenario(file.meta("scenario").value_or(""),
+                                        path + " (scenario)", settings,
+                                        with_sources_of(registry, before));
+  if (const auto& after = loaded.scenario; after.steps < before.steps
+                                           || after.rounds < before.rounds
+                                           || after.duration < before.duration)
     throw input_error(fmt::format(
-      "--set training.{0}: cannot shorten {1}; use at least its {2} {0}", unit,
-      path, plan.scenario.*length));
+      "--set {}: cannot shorten {}; use at least its {}", key, path,
+      unit == "duration"
+        ? to_text(before.duration)
+        : fmt::format("{} {}", std::max(before.steps, before.rounds), unit)));
   auto result = make_plan(std::move(loaded));
-  if (!keeps_task_schedules(plan, result))
-    throw input_error(fmt::format(
-      "--set training.{}: cannot extend {}, because the task's scheduler "
-      "depends on the length of the run; start a new run from its weights with "
-      "model.init_from",
-      unit, path));
+  if (auto reason = schedule_obstacle(file, plan, result); !reason.empty())
+    throw input_error(fmt::format("--set {}: cannot extend {}, because {}; {}",
+                                  key, path, reason, start_anew));
   result.changes = plan.changes;
   return result;
 }

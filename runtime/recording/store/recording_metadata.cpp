@@ -60,7 +60,11 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   meta["scenario_name"] = x.name;
   meta["seed"] = std::to_string(x.seed);
   meta["clock"] = x.clock;
-  meta["progress_unit"] = unit_name(x.unit());
+  meta["progress_unit"] = unit_name(plan.training.unit);
+  if (plan.training.times.has_duration())
+    meta["duration"] = std::to_string(plan.training.times.duration.count());
+  if (plan.training.times.has_interval())
+    meta["interval"] = std::to_string(plan.training.times.interval.count());
   meta["layout"] = layout_text(plan.training.layout());
   meta[outline_key] = plan.facts.outline.json();
   if (!plan.metrics.directions.empty())

@@ -3,6 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "models/rules/distance.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/reporting/report/snapshot_vector.hpp"
 
 #include <ATen/ops/cat.h>
@@ -81,7 +82,8 @@ public:
     }
     if (whose.node)
       return {read_node(*whose.node, points_max)};
-    auto nodes = surviving_nodes();
+    auto nodes = plan_.training.times.has_duration() ? included_nodes()
+                                                     : surviving_nodes();
     if (!whose.each)
       return {read_one("", nodes, points_max)};
     std::vector<trajectory> result;
@@ -110,6 +112,17 @@ private:
     return result;
   }
 
+  /// Returns the nodes that were not lost. In a run that ends at a time, little
+  /// progress is no sign of a crash.
+  std::vector<node_id> included_nodes() const {
+    auto end = read_run_end(file_);
+    std::vector<node_id> result;
+    for (const auto& [node, own] : snapshots_)
+      if (!end || std::ranges::count(end->excluded_nodes, node) == 0)
+        result.push_back(node);
+    return result;
+  }
+
   trajectory read_node(node_id node, size_t points_max) {
     if (!snapshots_.contains(node))
       refuse(node);
@@ -125,7 +138,8 @@ private:
     return result;
   }
 
-  /// Returns the points at which all `nodes` have a snapshot.
+  /// Returns the points at which all `nodes` have a snapshot. If the run
+  /// ended at a time, the last point stands for the final one of each node.
   std::vector<moment> common(const std::vector<node_id>& nodes) const {
     std::vector<moment> result;
     if (nodes.empty() || !snapshots_.contains(nodes.front()))
@@ -136,6 +150,13 @@ private:
             return own != snapshots_.end() && own->second.contains(when);
           }))
         result.push_back(when);
+    if (plan_.training.times.has_duration() && !result.empty()) {
+      auto last = result.back();
+      for (auto node : nodes)
+        last = std::max(last, snapshots_.at(node).rbegin()->first);
+      if (last != result.back())
+        result.push_back(last);
+    }
     return result;
   }
 
@@ -144,7 +165,7 @@ private:
     std::vector<at::Tensor> vectors;
     trajectory_point result{when.first, 0, {}};
     for (auto node : nodes) {
-      const auto& x = snapshots_.at(node).at(when);
+      const auto& x = std::prev(snapshots_.at(node).upper_bound(when))->second;
       vectors.push_back(read_vector(file_, x.id));
       result.step = std::max(result.step, x.step);
     }

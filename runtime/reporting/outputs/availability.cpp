@@ -24,8 +24,9 @@ void availability::add_row(const metrics_row& x) {
   auto& start = interval_starts_[x.node];
   auto steps = x.step - start.step;
   // A part of a round has too much or too little communication.
-  if (constexpr int64_t many_rounds = 10; steps > 0 && steps % local_steps_ != 0
-                                          && steps / local_steps_ < many_rounds)
+  auto splits_round = has_interval_ || steps % local_steps_ != 0;
+  if (constexpr int64_t many_rounds = 10;
+      steps >= 0 && splits_round && steps / local_steps_ < many_rounds)
     return;
   if (steps > 0)
     intervals_.push_back({start.time, x.time, static_cast<double>(steps)});

@@ -32,10 +32,11 @@ public:
   /// @param absent nodes that join later
   /// @param served whether the run uses parameter servers
   /// @param local_steps of a round; the step rate is measured over whole rounds
+  /// @param has_interval whether rows are at equal times, not at ends of steps
   availability(int64_t nodes, std::set<node_id> absent, bool served,
-               int64_t local_steps)
+               int64_t local_steps, bool has_interval = false)
     : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
-      local_steps_(local_steps) {}
+      local_steps_(local_steps), has_interval_(has_interval) {}
 
   void notify(const run_event& event) override;
 
@@ -65,6 +66,7 @@ private:
   std::set<node_id> absent_;
   bool has_servers_;
   int64_t local_steps_;
+  bool has_interval_;
   std::map<node_id, line> last_;
   std::map<node_id, line> interval_starts_;
   std::vector<row_span> intervals_;

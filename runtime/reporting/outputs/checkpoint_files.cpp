@@ -24,12 +24,14 @@ constexpr auto best_name = "best";
 constexpr auto score_key = "score";
 /// Marks a node's final parameters, possibly from the middle of an epoch.
 constexpr auto last_key = "last";
+/// The node's count of steps, if an earlier "step" has produced the model.
+constexpr auto node_step_key = "node_step";
 constexpr auto file_ending = ".safetensors";
 
 /// Parses the position from a directory name, if it has one.
 std::optional<int64_t> position_in(const std::string& name) {
   if (!name.starts_with("epoch-") && !name.starts_with("step-")
-      && !name.starts_with("round-"))
+      && !name.starts_with("round-") && !name.starts_with("interval-"))
     return std::nullopt;
   return std::strtoll(name.c_str() + name.find('-') + 1, nullptr, 10);
 }
@@ -64,7 +66,9 @@ void write_weights(const std::filesystem::path& folder, const task& model,
                                    to_tensor(snapshot.buffers).cpu());
   contents.metadata.merge(std::move(more));
   contents.metadata["node"] = std::to_string(snapshot.stamp.source);
-  contents.metadata["step"] = std::to_string(snapshot.stamp.step);
+  contents.metadata["step"] = std::to_string(snapshot.stamp.version);
+  if (snapshot.stamp.version != static_cast<uint64_t>(snapshot.stamp.step))
+    contents.metadata[node_step_key] = std::to_string(snapshot.stamp.step);
   write_safetensors(folder
                       / fmt::format("{}.safetensors", snapshot.stamp.source),
                     contents, sync_mode);
@@ -73,12 +77,38 @@ void write_weights(const std::filesystem::path& folder, const task& model,
 void add_weights_files(observers& all, const std::filesystem::path& folder,
                        const std::shared_ptr<const task>& model,
                        const std::map<std::string, std::string>& run_metadata) {
+  struct saved_models {
+    /// The nodes whose `last_model` is written, but has not yet been evaluated.
+    std::set<node_id> nodes;
+    /// An early stop selects other models than the nodes' last ones.
+    bool has_stopped_early = false;
+  };
+  auto saved = std::make_shared<saved_models>();
+  auto write = [=](const node_snapshot& snapshot) {
+    write_weights(folder, *model, snapshot, run_metadata, fsync_mode::later);
+  };
   all.subscribe(
-    [=](const node_snapshot& x) {
-      if (x.final)
-        write_weights(folder, *model, x, run_metadata, fsync_mode::later);
+    [=](const last_model& x) {
+      if (saved->has_stopped_early)
+        return;
+      write(x.snapshot);
+      saved->nodes.insert(x.snapshot.stamp.source);
     },
-    [folder](const run_end&) { sync_file_system(folder); });
+    [=](const stopping_report& x) {
+      saved->has_stopped_early = !x.reason.empty();
+    },
+    [=](const node_snapshot& x) {
+      if (x.final
+          && (saved->nodes.erase(x.stamp.source) == 0
+              || saved->has_stopped_early))
+        write(x);
+    },
+    [=](const run_end&) {
+      if (saved->has_stopped_early) // these were not in the deciding cut
+        for (auto node : saved->nodes)
+          fs::remove(folder / fmt::format("{}{}", node, file_ending));
+      sync_file_system(folder);
+    });
 }
 
 checkpoint_files::checkpoint_files(
@@ -124,7 +154,9 @@ void checkpoint_files::copy_earlier() {
 bool checkpoint_files::precedes_resume(const metadata& x) const {
   auto node = static_cast<node_id>(number_in(x, "node"));
   auto found = steps_.find(node);
-  return found != steps_.end() && number_in(x, "step") <= found->second
+  return found != steps_.end()
+         && number_in(x, x.contains(node_step_key) ? node_step_key : "step")
+              <= found->second
          && (!x.contains(last_key) || ended_.contains(node));
 }
 
@@ -152,6 +184,12 @@ std::string checkpoint_files::name_of(int64_t position) const {
 
 /// Whether a multiple of `every` was reached since the previous evaluation.
 bool checkpoint_files::is_due(int64_t position) const {
+  // The real clock skips evaluations by time while the evaluator is behind.
+  if (options_.unit == progress_unit::interval && options_.every > 0) {
+    auto last = saved_positions_.empty() ? 0 : *saved_positions_.rbegin();
+    if (position == last || position / options_.every > last / options_.every)
+      return true;
+  }
   if (options_.unit != progress_unit::epoch) // each multiple is evaluated
     return options_.every > 0 && position % options_.every == 0;
   auto before

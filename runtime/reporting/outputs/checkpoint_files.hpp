@@ -49,11 +49,11 @@ struct checkpoint_options {
 };
 
 /// Writes each node's parameters and buffers to
-/// "checkpoints/epoch-00012/3.safetensors" (or "step-001200"), and its best
-/// ones to "checkpoints/best/3.safetensors". The best checkpoint is chosen by
-/// the primary metric on the validation set, or on the test set if there is
-/// none. The file metadata holds node, step, any epoch, metric and score (the
-/// metric, negated if it is minimized).
+/// "checkpoints/epoch-00012/3.safetensors" (or "step-001200",
+/// "interval-000003"), and its best ones to "checkpoints/best/3.safetensors".
+/// The best checkpoint is chosen by the primary metric on the validation set,
+/// or on the test set if there is none. The file metadata holds node, step, any
+/// epoch, metric and score (the metric, negated if it is minimized).
 class checkpoint_files final : public run_observer {
 public:
   /// Subdirectory of the output directory.

@@ -1,6 +1,6 @@
 #include "runtime/reporting/outputs/client_report.hpp"
 
-#include "actors/evaluation/evaluator.hpp"
+#include "actors/evaluation/model_scorer.hpp"
 #include "actors/node/payload_tensor.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "messages/base/csv_text.hpp"

@@ -119,13 +119,14 @@ void console::notify(const run_event& event) {
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
     [&](const stopping_report& x) { print_stopping(x); },
+    [&](const evaluation_wait& x) { evaluation_wait_ = to_seconds(x.time); },
     [&](const run_end& x) { finish(x); });
 }
 
 void console::count_steps(node_id node, int64_t step) {
   // A server's versions are rounds, and the other nodes' updates are steps.
-  if (run_.unit == progress_unit::round ? node != run_.roles().training_nodes
-                                        : node >= run_.roles().training_nodes)
+  if (run_.facts.rounds ? node != run_.roles().training_nodes
+                        : node >= run_.roles().training_nodes)
     return;
   auto& last = steps_[node];
   steps_done_ += std::max<int64_t>(0, step - last);
@@ -134,6 +135,7 @@ void console::count_steps(node_id node, int64_t step) {
 }
 
 void console::add_row(const metrics_row& row) {
+  seconds_done_ = std::max(seconds_done_, row.time);
   count_steps(row.node, row.step);
   update_last_row(last_[row.node], row, run_.facts.has_model);
   if (run_.roles().servers == 0)
@@ -181,6 +183,11 @@ void console::finish(const run_end& end) {
     print_table(end.excluded_nodes);
   if (throughput_ != nullptr && !last_.empty())
     print("\n" + to_text(throughput_->conclude()) + "\n");
+  if (evaluation_wait_ >= 1)
+    print(
+      fmt::format("\ntraining waited {} for evaluations; evaluate less often "
+                  "or lower evaluation.test_samples\n",
+                  human_seconds(evaluation_wait_)));
   if (availability_ != nullptr)
     if (auto costs = availability_->conclude(); costs.views > 0)
       print("\n" + to_text(costs) + "\n");
@@ -217,25 +224,27 @@ void console::print_status(const run_end& end) {
     print("... and more warnings: see summary.json\n");
 }
 
+double console::fraction_done(double now) const {
+  if (run_.facts.steps_total)
+    return static_cast<double>(steps_done_)
+           / static_cast<double>(*run_.facts.steps_total);
+  // Simulated time is known only from evaluations.
+  return std::max(seconds_done_, run_.clock == "virtual" ? 0.0 : now)
+         / run_.duration_seconds;
+}
+
 void console::draw_bar() {
   auto now = stopwatch_.seconds();
-  if (!terminal_ || !run_.facts.steps_total
+  if (!terminal_ || (!run_.facts.steps_total && run_.duration_seconds <= 0)
       || now - bar_drawn_at_ < bar_interval_seconds)
     return;
   bar_drawn_at_ = now;
-  auto share = std::clamp(static_cast<double>(steps_done_)
-                            / static_cast<double>(*run_.facts.steps_total),
-                          0.0, 1.0);
+  auto share = std::clamp(fraction_done(now), 0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
   auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
-  auto left
-    = rate > 0
-        ? human_seconds(
-            static_cast<double>(*run_.facts.steps_total - steps_done_) / rate)
-        : "?";
-  auto speed = run_.unit == progress_unit::round
-                 ? fmt::format("{:.2f} rounds/s", rate)
-                 : fmt::format("{:.0f} steps/s", rate);
+  auto left = share > 0 ? human_seconds(now * (1 - share) / share) : "?";
+  auto speed = run_.facts.rounds ? fmt::format("{:.2f} rounds/s", rate)
+                                 : fmt::format("{:.0f} steps/s", rate);
   print(fmt::format("\r\x1b[K[{:#<{}}{:.<{}}] {:3.0f} %  {}  {} left", "",
                     filled, "", bar_width - filled, 100 * share, speed, left));
   bar_shown_ = true;
@@ -250,8 +259,11 @@ void console::clear_bar() {
 void console::print_evaluation(const std::vector<metrics_row>& rows) {
   clear_bar();
   metric_aggregate metrics;
-  for (const auto& row : rows)
+  double cut_time = 0;
+  for (const auto& row : rows) {
     metrics.add(row);
+    cut_time = std::max(cut_time, row.time);
+  }
   const auto& first = rows.front();
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
   auto has_metrics
@@ -261,7 +273,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   auto length = run_.facts.length ? fmt::format("/{}", *run_.facts.length) : "";
   auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, length,
-                          stopwatch_.seconds(), clock, first.time);
+                          stopwatch_.seconds(), clock, cut_time);
   if (auto nodes = std::ssize(rows) - (run_.roles().servers > 0 ? 1 : 0);
       nodes > 0 && nodes < run_.roles().training_nodes)
     text += fmt::format("  {} of {} nodes", nodes, run_.roles().training_nodes);

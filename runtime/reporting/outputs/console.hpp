@@ -53,6 +53,8 @@ private:
   void count_steps(node_id node, int64_t step);
   void add_row(const metrics_row& row);
   void finish(const run_end& end);
+  /// Returns the completed fraction of the run after `now` wall-clock seconds.
+  double fraction_done(double now) const;
   void draw_bar();
   void clear_bar();
   void print_evaluation(const std::vector<metrics_row>& rows);
@@ -72,10 +74,14 @@ private:
   run_description run_;
   bool terminal_;
   bool bar_shown_ = false;
+  /// In seconds.
+  double evaluation_wait_ = 0;
   stopwatch stopwatch_;
   double bar_drawn_at_ = -1;
   std::map<node_id, int64_t> steps_;
   int64_t steps_done_ = 0;
+  /// The latest time of any row, on the run's clock.
+  double seconds_done_ = 0;
   std::vector<metrics_row> pending_rows_;
   /// Nodes that crashed earlier.
   size_t crashed_ = 0;

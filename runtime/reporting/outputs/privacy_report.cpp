@@ -203,6 +203,11 @@ std::string privacy_report::guarantee() const {
 }
 
 std::string privacy_report::forecast() {
+  if (const auto& options = plan_.scenario.privacy;
+      plan_.training.times.has_duration() && options.max_epsilon == 0)
+    return fmt::format("privacy of a {}: epsilon depends on the steps taken in "
+                       "training.duration; privacy.max_epsilon limits it",
+                       options.level);
   for (auto& [id, last] : spent_) {
     last.events = events_in_local_ledger(plan_, id);
     last.events.front().steps

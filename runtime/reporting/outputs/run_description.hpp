@@ -39,12 +39,15 @@ struct run_description {
   size_t processes = 1;
   run_facts facts;
   bool is_elastic = false;
+  /// Of the positions of evaluations.
   progress_unit unit = progress_unit::epoch;
   metric_selection selection;
   /// Metrics that are listed even if the run ends before measuring them.
   metric_names declared;
   std::optional<target_description> target{};
   result_models result{};
+  /// `training.duration`; 0 if it is not set.
+  double duration_seconds = 0;
 
   const node_roles& roles() const noexcept { return facts.outline.roles; }
 };

@@ -114,6 +114,20 @@ run_end status_tracker::assess(run_end end) const {
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
+  if (end.code == exit_code::success && !has_stopped_early_) {
+    if (has_duration_ && !stepped_at_)
+      end.warnings.emplace_back(
+        "the run ended before its first step or round was complete, so the "
+        "result is untrained; increase training.duration");
+    if (stepped_at_ && *stepped_at_ < time_ / 2)
+      end.warnings.push_back(fmt::format(
+        "no step or round was completed after {:.4g} s of {:.4g} s; the nodes "
+        "may be deadlocked or cut off from each other",
+        *stepped_at_, time_));
+    if (auto text = idle_nodes_ ? idle_nodes_->warning() : std::nullopt;
+        text && !end.degraded)
+      end.warnings.push_back(*text);
+  }
   if (omitted_warnings_ > 0)
     end.warnings.push_back(
       fmt::format("{} more warnings are in log.txt", omitted_warnings_));
@@ -129,14 +143,22 @@ void status_tracker::notify(const run_event& event) {
       check_row(x);
       if (stragglers_)
         stragglers_->add(x);
+      if (idle_nodes_)
+        idle_nodes_->add(x);
+      if (has_duration_ && x.node == result_server_.value_or(x.node)
+          && x.step > std::exchange(steps_[x.node], x.step))
+        stepped_at_ = std::max(x.time, stepped_at_.value_or(0));
     },
     [&](const view_row& view) {
       members_.emplace(view.live_nodes.begin(), view.live_nodes.end());
+      if (idle_nodes_)
+        idle_nodes_->add(view);
       if (view.after_failure)
         record(event_severity::degraded,
                fmt::format("view {}: {}", view.number, view.cause));
     },
     [&](const stopping_report& x) {
+      has_stopped_early_ = !x.reason.empty();
       if (x.reason.empty() && !x.best)
         warn("stopping.metric had no effect: no evaluation reported it");
     },

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/reporting/outputs/idle_nodes.hpp"
 #include "runtime/reporting/outputs/observers.hpp"
 #include "runtime/reporting/outputs/straggler_bias.hpp"
 
@@ -33,6 +34,19 @@ public:
   /// Makes a `straggler_bias` among this many workers degrade the run.
   void watch_stragglers(node_id workers) { stragglers_.emplace(workers); }
 
+  /// Warns of `idle_nodes`, unless the run stops early or is degraded.
+  void watch_idle_nodes(idle_nodes::options settings) {
+    idle_nodes_.emplace(std::move(settings));
+  }
+
+  /// Warns if `training.duration` ends before the first step, or long after the
+  /// last.
+  /// @param server if set, it holds the result, and only its steps count
+  void expect_step(std::optional<node_id> server) {
+    has_duration_ = true;
+    result_server_ = server;
+  }
+
   /// Adds status, warnings and excluded nodes to `end`. A successful run
   /// becomes a diverged one if any evaluation loss was not finite.
   run_end assess(run_end end) const;
@@ -62,6 +76,14 @@ private:
   double time_ = 0;
   std::multimap<double, std::string> timed_warnings_;
   std::optional<straggler_bias> stragglers_;
+  std::optional<idle_nodes> idle_nodes_;
+  /// See `expect_step`.
+  bool has_duration_ = false;
+  std::map<node_id, int64_t> steps_;
+  /// The time of the last row that had a new step, in seconds.
+  std::optional<double> stepped_at_;
+  std::optional<node_id> result_server_;
+  bool has_stopped_early_ = false;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
   /// For each node with a row: whether the last one has an evaluated model.

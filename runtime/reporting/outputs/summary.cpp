@@ -178,6 +178,7 @@ void summary::notify(const run_event& event) {
     [&](const node_metrics& x) { metrics_[x.stamp.source] = x; },
     [&](const view_row& x) { views_.push_back(x); },
     [&](const stopping_report& x) { stopping_ = x; },
+    [&](const evaluation_wait& x) { evaluation_wait_ = x.time; },
     [&](const run_end& x) { finish(x); });
 }
 
@@ -252,6 +253,8 @@ void summary::finish(const run_end& end) {
   out["virtual_seconds"] = virtual_seconds;
   out["wall_seconds"] = seconds;
   out["startup_seconds"] = startup_seconds_;
+  if (run_.clock == "real")
+    out["evaluation_wait_seconds"] = to_seconds(evaluation_wait_);
   out["steps_per_second"]
     = seconds > 0 ? static_cast<double>(steps() - steps_before_) / seconds
                   : 0.0;

@@ -71,6 +71,7 @@ private:
   /// Steps completed before the run was resumed.
   int64_t steps_before_ = 0;
   double startup_seconds_ = 0;
+  std::chrono::nanoseconds evaluation_wait_{0};
   /// The last row and step count of each node.
   std::map<node_id, metrics_row> last_;
   std::map<node_id, int64_t> steps_;

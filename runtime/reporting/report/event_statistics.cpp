@@ -73,16 +73,15 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file) {
   query last{file, "SELECT max(time) FROM event"};
   auto end = last.next() ? last.integer(0).value_or(0) : 0;
   auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
-  query bins{file, "SELECT time / ?, avg(staleness), min(staleness), "
+  query bins{file, "SELECT max(time), avg(staleness), min(staleness), "
                    "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
-                   "source >= 0 GROUP BY 1 ORDER BY 1"};
+                   "source >= 0 GROUP BY time / ? ORDER BY 1"};
   bins.bind(width);
   std::vector<staleness_interval> result;
   while (bins.next())
-    result.push_back(
-      {in_seconds(bins.integer(0).value_or(0) * width + width / 2),
-       bins.real(1).value_or(0), bins.real(2).value_or(0),
-       bins.real(3).value_or(0)});
+    result.push_back({in_seconds(bins.integer(0).value_or(0)),
+                      bins.real(1).value_or(0), bins.real(2).value_or(0),
+                      bins.real(3).value_or(0)});
   if (std::ranges::all_of(result, [](const auto& x) { return x.max == 0; }))
     result.clear();
   return result;
@@ -95,7 +94,7 @@ std::vector<step_loss> step_losses(recording_file& file) {
   query count{file, std::string{"SELECT count(*)"} + rows};
   count.next();
   query losses{file,
-               std::string{"SELECT destination, min(step) + 1, min(time), "
+               std::string{"SELECT destination, min(step) + 1, max(time), "
                            "avg(loss)"}
                  + rows + " GROUP BY destination, step / ? ORDER BY 1, 2"};
   losses.bind(count.integer(0).value_or(0) / step_losses_max + 1);
@@ -124,8 +123,18 @@ std::vector<idle_time> idle_times(recording_file& file,
     auto time = computed.integer(1).value_or(0);
     auto first
       = std::ranges::lower_bound(i->second, time, {}, &interval_end::time);
-    if (first != i->second.end())
-      first->computed += computed.integer(2).value_or(0);
+    if (first == i->second.end())
+      continue;
+    auto length = computed.integer(2).value_or(0);
+    first->computed += length;
+    // An evaluation by time may fall within the computation.
+    for (; run.unit == progress_unit::interval && first != i->second.begin()
+           && first[-1].time > time - length;
+         --first) {
+      auto earlier = first[-1].time - (time - length);
+      first->computed -= earlier;
+      first[-1].computed += earlier;
+    }
   }
   std::vector<idle_time> result;
   if (!any)

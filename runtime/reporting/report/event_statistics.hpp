@@ -12,7 +12,7 @@
 
 namespace caps {
 
-/// The staleness of the messages received in an interval around `time`.
+/// The staleness of the messages received in an interval up to `time`.
 struct staleness_interval {
   double time = 0;
   double mean = 0;

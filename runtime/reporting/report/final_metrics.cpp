@@ -31,23 +31,6 @@ final_metrics final_metrics_of(const finished_run& run) {
   return result;
 }
 
-std::vector<metrics_row> cost_rows(const finished_run& run) {
-  auto rows = run.rows;
-  if (run.unit != progress_unit::round)
-    return rows;
-  std::ranges::stable_sort(
-    rows, {}, [](const metrics_row& x) { return std::pair{x.time, x.node}; });
-  std::map<node_id, uint64_t> sent;
-  uint64_t total = 0;
-  std::vector<metrics_row> result;
-  for (const auto& x : rows) {
-    total += x.bytes_sent - std::exchange(sent[x.node], x.bytes_sent);
-    if (x.node == run.nodes) // the server, not a site
-      result.emplace_back(x).bytes_sent = total;
-  }
-  return result;
-}
-
 std::map<node_id, metrics_row> last_rows(const finished_run& run) {
   std::map<node_id, metrics_row> last;
   for (const auto& x : run.rows)

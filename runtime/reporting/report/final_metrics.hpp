@@ -35,9 +35,4 @@ std::map<node_id, metrics_row> last_rows(const finished_run& run);
 /// the name is ambiguous.
 std::vector<std::string> names_of(std::span<const finished_run> runs);
 
-/// Returns rows whose `bytes_sent` add up to the traffic so far at each
-/// position. These are the run's rows, except that idle federated clients have
-/// none: the server's rows then stand for all nodes.
-std::vector<metrics_row> cost_rows(const finished_run& run);
-
 } // namespace caps

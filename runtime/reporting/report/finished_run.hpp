@@ -51,7 +51,7 @@ struct finished_run {
   /// Number of training nodes.
   int64_t nodes = 0;
   progress_unit unit = progress_unit::epoch;
-  /// Planned length in `unit`; 0 if the scenario gives it in the other unit.
+  /// Planned length in `unit`; 0 if the scenario gives it in another unit.
   int64_t length = 0;
   /// Nodes that were absent at the start; unset if the availability trace is
   /// no longer readable.

@@ -3,6 +3,7 @@
 #include "actors/observation/metric_columns.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/report/cost_curves.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -78,7 +79,7 @@ void add_metric_columns(const metrics_row& row, json_object& to) {
     to[column] = json_real(value);
 }
 
-json_object rows_json(const finished_run& run) {
+json_object rows_json(const finished_run& run, const cost_curves& costs) {
   auto result = json_object::array();
   for (const auto& x : run.rows) {
     json_object row{{"node", x.node},
@@ -86,6 +87,7 @@ json_object rows_json(const finished_run& run) {
                     {"step", x.step},
                     {"time", json_real(x.time)},
                     {"bytes_sent", x.bytes_sent},
+                    {"total_bytes", costs.bytes_at(x.time)},
                     {"lr", json_real(x.learning_rate)},
                     {"consensus_distance", json_real(x.consensus_distance)}};
     add_metric_columns(x, row);
@@ -94,14 +96,24 @@ json_object rows_json(const finished_run& run) {
   return result;
 }
 
-/// Returns the means over nodes and the total traffic at each position.
+json_object cost_curves_json(const cost_curves& costs) {
+  auto result = json_object::object();
+  for (const auto& [column, points] : costs.columns) {
+    auto curve = json_object::array();
+    for (const auto& x : points)
+      curve.push_back(
+        json_object::array({x.time, costs.bytes_at(x.time), json_real(x.mean),
+                            json_real(x.min), json_real(x.max)}));
+    result[column] = std::move(curve);
+  }
+  return result;
+}
+
+/// Returns the means over nodes at each position.
 json_object means_json(const finished_run& run) {
   std::map<int64_t, std::map<node_id, metrics_row>> positions;
   for (const auto& row : run.rows)
     positions[row.position][row.node] = row;
-  std::map<int64_t, uint64_t> traffic;
-  for (const auto& x : cost_rows(run))
-    traffic[x.position] += x.bytes_sent;
   auto result = json_object::array();
   for (const auto& [position, rows] : positions) {
     auto x = final_aggregate(rows, {}, run.nodes);
@@ -109,7 +121,8 @@ json_object means_json(const finished_run& run) {
     means.train = x.train.mean();
     means.validation = x.validation.mean();
     means.test = x.test.mean();
-    json_object row{{"position", position}, {"total_bytes", traffic[position]}};
+    auto row = json_object::object();
+    row["position"] = position;
     add_metric_columns(means, row);
     result.push_back(std::move(row));
   }
@@ -195,6 +208,7 @@ json_object json_real(const std::optional<double>& x) {
 
 json_object metrics_json(const finished_run& run) {
   auto results = final_metrics_of(run);
+  auto costs = cost_curves_of(run);
   // Python finds the start of the JSON by its first key.
   return {{"program_version", version_text()},
           {"source", run.source.string()},
@@ -230,7 +244,8 @@ json_object metrics_json(const finished_run& run) {
           {"epsilon", json_real(run.epsilon)},
           {"target_note", run.outline.target_note},
           {"host_profile", run.outline.host_profile},
-          {"rows", rows_json(run)},
+          {"rows", rows_json(run, costs)},
+          {"curves", cost_curves_json(costs)},
           {"means", means_json(run)},
           {"rounds", rounds_json(run)},
           {"protocol_metrics", protocol_metrics_json(run)},

@@ -126,7 +126,8 @@ measured_run measured_run_of(const finished_run& run, const run_plan& plan) {
     result.simulated_seconds = std::max(result.simulated_seconds, row.time);
     position = std::max(position, row.position);
   }
-  if (position < plan.training.length()) // it stopped early
+  if (run.unit != progress_unit::interval
+      && position < plan.training.length()) // it stopped early
     result.length = position * plan.training.steps_per_unit();
   if (plan.facts.extrapolation && !run.extrapolated.empty())
     return {plan.facts.extrapolation->full_length,
@@ -227,6 +228,8 @@ private:
       return without_speedups("a report does not run a launched program again");
     if (plan == nullptr)
       return without_speedups("its code or data is unavailable");
+    if (plan->training.times.has_duration())
+      return without_speedups("training.duration sets it");
     progress_.begin("simulating the run with faster resources");
     return find_speedups(
       *plan, measured_run_of(run, *plan),

@@ -217,7 +217,8 @@ finished_run read_run_folder(const fs::path& folder) {
   auto scenario = needed("scenario.toml");
   result.scenario = text_of_file(scenario);
   auto metrics = needed("metrics.csv");
-  for (auto unit : {progress_unit::step, progress_unit::round})
+  for (auto unit :
+       {progress_unit::step, progress_unit::round, progress_unit::interval})
     if (std::ranges::count(csv_reader{metrics, {}}.columns(),
                            position_key(unit))
         > 0)
@@ -367,7 +368,7 @@ finished_run read_recorded_run(recording_file& file) {
     throw data_error(fmt::format("{}: the recording contains no scenario",
                                  file.path().string()));
   result.scenario = *scenario;
-  result.unit = file.unit();
+  result.unit = file.report_unit();
   result.has_model = file.meta("layout") != "[]";
   read_scenario_metadata(file.path().string() + " (scenario)", result);
   result.outline = run_outline::parse(file.meta(outline_key).value_or(""),

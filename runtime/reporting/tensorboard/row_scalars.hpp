@@ -40,6 +40,8 @@ public:
   /// the global metrics.
   std::vector<tagged_scalar> scalars(progress_unit unit) const;
 
+  int64_t position() const noexcept { return position_; }
+
 private:
   event_time time_;
   bool trains_ = false;

@@ -162,8 +162,11 @@ void tensorboard_session::write_complete_means() {
 }
 
 void tensorboard_session::write_mean(const row_mean& x) {
-  part(mean_folder).file.append(x.when(), x.scalars(run_info_.unit));
   last_ = x.when();
+  // Nodes that are evaluated by time have no common step.
+  if (run_info_.unit == progress_unit::interval)
+    last_.step = x.position();
+  part(mean_folder).file.append(last_, x.scalars(run_info_.unit));
 }
 
 void tensorboard_session::write_means() {

@@ -205,9 +205,14 @@ std::vector<node_time> node_times(recording_file& file,
     if (own.empty())
       continue;
     time_splitter splitter{events, path, rounds, own.front(), result.back()};
-    for (auto event : own)
+    auto last = own.front();
+    for (auto event : own) {
+      if (events.kinds()[events[event].kind] == event_kind::evaluation)
+        continue;
       splitter.add(event, late.contains(events.number_of(event)));
-    splitter.finish(own.back());
+      last = event;
+    }
+    splitter.finish(last);
   }
   return result;
 }

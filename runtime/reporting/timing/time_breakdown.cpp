@@ -94,6 +94,10 @@ time_breakdown time_breakdown_of(recording_file& file,
       "Link utilization covers the time since the network changed at {:.4g} s.",
       static_cast<double>(events.time_of_number(networks.back().after()))
         / 1e9));
+  if (file.meta("duration"))
+    result.notes.emplace_back(
+      "A computation or transfer that was unfinished at training.duration has "
+      "no event, and so does not count as compute or transfer.");
   if (file.meta("clock") != "virtual")
     result.notes.emplace_back(
       "On the real clock, only the scenario's latencies and capacities are "

@@ -13,6 +13,8 @@ run_plan for_timing(run_plan plan) {
   plan.scenario.test_samples = 1;
   training.evaluates_at_start = false;
   training.report_every = 0;
+  training.times.interval = {};
+  plan.scenario.evaluation_interval = {};
   if (training.is_timing_only)
     return plan;
   load_all_node_data(plan);

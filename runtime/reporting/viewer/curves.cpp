@@ -163,13 +163,11 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
   while (begin < end) {
     auto part = std::floor(static_cast<double>(begin->time - from) / width);
     auto limit = static_cast<double>(from) + (part + 1) * width;
-    double time = 0;
-    double finite = 0;
+    const metric_point* latest = nullptr;
     do {
       auto& own = sums[begin->node];
       if (std::isfinite(begin->value)) {
-        time += static_cast<double>(begin->time - from);
-        ++finite;
+        latest = &*begin;
         own.value += static_cast<double>(begin->value);
         ++own.count;
       } else if (!std::exchange(own.has_non_finite, true)) {
@@ -177,8 +175,8 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
       }
       ++begin;
     } while (begin < end && static_cast<double>(begin->time) < limit);
-    if (finite > 0)
-      result.times.push_back(from + std::llround(time / finite));
+    if (latest != nullptr)
+      result.times.push_back(latest->time);
     for (size_t i = 0; i < nodes; ++i) {
       auto own = std::exchange(sums[i], {});
       if (own.count == 0)

@@ -40,7 +40,7 @@ public:
   std::vector<std::string> names() const;
 
   /// Returns each node's values in [from, to] (nanoseconds), averaged in
-  /// `points` equal time bins.
+  /// `points` equal time bins. A bin has the time of its latest value.
   /// @throws input_error if `name` is unknown
   curve_bundle between(const std::string& name, int64_t from, int64_t to,
                        size_t points);

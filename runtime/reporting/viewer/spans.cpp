@@ -37,11 +37,13 @@ void node_spans::wait_until(uint32_t event) {
 
 void node_spans::add_event(uint32_t event) {
   const auto& current = (*events_)[event];
+  const auto& kind = events_->kinds()[current.kind];
+  if (kind == event_kind::evaluation)
+    return;
   if (!current.travels() && current.cause < last_crash_)
     return; // a computation or timer that the crash abandoned
   if (std::exchange(is_down_, false))
     add(current.time, event, node_activity::down);
-  const auto& kind = events_->kinds()[current.kind];
   if (kind == event_kind::crash || kind == event_kind::down) {
     add(current.time, event, node_activity::idle);
     is_down_ = true;

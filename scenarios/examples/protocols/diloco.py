@@ -12,6 +12,7 @@ class DiLoCo(caps.Protocol):
         "anchor": caps.State("weights"),
         "outer": caps.Optimizer(lr=0.7, momentum=0.9, nesterov=True),
     }
+    reported_weights = "anchor"
 
     def start(self, node):
         node.train(then=self.synchronize)

@@ -41,16 +41,57 @@ node_snapshot periodic(node_id node, int64_t position) {
   return x;
 }
 
+evaluator_config two_peers(run_observer& observer) {
+  evaluator_config result;
+  result.nodes = 2;
+  result.mean_model = false;
+  result.tracks_counter_resets = true;
+  result.observer = &observer;
+  return result;
+}
+
 } // namespace
+
+TEST_CASE("a restarted node gets one row per position", "[evaluator]") {
+  std::vector<int64_t> positions;
+  lambda_observer rows{
+    [&](const metrics_row& row) { positions.push_back(row.position); }};
+  evaluator_state state;
+  state.start(two_peers(rows));
+  state.take(node_offline{{1, 0, 0, 0}, false});
+  state.take(periodic(0, 1));
+  state.take(node_offline{{0, 0, 0, 0}, true});
+  state.take(periodic(0, 1));
+  state.take(periodic(0, 2));
+  CHECK(positions == std::vector<int64_t>{1, 2});
+}
+
+TEST_CASE("a node's lead keeps only two of its models in memory",
+          "[evaluator]") {
+  latest_metrics seen;
+  evaluator_state state;
+  state.start(two_peers(seen));
+  std::vector<std::weak_ptr<const payload_storage>> models;
+  auto report = [&](node_id node, int64_t position, int64_t value) {
+    auto snapshot = periodic(node, position);
+    snapshot.weights = to_payload(at::full({10'000}, value, at::kFloat));
+    models.push_back(snapshot.weights.storage());
+    state.take(std::move(snapshot));
+  };
+  for (int64_t position = 1; position <= 20; ++position)
+    report(0, position, position);
+  CHECK(std::ranges::count_if(models, [](auto& x) { return !x.expired(); })
+        == 2);
+  for (int64_t position = 1; position <= 20; ++position) {
+    report(1, position, 0);
+    CHECK((seen.edges[{0, 1}].distance.value()) == Approx(100 * position));
+  }
+}
 
 TEST_CASE("a late snapshot updates both node and edge metrics", "[evaluator]") {
   latest_metrics seen;
   evaluator_state state;
-  state.config.nodes = 2;
-  state.config.mean_model = false;
-  state.config.tracks_counter_resets = true;
-  state.config.observer = &seen;
-  state.live_count_by_position[0] = 2;
+  state.start(two_peers(seen));
   state.take(periodic(0, 1));
   CHECK(seen.rows.empty()); // node 1 has not finished epoch 1
   node_offline away;

@@ -39,10 +39,15 @@ TEST_CASE("actors reproduce the golden trajectories", "[protocol_reference]") {
     auto plan = caps::test::plan_of(x, static_cast<int64_t>(steps));
     auto ours = caps::test::trajectory_of(plan);
     REQUIRE(ours.size() == steps);
+    const auto& method = *plan.training.protocol;
+    auto period = static_cast<size_t>(
+      method.has_outer_model() ? method.local_steps() : 1);
     for (size_t k = 0; k < steps; ++k) {
+      // Within a round, nodes report the last outer model.
+      auto reported = k + 1 == steps ? steps : (k + 1) / period * period;
       for (size_t i = 0; i < x.nodes; ++i) {
         INFO("node " << i << " after " << k + 1 << " steps");
-        REQUIRE(relative_error(ours[k][i], x.trajectory[k + 1][i]) <= 1e-9);
+        REQUIRE(relative_error(ours[k][i], x.trajectory[reported][i]) <= 1e-9);
       }
     }
     ++checked;

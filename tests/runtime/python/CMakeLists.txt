@@ -47,7 +47,7 @@ caps_pytest_folder(commands
   bootstrap client download install new_protocol python_commands)
 caps_pytest_folder(costs
   calibrate compute_time field_sizes memory prediction speedups target
-  target_scale time_breakdown traffic)
+  target_scale time_breakdown time_unit traffic)
 caps_pytest_folder(extensions
   capabilities compressors edge_compression example_protocols launch
   launch_idioms
@@ -66,12 +66,15 @@ caps_pytest_folder(recordings
   checkpoints diagnosis kept_sources replay result_models saved_runs
   task_recordings)
 caps_pytest_folder(reports
-  landscape_figures report report_figures study study_file study_rules)
+  landscape_figures report report_figures study study_file study_rules
+  time_curves)
 caps_pytest_folder(security
   approval non_interference policy privacy private_data)
 caps_pytest_folder(training
   data_loading evaluation federated_data gpt gradients loss_scaling metrics
   steps stopping task_optimizers task_semantics tensor_policies)
+caps_pytest_folder(training
+  time_backlog time_cuts time_model time_plan time_schedule time_stragglers)
 caps_pytest_folder(workers
   data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
   task_failures worker)

@@ -39,6 +39,7 @@ ring_group::ring_group(role& owner, ring_options options)
     visit_value(visitor, "pending", operation_);
     visit_value(visitor, "is_launched", is_launched_);
     visit_value(visitor, "missing", missing_);
+    links_.visit_percent(visitor);
     visit_list(visitor, "gathered", gathered_, {},
                [&](const std::string& index, named_values& values) {
                  visit_nested(visitor, index, values);
@@ -208,6 +209,7 @@ void ring_group::launch() {
 
 void ring_group::complete(ring_result result) {
   is_launched_ = false;
+  result.percent = links_.percent();
   links_.end_operation();
   if (operation_.value().is_barrier()) {
     operation_.reset();
@@ -229,6 +231,7 @@ void ring_group::apply(ring_result result) {
   allreduce_.commit(done);
   done.own = {}; // it may refer to an old version of the parameters
   auto& node = owner_.node();
+  node.set_schedule_percent(result.percent);
   event argument{{}, std::move(result.members)};
   if (!done.fragment) {
     if (owner_.has_computation())
@@ -354,6 +357,7 @@ void ring_group::finish_gathering() {
               missing_in(values, owner_.node().parameters().layout()));
     if (use == collective_id::type::all_gather)
       values.erase(missing_field);
+    values.erase(ring_percent_field);
     members.push_back(
       {.from = static_cast<node_id>(from), .values = std::move(values)});
   }

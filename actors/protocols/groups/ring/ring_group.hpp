@@ -31,7 +31,8 @@ namespace caps {
 /// directly to each other, unless a link between two of them is cut.
 ///
 /// Each operation also tells the optimizer which tensors have no gradient on
-/// any node, as DDP does with `find_unused_parameters`.
+/// any node, as DDP does with `find_unused_parameters`. And it moves a learning
+/// rate schedule by time to the same position on all nodes.
 ///
 /// A new view interrupts the pending operation. If a node of the new ring has
 /// completed it, the others get its result. Otherwise they repeat it with the

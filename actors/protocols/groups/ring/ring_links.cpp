@@ -1,10 +1,19 @@
 #include "actors/protocols/groups/ring/ring_links.hpp"
 
+#include "models/io/state_archive.hpp"
+#include "models/optim/schedule.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 namespace caps {
+
+namespace {
+
+constexpr int64_t ring_rounds_per_view = 1'000'000'000'000;
+
+} // namespace
 
 ring_links::ring_links(role& owner) : owner_(owner) {
   owner.state("ring_sent", sent_, never_copied);
@@ -38,8 +47,7 @@ node_id ring_links::successor() const {
 }
 
 int64_t ring_links::first_round() const {
-  constexpr int64_t rounds_per_view = 1'000'000'000'000;
-  return owner_.node().view().value_or(0) * rounds_per_view;
+  return owner_.node().view().value_or(0) * ring_rounds_per_view;
 }
 
 void ring_links::reset() {
@@ -48,6 +56,7 @@ void ring_links::reset() {
   received_.clear();
   exchanges_with_all_ = 0;
   operation_ = {};
+  percent_ = 0;
 }
 
 void ring_links::cancel_receive() {
@@ -56,6 +65,7 @@ void ring_links::cancel_receive() {
 
 void ring_links::begin_operation(const collective_id& id) {
   operation_ = {id.use, id.handler, id.step, operation_.number};
+  percent_ = owner_.node().elapsed_percent();
   for (const auto& from : owner_.node().in_neighbors())
     if (auto peer = owner_.peers().find(from.id))
       for (const auto& [kind, queue] : peer->posts)
@@ -65,23 +75,42 @@ void ring_links::begin_operation(const collective_id& id) {
 
 void ring_links::end_operation() {
   operation_ = {.number = (operation_.number + 1) % collective_id::numbers};
+  percent_ = 0;
+}
+
+void ring_links::visit_percent(state_visitor& visitor) {
+  visit_unless_zero(visitor, "percent", percent_);
+}
+
+named_values ring_links::with_percent(named_values values) const {
+  if (percent_ > 0)
+    values.set({ring_percent_field, static_cast<double>(percent_)});
+  return values;
 }
 
 void ring_links::check(const protocol_message& post) {
   // Early buckets precede their operation, but the last bucket never does.
   constexpr auto none = collective_id::type::none;
   auto theirs = collective_id::from_tag(post.detail);
-  if (operation_.use != none && theirs.use != none
-      && theirs.number == operation_.number && post.number >= first_round()
-      && post.kind.starts_with("ring_"))
-    require_same_collective(owner_, operation_, post.stamp.source, theirs);
+  if (operation_.use == none || theirs.use == none
+      || theirs.number != operation_.number || post.number < first_round()
+      || !post.kind.starts_with("ring_"))
+    return;
+  require_same_collective(owner_, operation_, post.stamp.source, theirs);
+  if (post.number >= first_round() + ring_rounds_per_view)
+    return; // not all nodes of this view would learn its percent
+  for (const auto& [name, value] : post.body.scalars)
+    if (name == ring_percent_field && value > static_cast<double>(percent_)
+        && value < static_cast<double>(percent_per_run))
+      percent_ = static_cast<int64_t>(value);
 }
 
 void ring_links::send(node_id to, const std::string& kind,
                       named_values values) {
   if (to != no_node)
-    owner_.post({to}, kind, first_round() + sent_[to]++, std::move(values),
-                false, {.tag = operation_.tag()});
+    owner_.post({to}, kind, first_round() + sent_[to]++,
+                with_percent(std::move(values)), false,
+                {.tag = operation_.tag()});
 }
 
 void ring_links::receive(node_id from, std::string kind, continuation then) {
@@ -99,7 +128,7 @@ void ring_links::exchange_with_all(
   auto round = first_round() + exchanges_with_all_++;
   const auto& others = owner_.node().out_neighbors();
   for (auto to : others)
-    owner_.post({to}, kind, round, values_for(to), false,
+    owner_.post({to}, kind, round, with_percent(values_for(to)), false,
                 {.tag = operation_.tag()});
   wait_ = owner_.collect(others, kind, round, std::move(then),
                          {.required = true, .persistent = true});

@@ -10,6 +10,9 @@
 
 namespace caps {
 
+/// The field with the sender's `ring_links::percent`; absent for 0.
+inline constexpr const char* ring_percent_field = "@percent";
+
 /// A node's edges in the ring of the current view. In each view, the k-th
 /// `receive` from a node gets that node's k-th `send` to this one. Posts carry
 /// the id of their operation, which must match the receiver's.
@@ -35,9 +38,15 @@ public:
   void begin_operation(const collective_id& id);
   void end_operation();
 
+  /// The highest `node_context::elapsed_percent` at which a node is known to
+  /// have begun the current operation. Every post carries it. A result depends
+  /// on posts of all nodes, so they all end the operation with the same value.
+  int64_t percent() const noexcept { return percent_; }
+  void visit_percent(state_visitor& visitor);
+
   /// Fails the run if the sender has started another operation in place of the
   /// current one. A post of another kind would never be collected, so each is
-  /// checked on arrival.
+  /// checked on arrival. Also updates `percent`.
   void check(const protocol_message& post);
 
   /// Does nothing for `no_node`.
@@ -65,6 +74,7 @@ private:
   /// Returns the number of positions from one node forward to another.
   int64_t distance(node_id from, node_id to) const;
   int64_t first_round() const;
+  named_values with_percent(named_values values) const;
 
   role& owner_;
   /// Numbers of posts in this view, by neighbor.
@@ -74,6 +84,7 @@ private:
   wait_id wait_ = 0;
   /// Between two operations, it has only the number of the next.
   collective_id operation_;
+  int64_t percent_ = 0;
 };
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/groups/ring/ring_options.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <ATen/ops/cat.h>
 
@@ -48,6 +49,7 @@ void ring_result::visit_state(state_visitor& visitor) {
              });
   visit_value(visitor, "buffers", buffers);
   visit_value(visitor, "missing", missing);
+  visit_unless_zero(visitor, "percent", percent);
 }
 
 } // namespace caps

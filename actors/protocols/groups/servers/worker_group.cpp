@@ -259,11 +259,14 @@ bool worker_group::finish_update(int64_t steps) {
   });
   if (source != workers_.end())
     node.parameters().set_counters(source->counters);
-  for (; steps > 0 && phase_ == phase::training; --steps)
+  for (; steps > 0 && phase_ == phase::training; --steps) {
+    has_steps_to_count_ = steps > 1;
     if (node.is_last_step() && node.communication().loses_messages)
       phase_ = phase::last_step;
     else if (!owner_.finish_step())
       phase_ = phase::over;
+  }
+  has_steps_to_count_ = false;
   if (phase_ != phase::training)
     finish_if_done();
   return phase_ == phase::training;

@@ -126,6 +126,7 @@ public:
   bool lose(node_id peer, const std::string& reason, error_code code) override;
   bool regain(node_id peer) override;
   void neighbor_finished(node_id peer) override;
+  bool has_steps_to_count() const override { return has_steps_to_count_; }
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 private:
@@ -167,6 +168,8 @@ private:
   std::map<node_id, event> deferred_;
   /// For the metric `gradient_norm`.
   at::Tensor last_gradient_;
+  /// Set only inside `finish_update`.
+  bool has_steps_to_count_ = false;
 };
 
 } // namespace caps

@@ -179,11 +179,14 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
             'the mode "async" needs the values for a neighbor that asks; add '
             '`def answer_neighbor(self, node): return {"weights": node.weights}`'
         )
+    for key in ("reported_weights", "reported_buffers"):
+        if (name := values[key]) != "" and not any(
+            x["name"] == name and not x["per_neighbor"] for x in _state("state", values["state"])
+        ):
+            raise TaskError(f"'{key}' must name a per-node entry of 'state': {name!r}")
     reported = values["reported_weights"]
-    if reported != "" and not any(
-        x["name"] == reported and not x["per_neighbor"] for x in _state("state", values["state"])
-    ):
-        raise TaskError(f"'reported_weights' must name a per-node entry of 'state': {reported!r}")
+    if reported == "" and values["reported_buffers"] != "":
+        raise TaskError("'reported_buffers' belongs to a second model; also set 'reported_weights'")
     if reported != "" and values["group"] == "servers":
         raise TaskError(
             "'reported_weights' has no effect in the group \"servers\", whose result is the "

@@ -260,18 +260,18 @@ class Worker(RequestHandler):
             raise TaskError(UNINDEXED_STREAM)
         self._vectors.load()
         batch, count = self._batch(digest(self._settings.seed, seed), split, samples)
-        try:
-            scores = self._objective.evaluation_scores(batch)
-        except RuntimeError as error:
-            if "does not require grad" not in str(error):
-                raise
-            raise TaskError(
-                f"{format_error(error)}\nEvaluation runs under torch.no_grad(); decorate a loss "
-                "that computes derivatives with @torch.enable_grad()"
-            ) from None
-        self._guard.check()
+        scores = self._evaluation_scores(batch)
         sums = np.array(scores.values(count), np.float64) * count
         return {"metrics": list(scores.metrics), "count": count}, {"values": sums}
+
+    def evaluate_step(self, _: Tensors, step: dict[str, Any]) -> Reply:
+        """Returns the means over the training batches of a `Step`, in evaluation mode."""
+        result = StepResult()
+        for description in step["batches"]:
+            self._vectors.load()
+            batch, count = self._training_batch(**description)
+            result.scores.append((self._evaluation_scores(batch), count))
+        return result.reply()
 
     def whole_set_metrics(self, _: Tensors, split: str, batches: Sequence[Sequence[int]]) -> Reply:
         """Returns the metrics over all `batches`, which are seeded as in `evaluate`."""
@@ -324,6 +324,19 @@ class Worker(RequestHandler):
             self._reset_guard()
         self._vectors.store()
         return {}, {}
+
+    def _evaluation_scores(self, batch: Any) -> Scores:
+        try:
+            scores = self._objective.evaluation_scores(batch)
+        except RuntimeError as error:
+            if "does not require grad" not in str(error):
+                raise
+            raise TaskError(
+                f"{format_error(error)}\nEvaluation runs under torch.no_grad(); decorate a loss "
+                "that computes derivatives with @torch.enable_grad()"
+            ) from None
+        self._guard.check()
+        return scores
 
     def _make_borrower(self, field: str) -> BorrowedOptimizer:
         untrained = self._inventory.state + self._inventory.constants

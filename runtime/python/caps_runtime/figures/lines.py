@@ -17,7 +17,7 @@ from .picture import Picture, add_legend, label, titled_axes
 
 #: Lines with at most this many points get markers.
 _MARKERS_MAX = 30
-#: Longer lines are downsampled by averaging.
+#: Longer lines are downsampled.
 _POINTS_MAX = 800
 #: Larger values, as in a diverged run, would overflow the arithmetic of matplotlib's axes.
 _MAGNITUDE_MAX = 1e200
@@ -80,13 +80,19 @@ class Line:
 
 @dataclass
 class LineChart:
-    """Lines on common axes. `name` is the file name, without a suffix."""
+    """Lines on common axes.
+
+    Attributes:
+        name: The file name, without a suffix.
+        steps: Whether each value holds until the next. A slope would show the next one early.
+    """
 
     name: str
     title: str
     x: Axis
     y: Axis
     lines: list[Line] = field(default_factory=list)
+    steps: bool = False
 
     def is_empty(self) -> bool:
         """Return whether there is no point to draw."""
@@ -96,7 +102,7 @@ class LineChart:
 
     def draw(self, axes: Axes) -> dict[str, Artist]:
         """Draw the lines and format both axes. Return the legend entries."""
-        entries = {line.name: _draw_line(axes, line) for line in self.lines}
+        entries = {line.name: _draw_line(axes, line, self.steps) for line in self.lines}
         entries.pop("", None)
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
@@ -132,20 +138,22 @@ class LineChart:
         return Picture(self.name, self.title, axes.figure)
 
 
-def _draw_line(axes: Axes, line: Line) -> Artist:
+def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
     color, dashes = style.INK, style.DASHES[0]
     if line.color is not None:
         repetition, index = divmod(line.color, len(style.PALETTE))
         color, dashes = style.PALETTE[index], style.DASHES[(index + repetition) % len(style.DASHES)]
-    x, y = _downsampled(line.x), _downsampled(line.y)
-    if line.band is not None:
-        axes.fill_between(x, *map(_downsampled, line.band), color=color, alpha=0.16, linewidth=0)
+    x, y, *band = (_downsampled(values, steps) for values in (line.x, line.y, *(line.band or ())))
+    if band:
+        step = "post" if steps else None
+        axes.fill_between(x, *band, step=step, color=color, alpha=0.16, linewidth=0)
     width, is_thin = _WIDTHS[line.weight], line.weight == "thin"
     (artist,) = axes.plot(
         x,
         y,
         label=style.literal(line.name),
         color=color,
+        drawstyle="steps-post" if steps else "default",
         linestyle=dashes,
         linewidth=width,
         alpha=0.7 if is_thin else None,
@@ -163,8 +171,10 @@ def _drawable(values: Sequence[float]) -> np.ndarray:
     return np.where(np.abs(array) <= _MAGNITUDE_MAX, array, np.nan)
 
 
-def _downsampled(values: Sequence[float]) -> np.ndarray:
+def _downsampled(values: Sequence[float], steps: bool) -> np.ndarray:
     array = _drawable(values)
     if len(array) <= _POINTS_MAX:
         return array
+    if steps:
+        return array[np.linspace(0, len(array) - 1, _POINTS_MAX).astype(int)]
     return np.array([part.mean() for part in np.array_split(array, _POINTS_MAX)])

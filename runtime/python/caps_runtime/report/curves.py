@@ -11,7 +11,7 @@ import pandas as pd
 
 from ..figures.lines import Axis, Line, LineChart
 from ..figures.style import PALETTE
-from .data import RunData, common_unit, display_names, in_display_order
+from .data import RunData, display_names, in_display_order, x_choices
 from .formats import Metric
 
 #: More nodes share one color.
@@ -27,6 +27,7 @@ _DEVIATION_MIN = 0.01
 #: Indices into the palette, after those of the outliers.
 _ROLE_COLORS = {"site": 5, "server": 6}
 
+COSTS = ("time", "bytes")
 TIME_AXIS = Axis("training time (s)")
 _CONSENSUS_AXIS = Axis("mean distance to the averaged model", "log")
 _SPLITS = {"test": "Test", "train": "Training", "val": "Validation"}
@@ -53,7 +54,7 @@ class Quantity:
             "time": ("_by_time", " by time", TIME_AXIS),
             "bytes": ("_by_bytes", " by total bytes sent", Axis("sent by all nodes", "bytes")),
         }.get(x, ("", "", Axis(x, "integer")))
-        return LineChart(self.name + suffix, self.title + title, axis, self.axis)
+        return LineChart(self.name + suffix, self.title + title, axis, self.axis, steps=x in COSTS)
 
 
 _CONSENSUS = Quantity(
@@ -90,12 +91,13 @@ def quantities(runs: Sequence[RunData]) -> list[Quantity]:
 
 def run_charts(run: RunData) -> list[LineChart]:
     """Return the charts of all quantities that a run measured."""
+    default = x_choices([run])[0]
     charts = [
         node_chart(run, quantity, x)
         for quantity in quantities([run])
         # The consensus distance of a single model is always zero.
         if quantity != _CONSENSUS or any(row["consensus_distance"] for row in run.rows)
-        for x in ([run.unit, "time"] if quantity.by_cost else [run.unit])
+        for x in dict.fromkeys([default, "time"] if quantity.by_cost else [default])
     ]
     rounds = pd.DataFrame(run.rounds, columns=["step", "consensus_distance"])
     by_round = LineChart(
@@ -112,9 +114,9 @@ def step_loss_chart(run: RunData) -> LineChart:
     """Chart the recorded loss of every step, naming the nodes that the diagnosis points to."""
     values = pd.DataFrame(run.analysis.step_losses, columns=["node", "step", "time", "value"])
     # Clients count only the steps of their own rounds.
-    x, axis = ("time", TIME_AXIS) if run.unit == "round" else ("step", Axis("step", "integer"))
+    x, axis = ("time", TIME_AXIS) if run.is_federated else ("step", Axis("step", "integer"))
     values = values.assign(x=values[x], position=values[x]).astype({"node": int, "value": float})
-    if run.unit == "round" and len(values):  # at most times, only one client ends a step
+    if run.is_federated and len(values):  # at most times, only one client ends a step
         values["position"] = _rounds_of_steps(run, values)
     findings = [x for x in run.analysis.findings if x["samples"] or x["message"]]
     suspects = [x["node"] for x in findings if x["node"] is not None]
@@ -134,11 +136,11 @@ def _rounds_of_steps(run: RunData, steps: pd.DataFrame) -> pd.Series:
 
 def overlay_charts(runs: Sequence[RunData]) -> list[LineChart]:
     """Return the charts of all quantities, with one line per run."""
-    unit = common_unit(runs)
+    default = x_choices(runs)[0]
     charts = [
         overlay_chart(runs, display_names(runs), quantity, x)
         for quantity in quantities(runs)
-        for x in ([unit, "time", "bytes"] if quantity.by_cost else [unit])
+        for x in dict.fromkeys([default, *COSTS] if quantity.by_cost else [default])
     ]
     return [chart for chart in charts if not chart.is_empty()]
 
@@ -181,7 +183,7 @@ def node_lines(
     def line(node: int, name: str, **style: Any) -> Line:
         return Line(name, nodes[node]["x"], nodes[node]["value"], **style)
 
-    whom = "sampled clients" if run.unit == "round" else f"all {run.role(0)}s"
+    whom = "sampled clients" if run.is_federated else f"all {run.role(0)}s"
     bold = Line(f"mean of {whom}", mean.x, mean.y, color=None, weight="bold")
     if len(nodes) <= _NAMED_NODES_MAX:
         lines = [line(node, run.node_name(node), color=color) for color, node in enumerate(nodes)]
@@ -225,14 +227,17 @@ def outliers(values: pd.DataFrame) -> list[int]:
 
 
 def mean_of_nodes(values: pd.DataFrame) -> Line:
-    """Return the mean and range of `values` (position, x, value) at each position's mean x."""
+    """Return the mean and range of `values` (position, x, value) at each position's last x."""
     positions = values.groupby("position")
     y = positions["value"]
-    return Line("", positions["x"].mean(), y.mean(), (y.min(), y.max()))
+    return Line("", positions["x"].max(), y.mean(), (y.min(), y.max()))
 
 
 def mean_line(run: RunData, column: str, x: str) -> Line:
-    """Return the mean and range of a column over the nodes, at each evaluation."""
+    """Return the mean and range of a column over the nodes."""
+    if x in COSTS:
+        curve = run.curve(column)
+        return Line("", curve[x], curve["mean"], (curve["min"], curve["max"]))
     values = _placed_values(run, column, x)
     # A server repeats or sums up what its clients do, so it counts only if it alone reports.
     trains = values["node"] < run.nodes
@@ -248,9 +253,6 @@ def mean_line(run: RunData, column: str, x: str) -> Line:
 def _placed_values(run: RunData, column: str, x: str) -> pd.DataFrame:
     """Return `run.values(column)` with the further column x."""
     values = run.values(column)
-    if x == "time":
-        return values.assign(x=values["time"])
-    if x == "bytes":
-        totals = {float(row["position"]): float(row["total_bytes"]) for row in run.means}
-        return values.assign(x=values["position"].map(totals))
+    if x in COSTS:
+        return values.assign(x=values[x])
     return values.assign(x=values["position"] * float(run.position_scale(x)))

@@ -91,7 +91,7 @@ class RunData:
     roles: dict[str, int]
     #: Such as "6 clients, 2 sites, 1 server".
     nodes_text: str
-    #: "epoch", "step" or "round".
+    #: "epoch", "step", "round" or "interval".
     unit: str
     #: In `unit`; 0 if the scenario gives it in another unit.
     planned_length: int
@@ -123,10 +123,12 @@ class RunData:
     host_profile: str
     #: The guarantee of a private run, if it was computed.
     epsilon: float | None
-    #: node, position, step, time, bytes_sent, lr, consensus_distance, and the columns of
-    #: metrics.csv that were measured, such as test_acc.
+    #: node, position, step, time, bytes_sent, total_bytes (of all nodes), lr, consensus_distance,
+    #: and the columns of metrics.csv that were measured, such as test_acc.
     rows: list[Record]
-    #: position, total_bytes of all nodes, and the mean over nodes of each measured column.
+    #: The points of each `curve`.
+    curves: dict[str, list[list[float]]]
+    #: position, and the mean over nodes of each measured column.
     means: list[Record]
     #: step, consensus_distance.
     rounds: list[Record]
@@ -151,6 +153,10 @@ class RunData:
     @property
     def has_servers(self) -> bool:
         return "server" in self.roles
+
+    @property
+    def is_federated(self) -> bool:
+        return "client" in self.roles
 
     @cached_property
     def assumes_step_time(self) -> bool:
@@ -182,14 +188,19 @@ class RunData:
         return f"{self.role(node)} {node}"
 
     def values(self, column: str) -> pd.DataFrame:
-        """Return the node, position, time and value of each measurement of a column."""
+        """Return node, position, time, total bytes and value of each measurement of a column."""
         measured = [
-            (row["node"], row["position"], row["time"], row[column])
+            (row["node"], row["position"], row["time"], row["total_bytes"], row[column])
             for row in self.rows
             if row.get(column) is not None
         ]
-        frame = pd.DataFrame(measured, columns=["node", "position", "time", "value"])
-        return frame.astype({"node": int, "position": float, "time": float, "value": float})
+        frame = pd.DataFrame(measured, columns=["node", "position", "time", "bytes", "value"])
+        return frame.astype(float).astype({"node": int})
+
+    def curve(self, column: str) -> pd.DataFrame:
+        """Return the mean, min and max of the nodes' latest values, by time and total bytes."""
+        points = self.curves.get(column, [])
+        return pd.DataFrame(points, columns=["time", "bytes", "mean", "min", "max"], dtype=float)
 
     def position_scale(self, unit: str) -> int:
         """Return the factor that converts positions to `unit`: the run's own, or "step"."""
@@ -225,8 +236,21 @@ def display_names(runs: Sequence[RunData]) -> list[str]:
 
 
 def common_unit(runs: Sequence[RunData]) -> str:
-    """Return the unit in which to compare runs: their own if they agree, or else "step"."""
-    return runs[0].unit if len({run.unit for run in runs}) == 1 else "step"
+    """Return the unit in which to compare runs: their own if they agree, or else "step".
+
+    Intervals cannot be converted to steps, so one run that counts them decides.
+    """
+    units = {run.unit for run in runs}
+    if "interval" in units:
+        return "interval"
+    return units.pop() if len(units) == 1 else "step"
+
+
+def x_choices(runs: Sequence[RunData]) -> list[str]:
+    """Return the x axes by which all of `runs` can be plotted, the default first."""
+    unit = common_unit(runs)
+    progress = [] if unit == "interval" else [unit, "step"]
+    return [*dict.fromkeys(progress), "time", "bytes"]
 
 
 def in_display_order(names: Iterable[str]) -> list[Metric]:

@@ -8,14 +8,14 @@ from matplotlib.axes import Axes
 from ..figures import style
 from ..figures.lines import LineChart
 from .curves import node_chart, overlay_chart, quantities
-from .data import RunData
+from .data import RunData, x_choices
 from .protocol_curves import metric_chart
 
 
 def plot(
     run: RunData, metric: str | None, x: str | None, label: str | None, axes: Axes | None
 ) -> Axes:
-    chart = _chart(run, metric or f"test_{run.primary_metric}", x or run.unit, label)
+    chart = _chart(run, metric or f"test_{run.primary_metric}", x, label)
     if axes is not None and label is not None:
         chart.lines[0].color = len(axes.lines)
     return show(chart, axes)
@@ -38,7 +38,7 @@ def _draw(chart: LineChart, axes: Axes) -> Axes:
     return axes
 
 
-def _chart(run: RunData, metric: str, x: str, label: str | None) -> LineChart:
+def _chart(run: RunData, metric: str, x: str | None, label: str | None) -> LineChart:
     columns = {
         quantity.column: quantity
         for quantity in quantities([run])
@@ -46,7 +46,9 @@ def _chart(run: RunData, metric: str, x: str, label: str | None) -> LineChart:
     }
     protocol_metrics = sorted({row["name"] for row in run.protocol_metrics})
     if metric in columns:
-        if x not in (choices := list(dict.fromkeys([run.unit, "step", "time", "bytes"]))):
+        choices = x_choices([run])
+        x = x or choices[0]
+        if x not in choices:
             raise ValueError(f"x: expected one of {', '.join(choices)}, found {x!r}")
         if label is None:
             return node_chart(run, columns[metric], x)
@@ -54,6 +56,6 @@ def _chart(run: RunData, metric: str, x: str, label: str | None) -> LineChart:
     if metric not in protocol_metrics:
         known = ", ".join([*columns, *protocol_metrics]) or "none"
         raise ValueError(f"the run has no metric {metric!r}; it has: {known}")
-    if x != run.unit or label is not None:
+    if x not in (None, run.unit) or label is not None:
         raise ValueError(f"{metric} is a protocol metric, which takes neither `x` nor `label`")
     return metric_chart(run.protocol_metrics, metric, run.unit)

@@ -72,7 +72,7 @@ def final_table(runs: Sequence[RunData]) -> Table:
             "nodes": run.nodes,
             "seed": run.seed,
             "epsilon": run.epsilon,
-            f"{unit}s": run.length * run.position_scale(unit),
+            f"{unit}s": _length_in(unit, run),
             "train_loss": run.final["mean_train_loss"],
             "wall_seconds": run.wall_seconds,
             "status": run.status,
@@ -80,6 +80,10 @@ def final_table(runs: Sequence[RunData]) -> Table:
         for run, name in zip(runs, display_names(runs))
     ]
     return Table("final", "Final metrics", columns, rows)
+
+
+def _length_in(unit: str, run: RunData) -> int | None:
+    return run.length * run.position_scale(unit) if unit in (run.unit, "step") else None
 
 
 def concise_final_table(runs: Sequence[RunData]) -> Table:

@@ -63,14 +63,15 @@ class StudyResults:
     ) -> Axes:
         """Plot each cell's mean ± standard deviation over seeds and folds, and return the axes.
 
-        A run contributes the mean over its nodes, interpolated linearly. A line covers the range
-        of `x` that all its runs cover. Runs that diverged are left out, which the legend says.
+        A run contributes the latest mean over its nodes at each `x`. A line starts once all its
+        runs have a value. Runs that diverged are left out, which the legend says.
 
         Args:
             metric: A column of metrics.csv, such as "train_loss" or "mean_model_test_acc". By
                 default the test value of the study's metric, or else of the primary metric.
             x: "time" (seconds), "bytes" (sent by all nodes), "step", or by default the unit in
-                which the runs count, such as "epoch".
+                which the runs count, such as "epoch". Runs with `evaluation.interval` have only
+                "time", their default, and "bytes".
             table: A title; required if there are several tables.
             rows: The labels of the rows to plot; by default all.
             columns: The same for the columns.
@@ -91,7 +92,7 @@ class StudyResults:
         with closing(Queries([])) as queries:
             curves = SeedCurves(tables[table].select(rows, columns), queries)
         metric = metric or f"test_{self._finished.study.objective.name}"
-        return show(curves.chart(metric, x or curves.unit), ax)
+        return show(curves.chart(metric, x or curves.x_choices[0]), ax)
 
     def __repr__(self) -> str:
         return f"<StudyResults in {self.folder}>"

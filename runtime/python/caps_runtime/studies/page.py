@@ -14,6 +14,7 @@ from ..figures.lines import Axis, LineChart
 from ..figures.picture import Picture
 from ..figures.style import PALETTE
 from ..report import page
+from ..report.curves import COSTS
 from ..report.table import Column, Table
 from .definition import Metric, Study
 from .program import Queries
@@ -112,5 +113,5 @@ def _overlays(curves: SeedCurves, metric: str) -> list[LineChart]:
     """Return the charts by position, time and bytes that have more than the final points."""
     if metric not in curves.quantities:
         return []
-    charts = [curves.chart(metric, x) for x in (curves.unit, "time", "bytes")]
+    charts = [curves.chart(metric, x) for x in dict.fromkeys([curves.x_choices[0], *COSTS])]
     return [x for x in charts if not x.is_empty() and any(len(line.x) > 1 for line in x.lines)]

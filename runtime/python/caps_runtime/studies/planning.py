@@ -96,7 +96,7 @@ def plan_trials(
         trials.append(trial)
         try:
             scenario = queries.scenario(study.base, trial.settings)
-            trial.unit = scenario["unit"]
+            trial.unit, trial.interval_ns = scenario["unit"], scenario["interval_ns"]
             if table.stopping:
                 _require_same_unit(trial, trials[0])
                 _set_compared_range(trial, scenario, study.base, queries)
@@ -107,6 +107,11 @@ def plan_trials(
 
 
 def _require_same_unit(trial: Trial, first: Trial) -> None:
+    if trial.interval_ns != first.interval_ns:
+        raise InputError(
+            "stopping: cannot compare runs that are evaluated at different times; "
+            "set the same evaluation.interval for all"
+        )
     if trial.unit != first.unit:
         raise InputError(
             "stopping: cannot compare runs that count "
@@ -123,7 +128,15 @@ def _set_compared_range(
 ) -> None:
     rule = trial.table.stopping
     planned = functools.cache(lambda: queries.length(base, trial.settings))  # only where needed
-    if trial.unit == "round":  # min_epochs and min_steps count rounds
+    if bool(scenario["duration_ns"]) != bool(trial.interval_ns):
+        raise InputError(
+            "stopping: the number of evaluations is unknown before the run; "
+            "set both training.duration and evaluation.interval, or neither"
+        )
+    if trial.unit == "interval":  # min_epochs and min_steps count intervals
+        trial.length = -(-scenario["duration_ns"] // trial.interval_ns)
+        trial.first_compared = rule.min_steps or rule.min_epochs
+    elif trial.unit == "round":  # min_epochs and min_steps count rounds
         trial.length = scenario["rounds"] or planned()["length"]
         trial.first_compared = rule.min_steps or rule.min_epochs
     elif trial.unit == "epoch":

@@ -11,7 +11,7 @@ import numpy as np
 from .._errors import RunError
 from ..figures.lines import Line, LineChart
 from ..report import curves
-from ..report.data import RunData, common_unit
+from ..report.data import RunData, x_choices
 from .program import Queries
 from .results import CellResult
 
@@ -21,7 +21,7 @@ class SeedCurves:
 
     Attributes:
         quantities: What the runs have measured, by column of metrics.csv.
-        unit: The unit in which they are compared, such as "epoch".
+        x_choices: The possible x axes, such as "epoch" or "time". The first is the default.
     """
 
     def __init__(self, cells: dict[str, CellResult], queries: Queries) -> None:
@@ -33,42 +33,42 @@ class SeedCurves:
                 self._runs[_label(name, cell, len(runs))] = runs
         runs = [run for own in self._runs.values() for run in own]
         self.quantities = _measured_quantities(runs)
-        self.unit = common_unit(runs)
+        self.x_choices = x_choices(runs)
 
     def chart(self, metric: str, x: str) -> LineChart:
-        """Chart one of `quantities` by `unit`, "step", "time" or "bytes", or raise ValueError."""
+        """Chart one of `quantities` by one of `x_choices`, or raise ValueError."""
         if metric not in self.quantities:
             known = ", ".join(self.quantities) or "none"
             raise ValueError(f"the runs have no metric {metric!r}; they have: {known}")
-        if x not in (choices := dict.fromkeys([self.unit, "step", "time", "bytes"])):
-            raise ValueError(f"x: expected one of {', '.join(choices)}, found {x!r}")
+        if x not in self.x_choices:
+            raise ValueError(f"x: expected one of {', '.join(self.x_choices)}, found {x!r}")
         chart = self.quantities[metric].empty_chart(x)
         for color, (name, runs) in enumerate(self._runs.items()):
-            line = mean_of_runs([curves.mean_line(run, metric, x) for run in runs])
+            line = mean_of_runs([curves.mean_line(run, metric, x) for run in runs], chart.steps)
             chart.lines.append(replace(line, name=name, color=color))
         if any(line.band is not None for line in chart.lines):
             chart.title += " (mean ± s.d.)"
         return chart
 
 
-def mean_of_runs(lines: Sequence[Line]) -> Line:
+def mean_of_runs(lines: Sequence[Line], by_cost: bool) -> Line:
     """Return the mean of `lines`, in a band of one sample standard deviation if there are several.
 
-    Runs evaluate at different times, so they are interpolated linearly over the range of x that
-    all cover. Without such a range, their first, second and further points are averaged.
+    Each run contributes its latest value, from the first x at which all have one. By time or bytes
+    (`by_cost`), a run that has ended keeps its last value. By progress, the shortest run ends the
+    line.
     """
     runs = [np.array([line.x, line.y], float) for line in lines if len(line.x)]
     if not runs:
         return Line("", [], [])
     runs = [points[:, points[0].argsort(kind="stable")] for points in runs]
-    low, high = max(x[0] for x, _ in runs), min(x[-1] for x, _ in runs)
-    if low < high and not all(np.array_equal(x, runs[0][0]) for x, _ in runs):
-        grid = np.unique(runs[0][0].clip(low, high))
-        runs = [np.array([grid, np.interp(grid, x, y)]) for x, y in runs]
-    length = min(len(x) for x, _ in runs)
-    x, y = np.stack([points[:, :length] for points in runs], axis=1)
+    grid = np.unique(np.concatenate([x for x, _ in runs]))
+    grid = grid[grid >= max(x[0] for x, _ in runs)]
+    if not by_cost:
+        grid = grid[grid <= max(grid[0], min(x[-1] for x, _ in runs))]
+    y = np.array([values[x.searchsorted(grid, side="right") - 1] for x, values in runs])
     with np.errstate(all="ignore"):  # values that are not finite leave a gap
-        line = Line("", x.mean(axis=0), y.mean(axis=0))
+        line = Line("", grid, y.mean(axis=0))
         if len(runs) > 1:
             deviation = y.std(axis=0, ddof=1)
             line.band = (line.y - deviation, line.y + deviation)

@@ -58,7 +58,8 @@ class Trial:
 
     Attributes:
         settings: All overrides of the base scenario.
-        unit: "epoch", "step" or "round".
+        unit: "epoch", "step", "round" or "interval".
+        interval_ns: `evaluation.interval`; 0 in the other units.
         is_selected: Whether `--only` admits the cell.
         length, first_compared: Early stopping compares the positions in this half-open range.
         values: In a search, the study's metric by position so far.
@@ -82,6 +83,7 @@ class Trial:
     outcome: Outcome | None = None
     stopped_at: int | None = None
     awaits_verdict: bool = False
+    interval_ns: int = 0
 
     @property
     def is_over(self) -> bool:

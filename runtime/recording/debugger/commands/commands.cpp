@@ -94,7 +94,7 @@ Columns:
   time, seconds    simulated or elapsed time, in nanoseconds and in seconds
   wall             wall-clock nanoseconds since the recording started
   kind             parameters, gradient, dual, ...: a message; gradient_ready: a
-                   node's own computation; timer, start, stop
+                   node's own computation; timer, start, stop, evaluation_due
   source           sending node (-1: none)
   destination, node  receiving node
   message          per-sender sequence number
@@ -108,7 +108,7 @@ Columns:
                    the mean loss between two evaluations
   cause, sent      event that sent the message; send time
   epoch            epoch of the reported metrics
-  global_step      replaces epoch in a run that counts steps or rounds
+  global_step      replaces epoch if the run counts steps, rounds or intervals
 )";
 
 constexpr std::array commands{

@@ -167,7 +167,7 @@ answer where_command(session& s, words&) {
   auto& place = s.place();
   auto rounds = place.rounds();
   std::string and_epochs;
-  if (s.file().unit() == progress_unit::epoch) {
+  if (s.file().report_unit() == progress_unit::epoch) {
     auto epochs = place.epochs();
     and_epochs = fmt::format(" and {} epoch{}", epochs, epochs == 1 ? "" : "s");
   }

@@ -257,6 +257,7 @@ def test_idle_nodes_finish_with_their_neighbors(sandbox):
         ([role("OneRound")], "in aggregate: no operation is pending at node 4 after 1 of"),
         (code("self.loop(node)"), "in loop: node 0 has run"),
         ([role("Lagging")], "has taken all its 12 steps, but server 4 is only at version 0"),
+        ([*code("pass"), "training.duration=1h"], "the run is deadlocked:"),
     ],
 )
 @pytest.mark.matrix(2)

@@ -79,7 +79,7 @@ class Generator:
         notes += [shlex.join(["caps_runtime", *x]) for x in case.commands]
         text = case.text + "\n" + "".join(f"# {x}\n" for x in notes)
         (folder / FILE).write_text(text)
-        for name in "composed.py", "chaos.toml":
+        for name in "composed.py", "chaos.toml", "short.toml", "long.toml", "often.toml":
             if name in text:
                 shutil.copy(self.sandbox.path / name, folder)
 

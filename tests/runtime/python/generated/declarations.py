@@ -27,7 +27,8 @@ SELECTORS = {
 NOT_DRAWN = {
     "drawn with the structure of a scenario": "seed nodes.* *.python task.options protocol.name "
     "model.name data.name data.train data.height data.width training.epochs training.steps "
-    "training.rounds fault.node fault.nodes fault.link fault.kind fault.at fault.duration",
+    "training.rounds training.duration "
+    "fault.node fault.nodes fault.link fault.kind fault.at fault.duration",
     "set by a property": "clock.kind target.shapes",
     "cannot be forked or resumed": "target.extrapolate",
     "re-executes the program": "cpu_kernels intra_op_threads",
@@ -59,6 +60,7 @@ EXAMPLES = {
     "communication.timeout": ["adaptive", "25ms", "200ms"],
     "communication.positions": [[0, 1, 0]],
     "membership.failure_timeout": ["15ms", "100ms"],
+    "evaluation.interval": ["30ms", "70ms"],
     "evaluation.metric": ["loss", "accuracy"],
     "stopping.metric": ["loss", "accuracy"],
     "fault.rate": ["1 per 200ms"],

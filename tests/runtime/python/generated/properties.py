@@ -3,16 +3,20 @@
 import contextlib
 import csv
 import hashlib
+import itertools
 import json
 import math
 import random
 import re
 import shutil
 import sqlite3
+from statistics import fmean
 
 import tomllib
 from safetensors.numpy import load_file
 
+from caps_runtime.report.curves import mean_line
+from caps_runtime.report.data import read_metrics
 from generated.declarations import matches
 from generated.strategies import to_toml
 
@@ -28,6 +32,10 @@ LOSSY = (
 APPROXIMATE = "protocol.compressor protocol.aggregation protocol.allreduce_dtype privacy.level"
 #: The results of these protocols depend on the order of arrival.
 ASYNCHRONOUS = "ad_psgd async_* easgd fedbuff ringmaster_asgd *:FreeSites"
+#: These keys decide when models are evaluated.
+CUTS = "evaluation.every* evaluation.interval checkpoint.*"
+#: With these, training depends on the evaluations.
+DECIDING = "stopping.* privacy.max_epsilon membership.state_from"
 
 
 def keys_of(scenario):
@@ -76,6 +84,14 @@ class Case:
     def train(self, out, *flags, threads=1, **options):
         arguments = f"--scenario={FILE}", f"--out=out/{out}", f"--threads={threads}", "--quiet"
         return self.execute(*arguments, *flags, **options)
+
+    def train_variant(self, out, without, settings):
+        """Trains without the keys that match `without`, and with further `settings`."""
+        keys = dict(self.scenario)
+        keys |= {f"training.{key}": x for key, x in keys.pop("training", {}).items()}
+        kept = {key: x for key, x in keys.items() if not matches(key, without)}
+        (self.sandbox.path / f"{out}.toml").write_text(to_toml(kept | settings))
+        return self.execute(f"--scenario={out}.toml", f"--out=out/{out}", "--threads=1", "--quiet")
 
     def expect(self, code, expected=0):
         assert code == expected, f"exit code {code} instead of {expected}: {self.output}"
@@ -190,6 +206,9 @@ def resume(case):
 def has_same_weights(case, out, *flags):
     if case.code != 0 or not case.is_synchronous or not case.weights("first"):
         return False
+    # A run that ends at a time takes more steps if they are faster.
+    if case.has("training.duration") or (case.has("evaluation.interval") and case.has(DECIDING)):
+        return False
     code = case.train(out, *flags)
     if case.is_refused(code, out):
         return False
@@ -260,6 +279,69 @@ def scores(case):
     return True
 
 
+def prefix(case):
+    """At a constant learning rate, a run that ends at a time is the beginning of a longer one."""
+    if case.code != 0:
+        return False
+    without = f"training.epochs training.steps training.rounds lr_schedule.* {CUTS} {DECIDING}"
+    earlier, last = {}, {}
+    for out, duration in ("short", "105ms"), ("long", "160ms"):
+        settings = {"training.duration": duration, "evaluation.interval": "35ms"}
+        code = case.train_variant(out, without, settings)
+        if case.is_refused(code, out) or code == DIVERGED or (code == LOST and case.has(LOSSY)):
+            return False
+        case.expect(code)
+        rows = case.results(out)["metrics.csv"]
+        earlier[out] = [x for x in rows if int(x["interval"]) < 3]
+        last[out] = {x["node"]: x for x in rows if int(x["interval"]) == 3}
+    assert earlier["short"] == earlier["long"], "out/short and out/long differ before the last cut"
+    result = case.summary("short")["result"]
+    # At the end, personal models get the server's shared tensors.
+    columns = ["step"] if result["models"] == "personal" else ["step", "test_loss"]
+    for node in map(str, result["nodes"]):
+        if node in last["long"]:  # an offline node has only a final row
+            a, b = ([rows[node][x] for x in columns] for rows in last.values())
+            assert a == b, f"node {node} ends out/short with {a}, but has {b} in out/long"
+    return True
+
+
+def curves(case):
+    """Each point of a curve by time is the mean of the nodes' latest values until then."""
+    if case.code != 0:
+        return False
+    rows = [x for x in case.sandbox.metrics("out/first") if x.get("test_loss")]
+    if not rows:
+        return False
+    rows.sort(key=lambda x: float(x["virtual_time"]))
+    line = mean_line(read_metrics(case.folder()), "test_loss", "time")
+    assert len(line.x), "the curve by time is empty"
+    for time, value in dict(zip(line.x, line.y, strict=True)).items():
+        known = [x for x in rows if float(x["virtual_time"]) <= time + 1e-10]
+        latest = {x["node"]: float(x["test_loss"]) for x in known}
+        if len(latest) > 1:  # the server's initial model stood for the personal ones
+            latest.pop(str(case.scenario["nodes.count"]), None)
+        # The mean leaves out lost nodes.
+        sizes = range(1, len(latest) + 1) if case.has(LOSSY) else [len(latest)]
+        groups = (x for size in sizes for x in itertools.combinations(latest.values(), size))
+        assert any(x and math.isclose(fmean(x), value, rel_tol=1e-6) for x in groups), (
+            f"the test loss at {time} s is drawn as {value}, but the nodes have {latest}"
+        )
+    return True
+
+
+def evaluations(case):
+    """Cuts in the middle of steps and rounds change no weights."""
+    if case.code != 0 or case.has(DECIDING) or not case.weights("first"):
+        return False
+    interval = f"{1 + int(case.summary()['virtual_seconds'] * 1e6 / 23)}us"
+    code = case.train_variant("often", CUTS, {"evaluation.interval": interval})
+    if case.is_refused(code, "often"):
+        return False
+    case.expect(code)
+    case.expect_same(case.weights, "often")
+    return True
+
+
 def chaos(case):
     """The invariants of `chaos`, whose bounds on time and consensus presume ordinary settings."""
     if not (case.has("protocol.name") and case.has("fault")):
@@ -287,5 +369,8 @@ PROPERTIES = [
     network,
     target,
     scores,
+    prefix,
+    curves,
+    evaluations,
     chaos,
 ]

@@ -152,7 +152,9 @@ def scenarios(draw, declarations):
         base["protocol.local_steps"] = draw(one_of(2, 3))
     base["training.batch_size"] = 8
     extra = {}
-    if name in FEDERATED:
+    if draw(one_in(5)):
+        base["training.duration"] = draw(one_of("120ms", "175ms"))
+    elif name in FEDERATED:
         base["training.rounds"] = draw(one_of(3, 5))
     elif draw(one_in(4)):
         base["training.epochs"] = draw(one_of(2, 3))

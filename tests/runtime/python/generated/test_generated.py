@@ -63,6 +63,18 @@ def test_properties_apply_and_hold(generator, protocol, fault, expected):
     assert set(expected.split()) <= set(result["applied"])
 
 
+@pytest.mark.parametrize(
+    ("protocol", "length"),
+    [("ad_psgd", {"training.epochs": 3}), ("fedavg", {"training.duration": "400ms"})],
+)
+def test_properties_of_time_apply_and_hold(generator, protocol, length):
+    scenario = {key: x for key, x in SMALL.items() if key != "training"} | length
+    scenario |= {"protocol.name": protocol, "node": [{"id": 1, "slowdown": 3.0}]}
+    result = generator.check(scenario, {}, None)
+    assert result.get("error") is None
+    assert {"prefix", "curves", "evaluations", "fork", "replay"} <= set(result["applied"])
+
+
 #: Scenarios that the campaign has found, by their fault.
 FOUND = {
     "a restarted server repeats the version of its weights": {

@@ -115,46 +115,19 @@ def test_successive_halving_ranks_configurations_by_their_mean():
 
 
 #: Two nodes, evaluated after epochs 1 and 3.
-ROWS = pd.DataFrame(
-    {
-        "node": [0, 1, 0, 1, 0, 1],
-        "position": [1, 1, 2, 2, 3, 3],
-        "time": [1.0, 2.0, 3.0, 4.0, 5.0, 6.0],
-        "bytes_sent": [100, 300, 200, 600, 300, 900],
-    }
-)
-MEANS = [
-    {"position": 1, "test_acc": 0.5, "test_loss": math.nan},
-    {"position": 2, "test_loss": 3.0},
-    {"position": 3, "test_acc": 0.7, "test_loss": 2.0},
-]
+def cost(target, objective, means):
+    curve = pd.DataFrame({"time": [2, 4, 6], "bytes": [400, 800, 1200], "mean": means})
+    return list(cost_of_target(SimpleNamespace(curve=lambda _: curve), target, objective).values())
 
 
-def cost(target, objective=ACCURACY, rows=ROWS, unit="epoch", nodes=2):
-    run = SimpleNamespace(rows=rows.to_dict("records"), means=MEANS, unit=unit, nodes=nodes)
-    return list(cost_of_target(run, target, objective).values())
-
-
-def test_the_cost_of_a_target_is_interpolated_between_evaluations():
-    assert cost(0.6) == pytest.approx([4, 800])
-    assert cost(0.7) == pytest.approx([6, 1200])
-    assert cost(0.1) == [2, 400]  # but never before the first
-    assert cost(0.71) == cost(0.1, rows=ROWS[:0]) == []
-
-
-def test_the_traffic_of_an_offline_node_still_counts():
-    assert cost(0.7, rows=ROWS.drop(4))[1] == pytest.approx(200 + 900)
-
-
-def test_a_federated_round_costs_all_traffic_until_it_ends():
-    late_client = ROWS.assign(time=[1.0, 2.0, 3.0, 4.0, 7.0, 6.0])
-    assert cost(0.7, rows=late_client, unit="round", nodes=1) == pytest.approx([6, 200 + 900])
+def test_a_target_costs_as_much_as_the_first_point_that_reaches_it():
+    costs = [cost(target, ACCURACY, [0.5, 0.4, 0.7]) for target in (0.1, 0.6, 0.7, 0.71)]
+    assert costs == [[2, 400], [6, 1200], [6, 1200], []]
 
 
 def test_a_minimized_metric_reaches_its_target_from_above():
-    assert cost(2.5, LOSS)[0] == pytest.approx(5)
-    assert cost(10, LOSS)[0] == 4
-    assert cost(1.9, LOSS) == []
+    costs = [cost(target, LOSS, [math.nan, 3, 2]) for target in (10, 2.5, 1.9)]
+    assert costs == [[4, 800], [6, 1200], []]
 
 
 @pytest.mark.parametrize(
@@ -203,12 +176,15 @@ def test_a_best_value_at_the_edge_of_a_search_gets_a_warning(losses, edge):
     assert len(warnings) == bool(edge) and all(edge in text for text in warnings)
 
 
-def test_runs_are_averaged_at_equal_times_and_never_extrapolated():
-    line = mean_of_runs([Line("", [2, 4, 8], [2, 4, 8]), Line("", [1, 5], [3, 15])])  # x and 3 x
-    assert (line.x.tolist(), line.y.tolist()) == ([2, 4, 5], [4, 8, 10])
-    assert line.band[1] - line.y == pytest.approx(math.sqrt(2) * line.x)
+def test_runs_contribute_their_latest_values():
+    lines = [Line("", [2, 4, 8], [2, 4, 8]), Line("", [1, 5], [4, 16])]
+    line = mean_of_runs(lines, by_cost=True)
+    assert (line.x.tolist(), line.y.tolist()) == ([2, 4, 5, 8], [3, 4, 10, 12])
+    assert (line.band[1] - line.y) / math.sqrt(2) == pytest.approx([1, 0, 6, 4])
+    assert mean_of_runs(lines, by_cost=False).x.tolist() == [2, 4, 5]
 
 
-def test_runs_without_a_common_range_are_averaged_by_evaluation():
-    line = mean_of_runs([Line("", [1], [4]), Line("", [3], [6])])
-    assert (line.x.tolist(), line.y.tolist()) == ([2], [5])
+@pytest.mark.parametrize("by_cost", [False, True])
+def test_a_mean_of_runs_waits_for_the_slowest(by_cost):
+    line = mean_of_runs([Line("", [1], [4]), Line("", [3], [6])], by_cost)
+    assert (line.x.tolist(), line.y.tolist()) == ([3], [5])

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "actors/evaluation/evaluator.hpp"
+#include "actors/evaluation/model_scorer.hpp"
 #include "actors/node/batch_metrics.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "actors/observation/metric_columns.hpp"

@@ -184,7 +184,7 @@ TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width",
   CHECK(loss["spread"]["middle"][3] == 0.25);
   auto two = ask("curves", R"({"metric": "loss", "from": 0, "to": 42000000,
                                "columns": 2, "nodes": [1]})");
-  CHECK(two["times"] == json({15 * ms, 35 * ms}));
+  CHECK(two["times"] == json({20 * ms, 40 * ms}));
   REQUIRE(two["curves"].size() == 1);
   CHECK(two["curves"][0]["values"][0] == 0.75);
   auto metric = ask("curves", R"({"metric": "test_loss", "from": 0,

@@ -95,15 +95,15 @@ o}}),n.__H=void 0,e&&D.__e(e,n.__v))};var An=typeof requestAnimationFrame=="func
 e),setTimeout(t)},r=setTimeout(n,35);An&&(e=requestAnimationFrame(n))}function Xe(t){var e=I,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),I=e}function $t(t){
 var e=I;t.__c=t.__(),I=e}function It(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function zn(t,e){return typeof e=="function"?e(t):
 e}function Ze(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function Pe(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
-startsWith(e))?.slice(e.length)}function ce(t,e){let n=0;for(let r=0;r<e;++r)Fn.has(t.kinds[r]??"")||++n;return Fn.has(t.kinds[e]??"")?-1:n%6}var Fn=new Set(["start","stop","gradient_ready","t\
-imer","crash","down","proposal","view"]),Dt,On=[];function To(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).trim();return{
-text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e("computing"),waiting:e(
-"waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.fontFamily}}function R(){
-return Dt??=To(),Dt}function be(t){On.push(t)}function Hn(){Dt=void 0;for(let t of On)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener("change",Hn);
-function tt(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",Ze("theme",t.dataset.theme),Hn()}function Wn(){
-let t=Pe("theme");t&&(document.documentElement.dataset.theme=t)}var Bn=matchMedia("(prefers-reduced-motion: reduce)"),et=[[0,34,78],[50,65,109],[87,93,109],[112,
-113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ee(t){let e=Math.min(Math.max(t,0),1)*(et.length-1),n=Math.min(Math.floor(
-e),et.length-2),r=et[n],o=et[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function N(t,...e){let[,n]=Qe(o=>o+1,0),r=t.state;return z(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Vn(){let[,t]=Qe(
+startsWith(e))?.slice(e.length)}function ce(t,e){let n=0;for(let r=0;r<e;++r)Fn.has(t.kinds[r]??"")||++n;return Fn.has(t.kinds[e]??"")?-1:n%6}var Fn=new Set(["start","stop","evaluation_due","g\
+radient_ready","timer","crash","down","proposal","view"]),Dt,On=[];function To(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).
+trim();return{text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e("computin\
+g"),waiting:e("waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.fontFamily}}
+function R(){return Dt??=To(),Dt}function be(t){On.push(t)}function Hn(){Dt=void 0;for(let t of On)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
+"change",Hn);function tt(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",Ze("theme",t.dataset.theme),
+Hn()}function Wn(){let t=Pe("theme");t&&(document.documentElement.dataset.theme=t)}var Bn=matchMedia("(prefers-reduced-motion: reduce)"),et=[[0,34,78],[50,65,109],
+[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ee(t){let e=Math.min(Math.max(t,0),1)*(et.length-1),n=Math.
+min(Math.floor(e),et.length-2),r=et[n],o=et[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function N(t,...e){let[,n]=Qe(o=>o+1,0),r=t.state;return z(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Vn(){let[,t]=Qe(
 e=>e+1,0);z(()=>be(()=>t(0)),[])}function Un(t){let[e,n]=S({width:0,height:0});return Dn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
 clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function Re(t,e,n){let[r,o]=S({result:null,error:""});return z(()=>{let i=!0;if(!n)return;let s=setTimeout(
 ()=>{C("command",{recording:t,event:e,line:n}).then(a=>i&&o({result:a,error:""}),a=>i&&o({result:null,error:a.message}))},80);return()=>{i=!1,clearTimeout(s)}},
@@ -117,10 +117,10 @@ Number(t.toPrecision(4)))}function ve(t){for(let[e,n]of[["TB",1e12],["GB",1e9],[
 function q(t){return t.replaceAll("_"," ")}function ot(t){return t.charAt(0).toUpperCase()+t.slice(1)}function O(t,e){return t.nodes[e??-1]?.name??"all"}function it(t,e,n){
 let r=n<0?"":` for ${O(t,n)}`;return le[e]+r}function st(t,e){let n=i=>t.nodes.find(s=>s.id===i)?.name??`node ${i}`,o=e.source>=0&&e.source!==e.destination?` fr\
 om ${n(e.source)}`:"";return`${n(e.destination)} ${Eo(e)}${o}`}function Eo(t){return t.kind==="gradient_ready"?t.norm===null?"finished computing":"computed a gr\
-adient":t.kind==="start"?"started":t.kind==="stop"?"stopped":t.kind==="crash"||t.kind==="down"?"went down":t.kind==="timer"?"handled a timer":`received \u201C${q(
-t.kind)}\u201D`}function jn(t){let{protocol:e,model:n,data:r}=t.scenario,o=new Map;for(let a of t.nodes)o.set(a.role,(o.get(a.role)??0)+1);let i=[...o].map(([a,
-u])=>`${u} ${a}${u===1?"":"s"}`).join(", "),s=[e,n&&r?`${n} on ${r}`:n];return[i,...s,`${t.clock} clock`,E(t.end)].filter(Boolean).join(" \xB7 ")}function Y(t,e){
-let n=t[e];return n?t.filter(o=>o.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.file:""}var ne=7;function at(t){let e=Math.floor(Math.log10(t));return[1,2,5,10].map(n=>+`${n}e${e}`).find(n=>n>=t*(1-1e-9))}function Ft(t,e,n){let r=Math.ceil(t/n-1e-9),
+adient":t.kind==="start"?"started":t.kind==="stop"?"stopped":t.kind==="evaluation_due"?"reported its model":t.kind==="crash"||t.kind==="down"?"went down":t.kind===
+"timer"?"handled a timer":`received \u201C${q(t.kind)}\u201D`}function jn(t){let{protocol:e,model:n,data:r}=t.scenario,o=new Map;for(let a of t.nodes)o.set(a.role,
+(o.get(a.role)??0)+1);let i=[...o].map(([a,u])=>`${u} ${a}${u===1?"":"s"}`).join(", "),s=[e,n&&r?`${n} on ${r}`:n];return[i,...s,`${t.clock} clock`,E(t.end)].filter(
+Boolean).join(" \xB7 ")}function Y(t,e){let n=t[e];return n?t.filter(o=>o.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.file:""}var ne=7;function at(t){let e=Math.floor(Math.log10(t));return[1,2,5,10].map(n=>+`${n}e${e}`).find(n=>n>=t*(1-1e-9))}function Ft(t,e,n){let r=Math.ceil(t/n-1e-9),
 o=Math.floor(e/n+1e-9)-r+1;return Array.from({length:o},(i,s)=>Number(((r+s)*n).toPrecision(15)))}function Ot(t){return Math.max(0,Math.ceil(-Math.log10(t)-1e-9))}
 function lt(t,e,n){let[r,o]=zt(e),i=c=>at(Math.max(1,(e-t)*c/Math.max(n,c))),s=(c,d)=>c===0?"0":`${(c/o).toFixed(Ot(d/o))} ${r}`,a=s(e,i(56)).length*ne,u=i(Math.
 max(56,a+16,n/14));return Ft(Math.max(t,0),e,u).map(c=>({value:c,label:s(c,u)}))}function J(t){let e=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let r of t)r!==null&&(e=Math.min(e,r),n=Math.max(n,r));return[e,n]}var Ht=t=>t.filter(

@@ -83,6 +83,7 @@ function actionOf(x: RunEvent): string {
     return x.norm === null ? "finished computing" : "computed a gradient";
   if (x.kind === "start") return "started";
   if (x.kind === "stop") return "stopped";
+  if (x.kind === "evaluation_due") return "reported its model";
   if (x.kind === "crash" || x.kind === "down") return "went down";
   if (x.kind === "timer") return "handled a timer";
   return `received “${humanize(x.kind)}”`;

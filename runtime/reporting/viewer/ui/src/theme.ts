@@ -33,6 +33,7 @@ export function messageColorIndex(run: Run, kind: number): number {
 const localEventKinds = new Set([
   "start",
   "stop",
+  "evaluation_due",
   "gradient_ready",
   "timer",
   "crash",

@@ -1,0 +1,52 @@
+#pragma once
+
+#include "actors/evaluation/early_stopping.hpp"
+#include "actors/evaluation/model_scorer.hpp"
+#include "actors/evaluation/restart_history.hpp"
+
+namespace caps {
+
+/// The parts of the evaluator that a `cut_collector` works with.
+struct evaluator_parts {
+  evaluator_config config;
+  model_scorer scorer;
+  early_stopping stopping;
+  restart_history restarts;
+};
+
+/// Groups the reports of nodes into cuts, has them scored and judged, and
+/// passes their rows to the observer. A *cut* has one result model of each node
+/// that holds one, all at the same position: an epoch, step, round or interval.
+class cut_collector {
+public:
+  virtual ~cut_collector() = default;
+
+  /// @param parts must outlive this object
+  void attach(evaluator_parts& parts) { parts_ = &parts; }
+
+  /// Adds a report. Those of one node arrive by ascending position.
+  virtual void add(node_snapshot snapshot) = 0;
+
+  /// Stops waiting for a node.
+  virtual void set_offline(node_id node) = 0;
+
+  /// Waits again for a node, in the cuts after `position`.
+  virtual void set_online(node_id node, int64_t position) = 0;
+
+  /// Reports the incomplete cuts at the end of the run.
+  virtual void flush() = 0;
+
+protected:
+  const evaluator_config& config() const { return parts_->config; }
+  model_scorer& scorer() const { return parts_->scorer; }
+  early_stopping& stopping() const { return parts_->stopping; }
+  const restart_history& restarts() const { return parts_->restarts; }
+  void notify(const run_event& event) const {
+    config().observer->notify(event);
+  }
+
+private:
+  evaluator_parts* parts_ = nullptr;
+};
+
+} // namespace caps

@@ -1,0 +1,54 @@
+#include "actors/evaluation/early_stopping.hpp"
+
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+void early_stopping::note_spent_budget(int64_t position) {
+  budget_spent_at_ = std::min(position, budget_spent_at_.value_or(position));
+}
+
+bool early_stopping::stops_after(const std::vector<metrics_row>& rows,
+                                 bool is_last) {
+  if (rows.empty())
+    return false;
+  metric_aggregate metrics;
+  stopping_report report;
+  for (const auto& row : rows) {
+    metrics.add(row);
+    report.position = row.position;
+    report.step = std::max(report.step, row.step);
+  }
+  if (config_->stopping.options.is_enabled())
+    report.reason
+      = rule_.add(config_->stopping, metrics, report.position, report.step);
+  if (report.reason.empty() && budget_spent_at_
+      && report.position >= *budget_spent_at_)
+    report.reason = "epsilon";
+  if (report.reason.empty() && config_->finish_requested != nullptr
+      && *config_->finish_requested)
+    report.reason = "callback";
+  if (report.reason.empty() || is_last)
+    return false;
+  stopped_at_ = report.position;
+  report.best = rule_.best();
+  config_->observer->notify(report);
+  return true;
+}
+
+void early_stopping::report_best() const {
+  if (config_->stopping.options.is_enabled())
+    config_->observer->notify(stopping_report{"", 0, 0, rule_.best()});
+}
+
+void early_stopping::visit_state(state_visitor& visitor) {
+  auto spent_at = budget_spent_at_.value_or(-1);
+  visit_value(visitor, "budget_spent_at", spent_at);
+  budget_spent_at_ = spent_at < 0 ? std::nullopt : std::optional{spent_at};
+  visit_added(visitor, "stopping", [&] { rule_.visit_state(visitor); });
+}
+
+} // namespace caps

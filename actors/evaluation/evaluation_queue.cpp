@@ -1,0 +1,150 @@
+#include "actors/evaluation/evaluation_queue.hpp"
+
+#include "actors/evaluation/node_reports.hpp"
+#include "messages/membership.hpp"
+
+#include <caf/actor_clock.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Reports for `evaluation.rounds` that may be queued, per node. They are
+/// handled quickly, but each holds a model.
+constexpr int64_t queued_rounds_max = 8;
+
+} // namespace
+
+evaluation_queue::evaluation_queue(caf::actor_config& actor,
+                                   evaluator_config settings,
+                                   caf::actor evaluator,
+                                   std::vector<node_handle> nodes)
+  : caf::event_based_actor(actor), settings_(std::move(settings)),
+    evaluator_(std::move(evaluator)), nodes_(std::move(nodes)) {}
+
+void evaluation_queue::on_exit() {
+  evaluator_ = nullptr;
+  nodes_.clear();
+}
+
+caf::behavior evaluation_queue::make_behavior() {
+  return {
+    [this](const node_snapshot& report) { add(report); },
+    [this](const node_report& report) { add(report); },
+    [this](evaluation_due cut) { request_cut(cut); },
+    [this](const snapshot_marker& x) { caf::anon_send(evaluator_, x); },
+    [this](const node_view& x) { caf::anon_send(evaluator_, x); },
+    [this](const node_offline& x) { caf::anon_send(evaluator_, x); },
+    [this](const node_online& x) { caf::anon_send(evaluator_, x); },
+    [this](caf::flush_atom) {
+      is_flushed_ = true;
+      time_wait(false);
+      if (waited_.count() > 0)
+        settings_.observer->notify(evaluation_wait{waited_});
+      return delegate(evaluator_, caf::flush_atom::value);
+    },
+  };
+}
+
+template <class F>
+void evaluation_queue::when_handled(F f) {
+  request(evaluator_, caf::infinite, caf::get_atom::value)
+    .then(
+      [this, f](bool has_stopped) {
+        has_stopped_early_ = has_stopped;
+        f();
+      },
+      // The coordinator reports a failed evaluator at the end of the run.
+      [f](const caf::error&) { f(); });
+}
+
+void evaluation_queue::add(const node_snapshot& report) {
+  if (is_flushed_)
+    return; // from an abandoned node
+  if (report.final)
+    save(report);
+  caf::anon_send(evaluator_, report);
+  if (!report.needs_confirmation())
+    return;
+  auto source = report.stamp.source;
+  if (++unscored_[source] == unscored_reports_max)
+    ++nodes_at_limit_;
+  update_status();
+  when_handled([this, source] {
+    if (unscored_[source]-- == unscored_reports_max)
+      --nodes_at_limit_;
+    update_status();
+    caf::anon_send(nodes_.at(static_cast<size_t>(source)).handle,
+                   evaluator_status{true, must_wait_});
+  });
+}
+
+void evaluation_queue::add(const node_report& report) {
+  caf::anon_send(evaluator_, report);
+  ++queued_rounds_;
+  update_status();
+  when_handled([this] {
+    --queued_rounds_;
+    update_status();
+  });
+}
+
+void evaluation_queue::update_status() {
+  auto is_full = (nodes_at_limit_ > 0 && !settings_.times.has_interval())
+                 || queued_rounds_ >= queued_rounds_max * settings_.nodes;
+  time_wait(is_full);
+  // Steps after an early stop would only spend time and privacy budget.
+  auto next = is_full || has_stopped_early_;
+  if (std::exchange(must_wait_, next) != next)
+    for (const auto& receiver : nodes_)
+      caf::anon_send(receiver.handle, evaluator_status{false, next});
+}
+
+void evaluation_queue::time_wait(bool is_waiting) {
+  auto now = clock().now();
+  waited_ += now - waiting_since_.value_or(now);
+  waiting_since_ = is_waiting ? std::optional{now} : std::nullopt;
+}
+
+void evaluation_queue::request_cut(evaluation_due cut) {
+  if (nodes_at_limit_ == 0) {
+    for (const auto& receiver : nodes_)
+      caf::anon_send(receiver.handle, cut);
+    return;
+  }
+  if (!std::exchange(has_warned_, true))
+    settings_.observer->notify(node_event{
+      {},
+      (cut.position * settings_.times.interval).count(),
+      "some evaluations were skipped, because they take longer than "
+      "evaluation.interval; increase it, or lower evaluation.test_samples",
+      event_severity::warning});
+}
+
+void evaluation_queue::save(const node_snapshot& report) {
+  if (!report.has_model())
+    return;
+  auto& observer = *settings_.observer;
+  if (settings_.is_server(report.stamp.source)) {
+    shards_[report.stamp.source] = report;
+    if (shards_.size() < settings_.servers.size())
+      return;
+    server_model_ = join_shards(std::exchange(shards_, {}));
+    observer.notify(last_model{*server_model_});
+  } else if (report.weights.empty()) {
+    private_parts_.push_back(report);
+  } else {
+    observer.notify(last_model{report});
+  }
+  if (server_model_)
+    for (auto& worker : std::exchange(private_parts_, {})) {
+      add_server_model(worker, *server_model_, settings_.model->layout());
+      observer.notify(last_model{std::move(worker)});
+    }
+}
+
+} // namespace caps

@@ -1,0 +1,71 @@
+#pragma once
+
+#include "actors/evaluation/evaluator_config.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// The actor in front of the evaluator, which stays responsive while that one
+/// scores a model. It forwards all messages in order, and has final models
+/// saved as soon as they arrive.
+///
+/// On the real clock it also bounds the backlog, by sending the nodes
+/// `evaluator_status`. When one node has `unscored_reports_max` models in the
+/// queue, all nodes wait, so that none times out on another. Waiting would not
+/// delay a cut by time, so those are skipped instead.
+///
+/// On the virtual clock there is no backlog, and only the last reports of
+/// stopped nodes pass through here.
+class evaluation_queue final : public caf::event_based_actor {
+public:
+  /// @param nodes all nodes, by id
+  evaluation_queue(caf::actor_config& actor, evaluator_config settings,
+                   caf::actor evaluator, std::vector<node_handle> nodes);
+
+  const char* name() const override { return "evaluation_queue"; }
+
+  caf::behavior make_behavior() override;
+
+  void on_exit() override;
+
+private:
+  void add(const node_snapshot& report);
+  void add(const node_report& report);
+  /// Calls `f` once the evaluator has handled all messages forwarded so far.
+  template <class F>
+  void when_handled(F f);
+  /// Tells all nodes if the status has changed.
+  void update_status();
+  /// Starts or stops the measurement of the time that the nodes wait.
+  void time_wait(bool is_waiting);
+  /// Asks all nodes for a cut by time, unless the evaluator is behind.
+  void request_cut(evaluation_due cut);
+  /// Reports a `last_model` for each model that `report` completes.
+  void save(const node_snapshot& report);
+
+  evaluator_config settings_;
+  caf::actor evaluator_;
+  std::vector<node_handle> nodes_;
+  /// The queued models of each node, and the number of nodes at the limit.
+  std::map<node_id, int64_t> unscored_;
+  int64_t nodes_at_limit_ = 0;
+  int64_t queued_rounds_ = 0;
+  bool must_wait_ = false;
+  std::optional<caf::actor_clock::time_point> waiting_since_;
+  std::chrono::nanoseconds waited_{0};
+  bool has_warned_ = false;
+  bool has_stopped_early_ = false;
+  bool is_flushed_ = false;
+  /// Final reports that are only a part of a model.
+  std::map<node_id, node_snapshot> shards_;
+  std::vector<node_snapshot> private_parts_;
+  std::optional<node_snapshot> server_model_;
+};
+
+} // namespace caps

@@ -1,0 +1,67 @@
+#pragma once
+
+#include "actors/compute/compute_pool.hpp"
+#include "actors/evaluation/result_models.hpp"
+#include "actors/evaluation/stopping_rule.hpp"
+#include "actors/node/node_context.hpp"
+#include "actors/observation/run_observer.hpp"
+#include "actors/observation/time_plan.hpp"
+#include "models/training/evaluation.hpp"
+#include "models/training/task.hpp"
+
+#include <caf/actor_addr.hpp>
+
+#include <atomic>
+#include <functional>
+#include <future>
+#include <memory>
+#include <vector>
+
+namespace caps {
+
+struct evaluator_state;
+
+/// Configuration of the evaluator actor and its parts.
+struct evaluator_config {
+  std::shared_ptr<const task> model;
+  at::TensorOptions options;
+  result_models result;
+  /// Samples per job of the pool.
+  int64_t chunk = evaluation_batch_size;
+  /// The k of top-k accuracy.
+  int64_t top = 1;
+  /// Whether to also evaluate the average of all nodes' models.
+  bool mean_model = true;
+  /// Whether the nodes also report position 0.
+  bool at_start = false;
+  time_plan times;
+  stopping_config stopping;
+  /// See `run_settings::finish_requested`; may be null.
+  const std::atomic<bool>* finish_requested = nullptr;
+  /// Number of nodes in the run.
+  node_id nodes = 0;
+  /// By ascending id; empty in a decentralized run.
+  std::vector<server_shard> servers;
+  /// Whether the workers idle between requests. Only workers and edges with
+  /// activity then get rows.
+  bool has_idle_nodes = false;
+  /// Whether nodes may restart with their traffic counters reset.
+  bool tracks_counter_resets = false;
+  /// Outlive the evaluator.
+  compute_pool* pool = nullptr;
+  run_observer* observer = nullptr;
+  /// Receives `node_failed` if an evaluation throws. It is spawned later than
+  /// the evaluator.
+  std::shared_future<caf::actor_addr> coordinator{};
+  /// Called with the evaluator's state at the cut of a run snapshot.
+  std::function<void(evaluator_state&)> save_state{};
+  /// State to resume from; null for a new run.
+  std::shared_ptr<const evaluator_state> from{};
+
+  bool is_server(node_id node) const {
+    return !servers.empty() && node >= servers.front().server
+           && node <= servers.back().server;
+  }
+};
+
+} // namespace caps

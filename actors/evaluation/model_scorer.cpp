@@ -1,0 +1,85 @@
+#include "actors/evaluation/model_scorer.hpp"
+
+#include "actors/evaluation/node_reports.hpp"
+#include "actors/node/payload_tensor.hpp"
+#include "messages/base/errors.hpp"
+#include "messages/error_code.hpp"
+#include "models/kernels/device/thread_stream.hpp"
+#include "models/training/task_evaluation.hpp"
+
+#include <caf/send.hpp>
+
+#include <fmt/format.h>
+
+#include <exception>
+
+namespace caps {
+
+metric_set to_metric_set(const evaluation& x) {
+  metric_set result;
+  for (const auto& [name, value] : x.metrics)
+    result.set(name, value);
+  result.set(loss_metric, x.loss);
+  if (x.accuracy)
+    result.set(accuracy_metric, x.accuracy);
+  return result;
+}
+
+metrics_row model_scorer::score(const node_snapshot& snapshot) {
+  auto row = unscored_row(snapshot);
+  if (snapshot.weights.empty())
+    return row;
+  auto weights = to_tensor(snapshot.weights).to(config_->options.device());
+  auto buffers = to_tensor(snapshot.buffers).to(config_->options.device());
+  auto subject = fmt::format("node {} after step {}", row.node, row.step);
+  const auto& result = config_->result;
+  row.validation
+    = score(subject, result.validation.of(row.node), weights, buffers);
+  row.test = score(subject, result.test.of(row.node), weights, buffers);
+  return row;
+}
+
+metric_set model_scorer::score(const std::string& subject,
+                               const sample_set& samples,
+                               const at::Tensor& weights,
+                               const at::Tensor& buffers) {
+  if (has_failed_ || samples.indices.empty())
+    return {};
+  try {
+    return measure(samples, weights, buffers);
+  } catch (const std::exception& cause) {
+    has_failed_ = true;
+    caf::anon_send(caf::actor_cast<caf::actor>(config_->coordinator.get()),
+                   node_failed{{no_node, 0, 0, 0},
+                               static_cast<uint8_t>(error_code::fault),
+                               fmt::format("evaluating {}: {}", subject,
+                                           message_of(cause))});
+    return {};
+  }
+}
+
+metric_set model_scorer::measure(const sample_set& samples,
+                                 const at::Tensor& weights,
+                                 const at::Tensor& buffers) const {
+  task_evaluation work{*config_->model, weights,         buffers,
+                       *samples.data,   samples.indices, config_->chunk,
+                       config_->top};
+  std::vector<compute_pool::ticket> tickets;
+  for (size_t i = 0; i < work.jobs(); ++i)
+    tickets.push_back(config_->pool->submit(
+      on_thread_stream(weights.device(), [&work, i] { work.run(i); })));
+  // All jobs refer to this frame: nothing may throw before the last has ended.
+  std::exception_ptr failure;
+  for (const auto& ticket : tickets) {
+    try {
+      config_->pool->wait(ticket);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+  }
+  if (failure)
+    std::rethrow_exception(failure);
+  return to_metric_set(work.result());
+}
+
+} // namespace caps

@@ -1,0 +1,92 @@
+#include "actors/evaluation/node_reports.hpp"
+
+#include "actors/node/payload_tensor.hpp"
+#include "actors/observation/metric_columns.hpp"
+#include "messages/base/options.hpp"
+
+#include <ATen/ops/cat.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace caps {
+
+namespace {
+
+std::optional<double> unless_nan(double x) {
+  return std::isnan(x) ? std::nullopt : std::optional{x};
+}
+
+/// Returns the counters of the edge to `peer`, or null.
+const edge_record* record_of(const std::vector<edge_record>& edges,
+                             node_id peer) {
+  auto i = std::ranges::find(edges, peer, &edge_record::peer);
+  return i == edges.end() ? nullptr : &*i;
+}
+
+} // namespace
+
+metrics_row unscored_row(const node_snapshot& snapshot) {
+  metrics_row row;
+  row.node = snapshot.stamp.source;
+  row.position = snapshot.position;
+  row.step = snapshot.stamp.step;
+  row.time = to_seconds(std::chrono::nanoseconds{snapshot.time});
+  row.train.set(loss_metric, unless_nan(snapshot.train_loss));
+  row.train.set(accuracy_metric, unless_nan(snapshot.train_accuracy));
+  for (const auto& [name, mean] : snapshot.train_metrics)
+    if (name.starts_with(test_metric_prefix))
+      row.test.set(name.substr(test_metric_prefix.size()), mean);
+    else if (name.starts_with(validation_metric_prefix))
+      row.validation.set(name.substr(validation_metric_prefix.size()), mean);
+    else
+      row.train.set(name, mean);
+  row.train_samples = snapshot.train_samples;
+  row.compute_time = std::chrono::nanoseconds{snapshot.compute_time};
+  row.batches = snapshot.batches;
+  row.learning_rate = unless_nan(snapshot.learning_rate);
+  row.bytes_sent = snapshot.bytes_sent;
+  row.messages_sent = snapshot.messages_sent;
+  row.crashed = snapshot.crashed;
+  if (!snapshot.privacy_events.empty())
+    row.privacy.set(privacy_steps_metric,
+                    static_cast<double>(snapshot.privacy_events[0].steps));
+  return row;
+}
+
+edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
+                     const std::vector<edge_record>* receiver) {
+  edge_row row;
+  row.position = position;
+  row.from = from;
+  row.to = edge.peer;
+  row.bytes_sent = edge.bytes_sent;
+  row.messages_sent = edge.messages_sent;
+  auto back = receiver != nullptr ? record_of(*receiver, from) : nullptr;
+  row.missed = back != nullptr ? back->missed : 0;
+  return row;
+}
+
+node_snapshot join_shards(const std::map<node_id, node_snapshot>& reports) {
+  auto whole = reports.begin()->second;
+  if (reports.size() == 1)
+    return whole;
+  std::vector<at::Tensor> pieces;
+  for (const auto& [server, shard] : reports) {
+    pieces.push_back(to_tensor(shard.weights));
+    whole.time = std::max(whole.time, shard.time);
+  }
+  whole.weights = to_payload(at::cat(pieces));
+  return whole;
+}
+
+void add_server_model(node_snapshot& worker, const node_snapshot& server,
+                      const parameter_layout& layout) {
+  auto averaged = layout.averaged_numel();
+  auto common = to_tensor(server.buffers).cpu().slice(0, 0, averaged);
+  auto own = to_tensor(worker.buffers).cpu().slice(0, averaged);
+  worker.weights = server.weights;
+  worker.buffers = to_payload(at::cat({common, own}));
+}
+
+} // namespace caps

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "actors/observation/run_event.hpp"
+#include "models/tensor/parameter_vector.hpp"
+
+#include <map>
+#include <vector>
+
+// Turns the reports of nodes into rows and whole models.
+
+namespace caps {
+
+/// Returns a row with the columns that need no evaluation.
+metrics_row unscored_row(const node_snapshot& snapshot);
+
+/// Builds an edge's row from the sender's counters. The number of missed
+/// messages comes from `receiver`, which may be null.
+edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
+                     const std::vector<edge_record>* receiver);
+
+/// Returns the first server's report, with the parameters of all servers.
+/// @param reports one report of each server
+node_snapshot join_shards(const std::map<node_id, node_snapshot>& reports);
+
+/// Gives a worker that has reported only its private tensors the parameters
+/// and averaged buffers of the servers.
+void add_server_model(node_snapshot& worker, const node_snapshot& server,
+                      const parameter_layout& layout);
+
+} // namespace caps

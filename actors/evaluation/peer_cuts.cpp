@@ -1,0 +1,365 @@
+#include "actors/evaluation/peer_cuts.hpp"
+
+#include "actors/evaluation/node_reports.hpp"
+#include "actors/node/payload_tensor.hpp"
+#include "actors/node/serialized_state.hpp"
+#include "actors/observation/row_state.hpp"
+#include "models/rules/distance.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace caps {
+
+namespace {
+
+/// Collects one vector per node on `device`. Vectors restored from a file are
+/// in host memory.
+template <class Record>
+std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
+                                tensor_payload Record::* which,
+                                c10::Device device) {
+  std::vector<at::Tensor> result;
+  result.reserve(nodes.size());
+  for (const auto& [id, x] : nodes)
+    result.push_back(to_tensor(x.*which).to(device));
+  return result;
+}
+
+} // namespace
+
+void peer_cuts::expect_all_nodes() {
+  if (config().at_start) {
+    closed_position_ = -1;
+    for (node_id id = 0; id < config().nodes; ++id)
+      reported_[id] = -1;
+  }
+  live_count_by_position_[closed_position_] = config().nodes;
+}
+
+template <class Record>
+peer_cuts::vectors peer_cuts::keep(const std::map<int64_t, Record>& records,
+                                   int64_t key, const vectors& model) {
+  if (records.size() <= 2 || key <= std::next(records.begin())->first)
+    return model;
+  auto result = model;
+  result.weights = spilled_.store(model.weights);
+  result.buffers = spilled_.store(model.buffers);
+  return result;
+}
+
+void peer_cuts::load(std::map<node_id, vectors>& models) {
+  for (auto& [id, model] : models) {
+    model.weights = spill_file::load(model.weights);
+    model.buffers = spill_file::load(model.buffers);
+  }
+}
+
+void peer_cuts::add(node_snapshot snapshot) {
+  if (stopping().stopped_at())
+    return;
+  auto id = snapshot.stamp.source;
+  auto has_model = !snapshot.weights.empty(); // neither crashed nor Byzantine
+  if (has_model) // final weights are saved before they are scored
+    notify(snapshot);
+  auto row = scorer().score(snapshot);
+  if (snapshot.position <= closed_position_) {
+    report_late(snapshot, row);
+  } else {
+    auto& record = open_[snapshot.position];
+    record.rows[id] = row;
+    record.edges[id] = snapshot.edges;
+    if (auto step = static_cast<int64_t>(snapshot.stamp.version);
+        has_model && step != row.step)
+      record.model_steps[id] = step;
+    if (has_model)
+      record.parameters[id]
+        = keep(open_, snapshot.position, {snapshot.weights, snapshot.buffers});
+  }
+  if (snapshot.final) {
+    auto& last = ended_[id] = {row, std::nullopt, snapshot.edges};
+    // Exclude a node that has left from later averages.
+    if (has_model && !offline_.contains(id))
+      last.last = {snapshot.weights, snapshot.buffers};
+  }
+  if (has_model)
+    notify(snapshot_evaluated{snapshot, row});
+  count(snapshot);
+  close_complete_positions();
+  if (snapshot.final)
+    close_complete_rounds();
+}
+
+void peer_cuts::report_late(const node_snapshot& snapshot,
+                            const metrics_row& row) {
+  notify(row);
+  for (const auto& edge : snapshot.edges)
+    if (edge.messages_sent > 0)
+      notify(edge_row_of(snapshot.position, snapshot.stamp.source, edge,
+                         restarts().edges_of(edge.peer)));
+}
+
+void peer_cuts::close_complete_positions() {
+  // Nodes report positions in order.
+  while (!open_.empty() && !stopping().stopped_at()) {
+    auto& [position, record] = *open_.begin();
+    if (!live_count_by_position_.empty()
+        && live_count_by_position_.begin()->first < position)
+      return;
+    close(position, record);
+    closed_position_ = position;
+    open_.erase(open_.begin());
+  }
+}
+
+void peer_cuts::close(int64_t position, position_record& record) {
+  load(record.parameters);
+  if (config().times.has_interval())
+    repeat_final_rows(position, record);
+  auto nodes = record.parameters;
+  for (const auto& [id, x] : ended_)
+    if (x.row.position < position && x.last)
+      nodes.emplace(id, *x.last);
+  std::optional<double> disagreement;
+  metric_set mean_model;
+  if (!nodes.empty()) {
+    auto weights = tensors(nodes, &vectors::weights, config().options.device());
+    if (weights.front().numel() > 0)
+      disagreement = consensus_distance(weights);
+    if (config().mean_model)
+      mean_model = evaluate_mean_model(nodes, record, mean_of(weights));
+  }
+  for (auto& [id, row] : record.rows) {
+    row.consensus_distance = disagreement;
+    row.mean_model = mean_model;
+    notify(row);
+  }
+  report_edges(record, nodes);
+  stop_if_due(position, record);
+}
+
+void peer_cuts::repeat_final_rows(int64_t position,
+                                  position_record& record) const {
+  for (const auto& [id, end] : ended_) {
+    if (end.row.position >= position || !end.last)
+      continue;
+    record.parameters[id] = *end.last;
+    auto& row = record.rows[id] = end.row;
+    row.position = position;
+    row.train = {};
+    row.train_samples = row.batches = 0;
+    row.compute_time = {};
+  }
+}
+
+bool peer_cuts::is_last(int64_t position) const {
+  if (is_flushed_)
+    return true;
+  if (config().times.has_interval())
+    return live_count_by_position_.empty() && open_.size() == 1;
+  // At the end of a duration, the nodes are at different positions.
+  return std::ranges::any_of(ended_, [&](const auto& entry) {
+    const auto& end = entry.second;
+    return end.last
+           && (config().times.has_duration() ? end.row.position <= position
+                                             : end.row.position == position);
+  });
+}
+
+void peer_cuts::stop_if_due(int64_t position, const position_record& record) {
+  // A node with a slow link may have skipped the cut, and would lose its model.
+  if (config().times.has_interval())
+    for (node_id id = 0; id < config().nodes; ++id) {
+      auto end = ended_.find(id);
+      auto holds_model = end == ended_.end() ? !offline_.contains(id)
+                                             : end->second.last.has_value();
+      if (holds_model && !record.rows.contains(id))
+        return;
+    }
+  std::vector<metrics_row> rows;
+  for (const auto& [id, model] : record.parameters) {
+    auto end = ended_.find(id);
+    auto has_left = end != ended_.end() && end->second.row.position == position
+                    && !end->second.last;
+    if (!has_left)
+      rows.push_back(record.rows.at(id));
+  }
+  if (!stopping().stops_after(rows, is_last(position)))
+    return;
+  for (const auto& row : rows) {
+    node_snapshot last;
+    last.stamp.source = row.node;
+    last.stamp.step = row.step;
+    last.stamp.version = static_cast<uint64_t>(
+      record.model_steps.contains(row.node) ? record.model_steps.at(row.node)
+                                            : row.step);
+    last.position = position;
+    last.final = true;
+    last.weights = record.parameters.at(row.node).weights;
+    last.buffers = record.parameters.at(row.node).buffers;
+    notify(last);
+  }
+}
+
+metric_set
+peer_cuts::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
+                               const position_record& record,
+                               const at::Tensor& weights) {
+  if (config().result.test.common.indices.empty())
+    return {};
+  auto only = record.rows.find(nodes.begin()->first);
+  if (nodes.size() == 1 && only != record.rows.end()
+      && config().result.test.own.empty())
+    return only->second.test;
+  auto all = tensors(nodes, &vectors::buffers, config().options.device());
+  auto buffers
+    = keep_counters(config().model->layout(), mean_of(all), all.front());
+  return scorer().score("the mean model", config().result.test.common, weights,
+                        buffers);
+}
+
+void peer_cuts::report_edges(const position_record& record,
+                             const std::map<node_id, vectors>& nodes) {
+  auto device = config().options.device();
+  auto counters_of = [&](node_id id) -> const std::vector<edge_record>* {
+    if (auto i = record.edges.find(id); i != record.edges.end())
+      return &i->second;
+    auto i = ended_.find(id);
+    return i != ended_.end() ? &i->second.edges : nullptr;
+  };
+  for (const auto& [from, edges] : record.edges) {
+    auto own = nodes.find(from);
+    for (const auto& edge : edges) {
+      if (edge.messages_sent == 0)
+        continue;
+      auto row = edge_row_of(record.rows.at(from).position, from, edge,
+                             counters_of(edge.peer));
+      auto other = nodes.find(edge.peer);
+      if (own != nodes.end() && other != nodes.end())
+        row.distance = distance(to_tensor(own->second.weights).to(device),
+                                to_tensor(other->second.weights).to(device));
+      notify(row);
+    }
+  }
+}
+
+// -- communication rounds -----------------------------------------------------
+
+void peer_cuts::add_round(const node_report& report) {
+  if (report.stamp.step <= closed_round_ || stopping().stopped_at())
+    return;
+  auto& record = rounds_[report.stamp.step];
+  record.time = std::max(record.time, report.time);
+  record.nodes[report.stamp.source]
+    = keep(rounds_, report.stamp.step, {report.weights, {}});
+  close_complete_rounds();
+}
+
+void peer_cuts::close_complete_rounds() {
+  while (!rounds_.empty() && !stopping().stopped_at()) {
+    auto& [step, record] = *rounds_.begin();
+    auto nodes = record.nodes;
+    auto missing = static_cast<size_t>(config().nodes) - nodes.size();
+    // Nodes that finished before this round contribute their final parameters.
+    if (missing > 0 && missing <= ended_.size() + offline_.size()) {
+      for (const auto& [id, x] : ended_) {
+        missing -= record.nodes.count(id) == 0 ? 1 : 0;
+        if (x.last)
+          nodes.emplace(id, *x.last);
+      }
+      for (auto id : offline_)
+        missing -= record.nodes.count(id) == 0 ? 1 : 0;
+    }
+    if (missing > 0)
+      return;
+    std::erase_if(nodes,
+                  [](const auto& x) { return x.second.weights.empty(); });
+    if (!nodes.empty()) {
+      load(nodes);
+      auto disagreement = consensus_distance(
+        tensors(nodes, &vectors::weights, config().options.device()));
+      notify(round_row{step, to_seconds(std::chrono::nanoseconds{record.time}),
+                       disagreement});
+    }
+    closed_round_ = step;
+    rounds_.erase(rounds_.begin());
+  }
+}
+
+// -- offline nodes ------------------------------------------------------------
+
+void peer_cuts::count(const node_snapshot& snapshot) {
+  auto& last = reported_[snapshot.stamp.source];
+  if (offline_.erase(snapshot.stamp.source) == 0
+      && --live_count_by_position_[last] == 0)
+    live_count_by_position_.erase(last);
+  last = snapshot.position;
+  if (!snapshot.final)
+    ++live_count_by_position_[last];
+}
+
+void peer_cuts::set_offline(node_id node) {
+  if (!offline_.insert(node).second)
+    return;
+  auto last = reported_[node];
+  if (--live_count_by_position_[last] == 0)
+    live_count_by_position_.erase(last);
+  close_complete_positions();
+  close_complete_rounds();
+}
+
+void peer_cuts::set_online(node_id node, int64_t position) {
+  if (offline_.erase(node) == 0)
+    return;
+  reported_[node] = position;
+  ++live_count_by_position_[position];
+}
+
+void peer_cuts::flush() {
+  is_flushed_ = true;
+  // Some nodes may have ended without a final report.
+  live_count_by_position_.clear();
+  close_complete_positions();
+}
+
+// -- run snapshots ------------------------------------------------------------
+
+void peer_cuts::visit_state(state_visitor& visitor, caf::actor_system& system) {
+  auto sent = [&](const char* description, auto& x) {
+    visit_serialized(system, visitor, description, x);
+  };
+  auto visit_vectors = [&](vectors& x) {
+    sent("weights", x.weights);
+    sent("buffers", x.buffers);
+  };
+  auto visit_edges = [&](std::vector<edge_record>& x) { sent("edges", x); };
+  visit_map(visitor, "epochs", open_, [&](position_record& x) {
+    visit_map(visitor, "rows", x.rows,
+              [&](metrics_row& row) { visit_value(visitor, "row", row); });
+    visit_map(visitor, "parameters", x.parameters, visit_vectors);
+    visit_value(visitor, "model_steps", x.model_steps);
+    visit_map(visitor, "edges", x.edges, visit_edges);
+  });
+  visit_map(visitor, "rounds", rounds_, [&](round_record& x) {
+    visit_value(visitor, "time", x.time);
+    visit_map(visitor, "nodes", x.nodes, visit_vectors);
+  });
+  visit_map(visitor, "ended", ended_, [&](ended_node& x) {
+    visit_value(visitor, "row", x.row);
+    auto has_model = x.last.has_value();
+    visit_value(visitor, "lives", has_model);
+    if (has_model && !x.last)
+      x.last.emplace();
+    if (has_model)
+      visit_vectors(*x.last);
+    visit_edges(x.edges);
+  });
+  visit_value(visitor, "reported", reported_);
+  visit_value(visitor, "living_at", live_count_by_position_);
+  visit_value(visitor, "closed_epoch", closed_position_);
+  visit_value(visitor, "closed_round", closed_round_);
+  sent("offline", offline_);
+}
+
+} // namespace caps

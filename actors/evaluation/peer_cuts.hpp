@@ -1,0 +1,111 @@
+#pragma once
+
+#include "actors/evaluation/cut_collector.hpp"
+#include "actors/evaluation/spill_file.hpp"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace caps {
+
+/// Collects the cuts of a decentralized run.
+///
+/// Each model is scored on arrival. A cut is reported once all live nodes have
+/// reached its position, because the consensus distance and the average model
+/// need them all. A fast node may be many cuts ahead of a slow one, so only the
+/// two oldest open cuts keep their models in memory.
+class peer_cuts final : public cut_collector {
+public:
+  /// Starts waiting for all nodes; call it in a new run, after `attach`.
+  void expect_all_nodes();
+
+  /// Adds parameters for the consensus distance of a communication round.
+  void add_round(const node_report& report);
+
+  void add(node_snapshot snapshot) override;
+  void set_offline(node_id node) override;
+  void set_online(node_id node, int64_t position) override;
+  void flush() override;
+
+  /// Saves or restores the reports that wait for other nodes.
+  void visit_state(state_visitor& visitor, caf::actor_system& system);
+
+private:
+  /// A node's flat parameters and buffers.
+  struct vectors {
+    tensor_payload weights;
+    tensor_payload buffers;
+  };
+
+  /// The reports received so far for one evaluation, by node.
+  struct position_record {
+    std::map<node_id, metrics_row> rows;
+    std::map<node_id, vectors> parameters;
+    /// By node, the step that produced its model, if that precedes its row's.
+    std::map<int64_t, int64_t> model_steps{};
+    std::map<node_id, std::vector<edge_record>> edges;
+  };
+
+  /// A node that has sent its final report.
+  struct ended_node {
+    /// The row of the final report.
+    metrics_row row;
+    /// Final model; empty if the node crashed or left.
+    std::optional<vectors> last;
+    std::vector<edge_record> edges;
+  };
+
+  /// The reports received so far for one communication round.
+  struct round_record {
+    int64_t time = 0;
+    /// Parameters by node; buffers are empty.
+    std::map<node_id, vectors> nodes;
+  };
+
+  /// Returns the model for the record `key`, on disk if it must wait long.
+  template <class Record>
+  vectors keep(const std::map<int64_t, Record>& records, int64_t key,
+               const vectors& model);
+  static void load(std::map<node_id, vectors>& models);
+  /// Adds the finished nodes to a later cut by time.
+  void repeat_final_rows(int64_t position, position_record& record) const;
+  /// Whether no node trains on after the cut, so that a stop saves nothing.
+  bool is_last(int64_t position) const;
+  void count(const node_snapshot& snapshot);
+  /// Reports a node's result for a position that was closed without it.
+  void report_late(const node_snapshot& snapshot, const metrics_row& row);
+  /// Closes the positions that all live nodes have reached.
+  void close_complete_positions();
+  /// Reports a position. Nodes that finished earlier contribute their final
+  /// parameters.
+  void close(int64_t position, position_record& record);
+  /// Has a cut judged, and makes its models the final ones if the run stops.
+  void stop_if_due(int64_t position, const position_record& record);
+  /// Returns the test metrics of `weights`, the average of `nodes`.
+  metric_set evaluate_mean_model(const std::map<node_id, vectors>& nodes,
+                                 const position_record& record,
+                                 const at::Tensor& weights);
+  void report_edges(const position_record& record,
+                    const std::map<node_id, vectors>& nodes);
+  void close_complete_rounds();
+
+  /// Positions that some nodes have not reached yet.
+  std::map<int64_t, position_record> open_;
+  /// The same for rounds, by step.
+  std::map<int64_t, round_record> rounds_;
+  spill_file spilled_;
+  std::map<node_id, ended_node> ended_;
+  std::set<node_id> offline_;
+  /// The last position of each node, and the number of live nodes at each.
+  std::map<int64_t, int64_t> reported_;
+  std::map<int64_t, int64_t> live_count_by_position_;
+  /// The last position and round that were closed. Further reports up to these
+  /// are late.
+  int64_t closed_position_ = 0;
+  int64_t closed_round_ = -1;
+  bool is_flushed_ = false;
+};
+
+} // namespace caps

@@ -1,0 +1,61 @@
+#include "actors/evaluation/restart_history.hpp"
+
+#include "actors/node/serialized_state.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <algorithm>
+
+namespace caps {
+
+void restart_history::add_earlier_traffic(node_snapshot& snapshot) {
+  if (auto i = sent_before_reset_.find(snapshot.stamp.source);
+      i != sent_before_reset_.end()) {
+    snapshot.bytes_sent += i->second.bytes;
+    snapshot.messages_sent += i->second.messages;
+    for (const auto& before : i->second.edges) {
+      auto edge
+        = std::ranges::find(snapshot.edges, before.peer, &edge_record::peer);
+      if (edge == snapshot.edges.end()) {
+        snapshot.edges.push_back(before);
+        continue;
+      }
+      edge->bytes_sent += before.bytes_sent;
+      edge->messages_sent += before.messages_sent;
+      edge->missed += before.missed;
+    }
+    std::ranges::sort(snapshot.edges, {}, &edge_record::peer);
+  }
+  last_sent_[snapshot.stamp.source]
+    = {snapshot.bytes_sent, snapshot.messages_sent, snapshot.edges};
+}
+
+bool restart_history::claim_position(node_snapshot& snapshot) {
+  auto node = snapshot.stamp.source;
+  auto& last = last_positions_.try_emplace(node, -1).first->second;
+  if (snapshot.position <= last && sent_before_reset_.contains(node)) {
+    if (!snapshot.final)
+      return false;
+    snapshot.position = last + 1;
+  }
+  last = snapshot.position;
+  return true;
+}
+
+const std::vector<edge_record>* restart_history::edges_of(node_id node) const {
+  auto found = last_sent_.find(node);
+  return found != last_sent_.end() ? &found->second.edges : nullptr;
+}
+
+void restart_history::visit_state(state_visitor& visitor,
+                                  caf::actor_system& system) {
+  auto visit_traffic = [&](traffic_counters& traffic) {
+    visit_value(visitor, "bytes", traffic.bytes);
+    visit_value(visitor, "messages", traffic.messages);
+    visit_serialized(system, visitor, "edges", traffic.edges);
+  };
+  visit_map(visitor, "last_sent", last_sent_, visit_traffic);
+  visit_map(visitor, "sent_before_reset", sent_before_reset_, visit_traffic);
+  visit_value(visitor, "last_positions", last_positions_);
+}
+
+} // namespace caps

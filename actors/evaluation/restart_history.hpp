@@ -1,0 +1,39 @@
+#pragma once
+
+#include "actors/observation/run_event.hpp"
+
+#include <caf/fwd.hpp>
+
+#include <map>
+#include <vector>
+
+namespace caps {
+
+class state_visitor;
+
+/// Joins the reports of a node's incarnations. A node whose process was lost
+/// starts its traffic counters at 0, and does not know what it has reported.
+class restart_history {
+public:
+  /// Notes that the node's process was lost.
+  void restart(node_id node) { sent_before_reset_[node] = last_sent_[node]; }
+
+  /// Adds the traffic of the node's earlier incarnations to `snapshot`.
+  void add_earlier_traffic(node_snapshot& snapshot);
+
+  /// Keeps the positions of a node's rows unique. Returns false for a report
+  /// that repeats a position; a final one is moved to the next instead.
+  bool claim_position(node_snapshot& snapshot);
+
+  /// The node's latest edge counters; null before its first report.
+  const std::vector<edge_record>* edges_of(node_id node) const;
+
+  void visit_state(state_visitor& visitor, caf::actor_system& system);
+
+private:
+  std::map<node_id, traffic_counters> last_sent_;
+  std::map<node_id, traffic_counters> sent_before_reset_;
+  std::map<int64_t, int64_t> last_positions_;
+};
+
+} // namespace caps

@@ -1,0 +1,274 @@
+#include "actors/evaluation/server_cuts.hpp"
+
+#include "actors/evaluation/node_reports.hpp"
+#include "actors/node/serialized_state.hpp"
+#include "actors/observation/row_state.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+/// Returns the edges that have carried a message since `before`. Both lists are
+/// by ascending peer.
+std::vector<edge_record> active_edges(const std::vector<edge_record>& now,
+                                      const std::vector<edge_record>& before) {
+  auto key
+    = [](const edge_record& x) { return std::pair{x.peer, x.messages_sent}; };
+  std::vector<edge_record> result;
+  std::ranges::set_difference(now, before, std::back_inserter(result), {}, key,
+                              key);
+  std::erase_if(result, [](const auto& x) { return x.messages_sent == 0; });
+  return result;
+}
+
+/// A client's final model belongs to the run's last round. If the run ends at a
+/// time, only the server knows which round that is.
+bool needs_last_round(const node_snapshot& client,
+                      const evaluator_config& config) {
+  return client.final && config.has_idle_nodes && config.times.has_duration()
+         && !config.times.has_interval();
+}
+
+/// Groups the final parameter shards of all servers, which may be in different
+/// positions when a run is stopped.
+constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
+
+} // namespace
+
+void server_cuts::add(node_snapshot snapshot) {
+  route(std::move(snapshot));
+  auto has_arrived = [&](const auto& worker) {
+    return worker.second >= server_model_.position;
+  };
+  if (awaits_workers() && std::ssize(reported_) == *config().result.server
+      && std::ranges::all_of(reported_, has_arrived))
+    close(std::exchange(server_model_, {}));
+}
+
+void server_cuts::route(node_snapshot snapshot) {
+  auto before
+    = std::exchange(edge_counters_[snapshot.stamp.source], snapshot.edges);
+  auto first = config().servers.front().server;
+  auto is_server = config().is_server(snapshot.stamp.source);
+  if (awaits_workers() && snapshot.position > server_model_.position)
+    close(std::exchange(server_model_, {}));
+  if (config().result.are_personal
+      && config().result.includes(snapshot.stamp.source)) {
+    if (stopping().stopped_at() && config().stopping.options.is_enabled())
+      return; // `personal_models_` were the final ones
+    reported_[snapshot.stamp.source] = snapshot.position;
+    if (!snapshot.has_model())
+      personal_models_.erase(snapshot.stamp.source);
+  }
+  if (stopping().stopped_at() && snapshot.position > *stopping().stopped_at()) {
+    // Personal models may arrive only when their clients stop.
+    if (is_server || !snapshot.final || !snapshot.has_model())
+      return;
+    snapshot.position = *stopping().stopped_at() + 1;
+  }
+  if (config().has_idle_nodes) {
+    snapshot.edges = active_edges(snapshot.edges, before);
+    auto was_idle = snapshot.edges.empty() && snapshot.train_samples == 0
+                    && !snapshot.crashed;
+    if (!is_server && was_idle && !snapshot.has_model())
+      return;
+  }
+  if (!is_server && !snapshot.weights.empty()
+      && !needs_last_round(snapshot, config()))
+    return report_personal_model(snapshot);
+  if (!is_server && snapshot.has_model()) {
+    awaiting_server_[snapshot.stamp.source] = snapshot;
+    return complete_personal_models();
+  }
+  // A cut by time may find a restarted server that has no model yet.
+  if (config().times.has_interval() && !snapshot.has_model())
+    return report_rows(snapshot, unscored_row(snapshot));
+  if (is_server && !snapshot.crashed)
+    add_shard(snapshot);
+  if (snapshot.stamp.source != first || snapshot.crashed)
+    report_rows(snapshot, unscored_row(snapshot));
+}
+
+void server_cuts::report_personal_model(node_snapshot snapshot) {
+  notify(snapshot);
+  auto row = scorer().score(snapshot);
+  report_rows(snapshot, row);
+  if (config().stopping.options.is_enabled())
+    personal_models_[row.node] = {snapshot, row};
+  // An idle client's model may be its best, but is in no round's checkpoint.
+  if (config().has_idle_nodes && !config().times.has_interval()
+      && snapshot.final && snapshot.train_samples == 0)
+    snapshot.position = 0;
+  notify(snapshot_evaluated{snapshot, row});
+}
+
+void server_cuts::complete_personal_models() {
+  if (server_model_.weights.empty())
+    return;
+  for (auto& [id, snapshot] : std::exchange(awaiting_server_, {})) {
+    if (!server_model_.final
+        && (snapshot.final || snapshot.position > server_model_.position)) {
+      awaiting_server_[id] = std::move(snapshot);
+      continue;
+    }
+    if (snapshot.weights.empty())
+      add_server_model(snapshot, server_model_, config().model->layout());
+    if (needs_last_round(snapshot, config()))
+      snapshot.position = std::max(snapshot.position, server_model_.position);
+    report_personal_model(snapshot);
+  }
+}
+
+void server_cuts::add_shard(const node_snapshot& snapshot) {
+  auto position = snapshot.final ? final_shards_key : snapshot.position;
+  auto& entry = shards_[position];
+  entry[snapshot.stamp.source] = snapshot;
+  if (entry.size() < config().servers.size())
+    return;
+  auto whole = join_shards(entry);
+  shards_.erase(position);
+  if (config().times.has_interval()) // some server has skipped the earlier cuts
+    shards_.erase(shards_.begin(), shards_.lower_bound(position));
+  if (awaits_workers())
+    close(std::exchange(server_model_, {}));
+  if (stopping().stopped_at())
+    return;
+  notify(whole);
+  if (!config().result.are_personal || whole.position == 0
+      || (stopping().is_budget_spent() && !whole.final))
+    return close(std::move(whole));
+  server_model_ = std::move(whole);
+  complete_personal_models();
+}
+
+bool server_cuts::awaits_workers() const {
+  return !server_model_.weights.empty() && !server_model_.final;
+}
+
+metrics_row server_cuts::score_beside_result(const node_snapshot& whole) {
+  const auto& result = config().result;
+  auto row = unscored_row(whole);
+  if (!result.is_server_partial)
+    row.mean_model = scorer().score(whole).test;
+  if (whole.position > 0)
+    return row;
+  // Before training, the server's model stands for all personal ones.
+  auto has_own_samples
+    = !result.test.own.empty() || !result.validation.own.empty();
+  metric_aggregate scores;
+  auto initial = whole;
+  for (node_id id = 0; id < (has_own_samples ? *result.server : 1); ++id) {
+    initial.stamp.source = id;
+    scores.add(scorer().score(initial));
+  }
+  row.validation = scores.validation.mean();
+  row.test = scores.test.mean();
+  return row;
+}
+
+void server_cuts::close(node_snapshot whole) {
+  auto is_result = !config().result.are_personal;
+  auto row = is_result ? scorer().score(whole) : score_beside_result(whole);
+  notify(snapshot_evaluated{whole, is_result ? row : unscored_row(whole)});
+  if (is_result && config().mean_model)
+    row.mean_model = row.test;
+  report_rows(whole, row);
+  std::vector<metrics_row> rows;
+  for (const auto& [id, model] : personal_models_)
+    if (!offline_.contains(id)) {
+      auto& scores = rows.emplace_back();
+      scores.validation = model.row.validation;
+      scores.test = model.row.test;
+    }
+  rows.push_back(row);
+  if (!stopping().stops_after(rows, whole.final || is_flushed_))
+    return;
+  if (auto scored = std::ssize(rows) - 1;
+      !is_result && config().stopping.options.is_enabled()
+      && scored + std::ssize(offline_) < *config().result.server) {
+    auto text = fmt::format(
+      "the run stopped early with the personal models of only {} of {} nodes; "
+      "the final metrics leave out the others",
+      scored, *config().result.server);
+    notify(node_event{{}, whole.time, text, event_severity::warning});
+  }
+  shards_.clear();
+  whole.final = true;
+  notify(whole);
+  for (auto& [id, model] : personal_models_) {
+    model.snapshot.final = true;
+    if (!offline_.contains(id))
+      notify(model.snapshot);
+  }
+  // After another kind of stop, the workers' final reports have their models.
+  if (!is_result && !config().stopping.options.is_enabled()) {
+    server_model_ = std::move(whole);
+    complete_personal_models();
+  }
+}
+
+void server_cuts::report_rows(const node_snapshot& snapshot, metrics_row row) {
+  row.consensus_distance = 0; // there is one parameter vector
+  notify(row);
+  for (const auto& edge : snapshot.edges)
+    if (edge.messages_sent > 0)
+      notify(edge_row_of(snapshot.position, snapshot.stamp.source, edge,
+                         &edge_counters_[edge.peer]));
+}
+
+void server_cuts::set_offline(node_id node) {
+  offline_.insert(node);
+}
+
+void server_cuts::set_online(node_id node, int64_t) {
+  offline_.erase(node);
+}
+
+void server_cuts::flush() {
+  is_flushed_ = true;
+  if (!server_model_.weights.empty())
+    close(std::exchange(server_model_, {}));
+  // An incomplete set of shards cannot be evaluated, but still yields a row.
+  for (auto& [position, known] : shards_) {
+    const auto& x = known.begin()->second;
+    if (x.stamp.source == config().servers.front().server)
+      report_rows(x, unscored_row(x));
+  }
+  shards_.clear();
+  for (const auto& [id, snapshot] : std::exchange(awaiting_server_, {}))
+    report_rows(snapshot, unscored_row(snapshot));
+}
+
+void server_cuts::visit_state(state_visitor& visitor,
+                              caf::actor_system& system) {
+  auto sent = [&](const char* description, auto& x) {
+    visit_serialized(system, visitor, description, x);
+  };
+  visit_map(visitor, "parts", shards_,
+            [&](std::map<node_id, node_snapshot>& x) {
+              visit_map(visitor, "servers", x,
+                        [&](node_snapshot& part) { sent("part", part); });
+            });
+  sent("server_model", server_model_);
+  visit_map(visitor, "awaiting_server", awaiting_server_,
+            [&](node_snapshot& x) { sent("report", x); });
+  visit_map(visitor, "personal_models", personal_models_,
+            [&](snapshot_evaluated& x) {
+              sent("report", x.snapshot);
+              visit_value(visitor, "row", x.row);
+            });
+  visit_value(visitor, "reported", reported_);
+  sent("offline", offline_);
+  visit_map(visitor, "accounts", edge_counters_,
+            [&](std::vector<edge_record>& x) { sent("edges", x); });
+}
+
+} // namespace caps

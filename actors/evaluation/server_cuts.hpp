@@ -1,0 +1,59 @@
+#pragma once
+
+#include "actors/evaluation/cut_collector.hpp"
+
+#include <map>
+#include <set>
+#include <vector>
+
+namespace caps {
+
+/// Collects the cuts of a run with parameter servers.
+///
+/// The shards are concatenated and scored as the first server's model. Workers
+/// and other servers get their rows immediately, without scores. If the workers
+/// hold the result, their rows have the scores. The server's row then follows
+/// theirs: it waits until all have reached its position, or any node has passed
+/// it.
+class server_cuts final : public cut_collector {
+public:
+  void add(node_snapshot snapshot) override;
+  void set_offline(node_id node) override;
+  void set_online(node_id node, int64_t position) override;
+  void flush() override;
+
+  /// Saves or restores the reports that wait for other nodes.
+  void visit_state(state_visitor& visitor, caf::actor_system& system);
+
+private:
+  /// Passes a report to the one of the next three functions that it needs.
+  void route(node_snapshot snapshot);
+  void add_shard(const node_snapshot& snapshot);
+  void report_personal_model(node_snapshot snapshot);
+  void report_rows(const node_snapshot& snapshot, metrics_row row);
+  /// Reports the workers' models that have waited for `server_model_`.
+  void complete_personal_models();
+  /// Returns the row of the servers' model if that is not the result.
+  metrics_row score_beside_result(const node_snapshot& whole);
+  /// Reports the servers' row, which ends a cut, and may stop the run.
+  void close(node_snapshot whole);
+  /// Whether `server_model_` belongs to an open cut before the last.
+  bool awaits_workers() const;
+
+  /// Positions that some servers have not reached yet.
+  std::map<int64_t, std::map<node_id, node_snapshot>> shards_;
+  /// If the workers hold the result: the servers' latest model while its row
+  /// waits for theirs, and the reports of workers that wait for that model.
+  node_snapshot server_model_;
+  std::map<node_id, node_snapshot> awaiting_server_;
+  /// With [stopping]: each worker's latest personal model, and its scores.
+  std::map<node_id, snapshot_evaluated> personal_models_;
+  /// The last position of each holder of a personal model.
+  std::map<int64_t, int64_t> reported_;
+  std::set<node_id> offline_;
+  /// The latest edge counters of each node.
+  std::map<node_id, std::vector<edge_record>> edge_counters_;
+  bool is_flushed_ = false;
+};
+
+} // namespace caps

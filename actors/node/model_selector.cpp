@@ -1,0 +1,163 @@
+#include "actors/node/model_selector.hpp"
+
+#include "messages/base/errors.hpp"
+#include "models/io/state_archive.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+bool are_equal_vectors(const at::Tensor& a, const at::Tensor& b) {
+  return a.is_same(b) || (a.defined() && b.defined() && a.equal(b));
+}
+
+bool are_equal_models(const reported_model& a, const reported_model& b) {
+  return a.step == b.step && are_equal_vectors(a.weights, b.weights)
+         && are_equal_vectors(a.buffers, b.buffers)
+         && are_equal_vectors(a.local, b.local);
+}
+
+/// Copies a protocol's tensor, which the protocol may later modify in place.
+at::Tensor copy_of_reported(std::string_view name, const at::Tensor& reported,
+                            const at::Tensor& own) {
+  if (reported.sizes() != own.sizes() || reported.dtype() != own.dtype())
+    throw error(fmt::format("{}: expected {} elements of the model's dtype in "
+                            "one dimension",
+                            name, own.numel()));
+  return reported.clone(at::MemoryFormat::Contiguous);
+}
+
+/// Returns the steps between two rounds' ends, or 1 if their number varies.
+int64_t declared_round_length(const protocol_factory& declared) {
+  auto timing = declared.timing();
+  return timing.fragments > 1 || timing.overlaps_steps ? 1
+                                                       : declared.local_steps();
+}
+
+} // namespace
+
+model_selector::model_selector(const node_environment& environment,
+                               const node_config& config,
+                               const training_state& training,
+                               running_protocol& running)
+  : environment_(environment), config_(config), training_(training),
+    protocol_(running), is_server_(config.role == node_role::parameter_server),
+    has_outer_model_(config.role == node_role::peer
+                     && environment.protocol->has_outer_model()),
+    is_synchronous_(environment.is_synchronous()) {}
+
+bool model_selector::keeps_model() const {
+  const auto& duties = config_.duties;
+  if (environment_.model == nullptr || !protocol_
+      || !(duties.reports_model || duties.reports_own_model))
+    return false;
+  if (has_outer_model_ || (is_server_ && !environment_.has_idle_nodes))
+    return true;
+  return environment_.times.is_enabled()
+         && (is_synchronous_ || environment_.has_idle_nodes);
+}
+
+reported_model model_selector::own_model() const {
+  const auto& vectors = training_.vectors();
+  return {config_.duties.reports_model ? vectors.weights().read()
+                                       : at::Tensor{},
+          vectors.buffers().read(), vectors.local().read(), training_.step()};
+}
+
+reported_model model_selector::with_reported_tensors(reported_model model) {
+  if (!protocol_
+      || !(config_.duties.reports_model || config_.duties.has_personal_model))
+    return model;
+  if (auto weights = protocol_->reported_weights(); weights.defined())
+    model.weights = copy_of_reported("reported_weights", weights,
+                                     training_.stored_weights().read());
+  if (auto buffers = protocol_->reported_buffers(); buffers.defined())
+    model.buffers
+      = copy_of_reported("reported_buffers", buffers, model.buffers);
+  return model;
+}
+
+reported_model model_selector::model_to_keep() {
+  if (!has_outer_model_)
+    return with_reported_tensors(own_model());
+  auto model = own_model();
+  if (protocol_->reported_weights().defined()) // the protocol keeps them
+    model.weights = at::Tensor{};
+  return model;
+}
+
+void model_selector::reset() {
+  kept_.reset();
+  if (!training_.idles() && keeps_model())
+    kept_ = model_to_keep();
+}
+
+void model_selector::begin_client_round() {
+  if (!kept_ && keeps_model())
+    kept_ = model_to_keep();
+}
+
+void model_selector::count_step() {
+  if (training_.idles() || !keeps_model())
+    return;
+  auto step = training_.step() - training_.steps_to_repeat();
+  if (step < training_.steps_total()) {
+    if (protocol_->is_within_round())
+      return;
+    int64_t length
+      = is_server_ ? 1 : declared_round_length(*environment_.protocol);
+    if (kept_ && length > 1 && step / length == kept_->step / length)
+      return;
+  }
+  kept_ = model_to_keep();
+  kept_->step = step;
+}
+
+reported_model model_selector::select(bool is_by_time) {
+  // A protocol that has finished has no round in progress.
+  auto uses_kept = kept_ && keeps_model() && !protocol_->is_finished()
+                   && (is_by_time || has_outer_model_
+                       || (is_server_ && protocol_->is_within_round()));
+  if (!uses_kept)
+    return with_reported_tensors(own_model());
+  if (!has_outer_model_)
+    return *kept_;
+  auto model = with_reported_tensors(*kept_);
+  return model.weights.defined() ? model : own_model();
+}
+
+bool model_selector::lacks_reported_buffers() {
+  return protocol_ && !has_outer_model_
+         && environment_.layout().averaged_numel() > 0
+         && protocol_->reported_weights().defined()
+         && !protocol_->reported_buffers().defined();
+}
+
+void model_selector::visit_state(state_visitor& visitor) {
+  // A snapshot omits a model that `reset` restores.
+  auto is_restoring = dynamic_cast<state_reader*>(&visitor) != nullptr;
+  if (is_restoring)
+    reset();
+  else if (!kept_ || !keeps_model()
+           || (!training_.idles() && are_equal_models(*kept_, model_to_keep())))
+    return;
+  visit_added(visitor, "last_round", [&] {
+    if (is_restoring) { // the reader compares the shapes with these
+      kept_ = own_model();
+      kept_->weights = training_.stored_weights().read();
+    }
+    visit_value(visitor, "weights", kept_->weights);
+    visit_value(visitor, "buffers", kept_->buffers);
+    visit_value(visitor, "local", kept_->local);
+    visit_value(visitor, "step", kept_->step);
+    if (!kept_->buffers.defined() || !kept_->local.defined())
+      throw input_error("invalid snapshot: a round's model has no buffers");
+  });
+}
+
+} // namespace caps

@@ -1,0 +1,304 @@
+#include "runtime/reporting/report/cost_curves.hpp"
+
+#include "actors/observation/metric_aggregate.hpp"
+#include "actors/observation/metric_columns.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <iterator>
+#include <limits>
+#include <set>
+#include <utility>
+
+namespace caps {
+
+namespace {
+
+constexpr size_t points_between_cuts_max = 2000;
+
+/// A node's new value in a column, or its departure if `row` is null.
+struct curve_update {
+  double time = 0;
+  node_id node = no_node;
+  const metrics_row* row = nullptr;
+  double value = 0;
+};
+
+using curve_updates = std::vector<curve_update>;
+
+struct value_totals {
+  double sum = 0;
+  double weight = 0;
+  double min = std::numeric_limits<double>::infinity();
+  double max = -std::numeric_limits<double>::infinity();
+};
+
+/// A segment tree over the nodes' latest values. A running sum would not
+/// recover from a huge or non-finite value that is later replaced.
+class latest_value_tree {
+public:
+  explicit latest_value_tree(const curve_updates& updates) {
+    for (const auto& update : updates)
+      leaves_.try_emplace(update.node);
+    size_t count = 0;
+    for (auto& [node, leaf] : leaves_)
+      leaf = count++;
+    tree_.resize(2 * leaves_.size());
+  }
+
+  /// Returns whether the node had or now has a value.
+  bool set(node_id node, const value_totals& value) {
+    auto i = leaves_.size() + leaves_.at(node);
+    auto before = std::exchange(tree_[i], value);
+    for (i /= 2; i > 0; i /= 2) {
+      const auto& left = tree_[2 * i];
+      const auto& right = tree_[2 * i + 1];
+      tree_[i]
+        = {left.sum + right.sum, left.weight + right.weight,
+           std::fmin(left.min, right.min), std::fmax(left.max, right.max)};
+    }
+    return before.weight > 0 || value.weight > 0;
+  }
+
+  const value_totals& totals() const { return tree_.at(1); }
+
+private:
+  std::map<node_id, size_t> leaves_;
+  std::vector<value_totals> tree_;
+};
+
+/// Skips the rows without a finite time, which only a corrupt file has.
+std::map<std::string, curve_updates>
+updates_by_column(const finished_run& run) {
+  std::map<std::string, curve_updates> result;
+  for (const auto& row : run.rows) {
+    if (!std::isfinite(row.time))
+      continue;
+    auto values = metric_columns(row);
+    values.emplace_back("bytes_sent", static_cast<double>(row.bytes_sent));
+    if (row.learning_rate)
+      values.emplace_back("lr", *row.learning_rate);
+    if (row.consensus_distance)
+      values.emplace_back("consensus_distance", *row.consensus_distance);
+    for (const auto& [column, value] : values)
+      result[column].push_back({row.time, row.node, &row, value});
+  }
+  return result;
+}
+
+/// Returns the curve of a column that describes a whole cut.
+std::vector<cost_point> curve_of_cuts(const curve_updates& updates) {
+  std::map<int64_t, cost_point> cuts;
+  for (const auto& x : updates) {
+    auto& cut = cuts[x.row->position];
+    cut = {std::max(cut.time, x.time), x.value, x.value, x.value};
+  }
+  std::vector<cost_point> result;
+  for (auto [position, cut] : cuts) {
+    // A cut includes the nodes that ended at an earlier position.
+    if (!result.empty() && cut.time <= result.back().time) {
+      cut.time = result.back().time;
+      result.pop_back();
+    }
+    result.push_back(cut);
+  }
+  return result;
+}
+
+class cost_curve_builder {
+public:
+  /// @param rows one update per row of `run`; not empty
+  cost_curve_builder(const finished_run& run, curve_updates rows)
+    : run_(run), rows_(std::move(rows)) {
+    std::ranges::stable_sort(rows_, {}, &curve_update::time);
+    find_cut_times();
+    find_departures();
+  }
+
+  std::map<double, uint64_t> traffic() const {
+    std::map<node_id, uint64_t> sent;
+    std::map<int64_t, uint64_t> by_position;
+    std::map<double, uint64_t> result;
+    uint64_t total = 0;
+    for (const auto& x : rows_) {
+      auto bytes = x.row->bytes_sent;
+      auto added = bytes - std::exchange(sent[x.node], bytes);
+      by_position[x.row->position] += added;
+      total += added;
+      result[x.time] = total;
+    }
+    if (is_federated())
+      return result;
+    // Workers report the uploads behind a server's model only after its reply.
+    total = 0;
+    for (auto& [position, bytes] : by_position) {
+      total += bytes;
+      bytes = total;
+    }
+    uint64_t least = 0;
+    for (const auto& x : rows_) {
+      if (x.node == run_.nodes)
+        least = std::max(least, by_position[x.row->position]);
+      result[x.time] = std::max(result[x.time], least);
+    }
+    return result;
+  }
+
+  std::vector<cost_point> curve(const std::string& name,
+                                curve_updates updates) const {
+    if (is_column_of_cut(name))
+      return curve_of_cuts(updates);
+    auto is_score = name.starts_with("test_") || name.starts_with("val_");
+    auto is_training = name.starts_with("train_");
+    curve_updates of_workers;
+    curve_updates of_server;
+    for (const auto& x : updates) {
+      if (x.node < run_.nodes)
+        of_workers.push_back(x);
+      else if (x.node == run_.nodes)
+        of_server.push_back(x);
+    }
+    std::vector<cost_point> result;
+    // A federated server has the training metrics of the round's clients.
+    if ((is_score || (is_training && is_federated())) && !of_server.empty()
+        && of_server.back().row->position > 0) {
+      updates = std::move(of_server);
+    } else if ((is_score || is_training || name == "bytes_sent")
+               && !of_workers.empty()) {
+      // Before training, the server's model stands for all personal ones.
+      if (is_score)
+        result = curve_of_cuts(of_server);
+      updates = std::move(of_workers);
+    }
+    std::set<node_id> awaited;
+    if (is_score || !run_.has_servers())
+      for (const auto& x : updates)
+        if (!run_.joining || !run_.joining->contains(x.node))
+          awaited.insert(x.node);
+    append_means(name, std::move(updates), std::move(awaited), result);
+    return result;
+  }
+
+private:
+  bool is_federated() const {
+    return run_.outline.roles.training_role == "client";
+  }
+
+  void find_cut_times() {
+    std::map<int64_t, double> times;
+    for (const auto& x : rows_)
+      times[x.row->position] = x.time;
+    for (const auto& [position, time] : times)
+      cut_times_.insert(time);
+    for (const auto& x : rows_)
+      if (x.node == run_.nodes)
+        cut_times_.insert(x.time);
+  }
+
+  void find_departures() {
+    std::map<node_id, const metrics_row*> last;
+    std::set<node_id> members;
+    for (const auto& x : rows_) {
+      if (!run_.is_server(x.node)) {
+        last[x.node] = x.row;
+        members.insert(x.node);
+      }
+    }
+    std::map<node_id, double> removed_at;
+    for (const auto& view : run_.views) {
+      auto time = std::min(std::chrono::duration<double>(view.time).count(),
+                           rows_.back().time);
+      std::set<node_id> live(view.live_nodes.begin(), view.live_nodes.end());
+      for (auto node : members) {
+        if (live.contains(node) || !last.contains(node))
+          continue;
+        removed_at[node] = time;
+        if (time < last.at(node)->time) // it returns with its next value
+          departures_.push_back({time, node, nullptr, 0});
+      }
+      members = std::move(live);
+    }
+    for (auto node : run_.excluded_nodes) {
+      if (!last.contains(node))
+        continue;
+      // A crash leaves a row without scores, but a lost process leaves none.
+      const auto& row = *last.at(node);
+      auto time = row.test.empty() && row.validation.empty()
+                    ? row.time
+                    : std::max(row.time, removed_at[node]);
+      departures_.push_back({time, node, nullptr, 0});
+    }
+  }
+
+  /// Averages like `metric_aggregate`, once each of the `awaited` nodes has a
+  /// value or has left.
+  void append_means(const std::string& name, curve_updates updates,
+                    std::set<node_id> awaited,
+                    std::vector<cost_point>& to) const {
+    auto column = parse_metric_column(name).value_or(metric_column{});
+    auto is_perplexity = column.metric == perplexity_metric;
+    auto totals_of = [&](const curve_update& x) -> value_totals {
+      if (x.row == nullptr)
+        return {};
+      auto weight
+        = column.split == &metrics_row::train ? train_weight(*x.row) : 1.0;
+      auto term = x.value;
+      if (is_perplexity)
+        term = (x.row->*column.split).get(loss_metric).value_or(std::log(term));
+      return {weight * term, weight, x.value, x.value};
+    };
+    updates.insert(updates.end(), departures_.begin(), departures_.end());
+    std::ranges::stable_sort(updates, {}, &curve_update::time);
+    // Federated traffic is known only once the server has reported its own.
+    auto times = cut_times_;
+    auto stride = updates.size() / points_between_cuts_max + 1;
+    if (!is_federated())
+      for (size_t i = 0; i < updates.size(); i += stride)
+        times.insert(updates[i].time);
+    latest_value_tree latest{updates};
+    auto next = updates.begin();
+    auto has_changed = false;
+    for (auto time : times) {
+      for (; next != updates.end() && next->time <= time; ++next) {
+        has_changed = latest.set(next->node, totals_of(*next)) || has_changed;
+        awaited.erase(next->node);
+      }
+      const auto& all = latest.totals();
+      if (!has_changed || !awaited.empty() || all.weight == 0)
+        continue;
+      auto mean = all.sum / all.weight;
+      to.push_back(
+        {time, is_perplexity ? std::exp(mean) : mean, all.min, all.max});
+      has_changed = false;
+    }
+  }
+
+  const finished_run& run_;
+  /// In ascending time.
+  curve_updates rows_;
+  /// The times of each position's latest row, and of the first server's rows.
+  std::set<double> cut_times_;
+  curve_updates departures_;
+};
+
+} // namespace
+
+uint64_t cost_curves::bytes_at(double time) const {
+  auto after = traffic.upper_bound(time);
+  return after == traffic.begin() ? 0 : std::prev(after)->second;
+}
+
+cost_curves cost_curves_of(const finished_run& run) {
+  cost_curves result;
+  auto columns = updates_by_column(run);
+  if (columns.empty())
+    return result;
+  cost_curve_builder builder{run, columns.at("bytes_sent")};
+  result.traffic = builder.traffic();
+  for (auto& [name, updates] : columns)
+    result.columns[name] = builder.curve(name, std::move(updates));
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,59 @@
+"""Outputs and warnings of runs that end, or are evaluated, at a time."""
+
+import json
+
+import pytest
+
+SCENARIO = """
+nodes.count = 4
+data = {name = "synthetic", height = 4, width = 4, train = 64, test = 16, classes = 2}
+model.name = "logistic"
+training.batch_size = 4
+protocol.name = "ad_psgd"
+compute.step_time = "10ms"
+node = [{id = 1, slowdown = 10}]
+"""
+STEPS = "training.steps=20"
+DURATION = "training.duration=400ms"
+
+
+def train(sandbox, *settings):
+    """Returns the warnings of the run."""
+    (sandbox.path / "slow.toml").write_text(SCENARIO)
+    sandbox.train("slow", *settings)
+    return "\n".join(json.loads((sandbox.path / "out/summary.json").read_text())["warnings"])
+
+
+@pytest.mark.parametrize("setting", ["protocol.name=async_sgd", "evaluation.interval=500ms"])
+def test_fast_nodes_that_idle_are_reported(sandbox, setting):
+    warnings = train(sandbox, STEPS, setting)
+    assert "3 nodes finished early and idled" in warnings
+    assert "node 1 had finished; set training.duration" in warnings
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        [DURATION],
+        [STEPS, "protocol.name=sync_sgd"],
+        [STEPS, "protocol.name=dsgd", "fault=[{kind='leave', node=2, at='150ms'}]"],
+    ],
+)
+def test_other_nodes_are_not_idle(sandbox, settings):
+    assert "idled" not in train(sandbox, *settings)
+
+
+def test_a_duration_shorter_than_the_first_round(sandbox):
+    warnings = train(sandbox, "training.duration=50ms", "protocol.name=sync_sgd")
+    assert "increase training.duration" in warnings
+
+
+def test_outputs_count_intervals(sandbox):
+    train(sandbox, DURATION, "evaluation.interval=100ms", "checkpoint.every=2")
+    assert {row["interval"] for row in sandbox.metrics()} == {"1", "2", "3", "4"}
+    folders = {x.name for x in (sandbox.path / "out/checkpoints").iterdir() if x.is_dir()}
+    assert folders == {"interval-000002", "interval-000004"}
+    for source in "out", "out/run.caps":
+        output = sandbox.command("report-data", source, "--quiet", "--classify=none")
+        assert '"unit":"interval"' in output.replace(" ", "")
+        assert "training.duration sets it" in output

@@ -1,0 +1,173 @@
+"""`training.duration` and `evaluation.interval` with each protocol, with faults, on both clocks."""
+
+import json
+
+import pytest
+
+from faults.test_recovery import summary
+from methods.test_feature_table import SETTINGS, program, protocols
+
+TIMED = "training.duration=450ms", "evaluation.interval=100ms"
+#: The position and time of each cut. The last interval is shorter.
+CUTS = [(1, 0.1), (2, 0.2), (3, 0.3), (4, 0.4), (5, 0.45)]
+UNEVEN = "node=[{id=1, slowdown=3}]", "link.latency=1ms"
+
+
+def scored(sandbox, node, out="out"):
+    return [x for x in sandbox.metrics(out) if int(x["node"]) == node and x["test_loss"]]
+
+
+def cuts(sandbox, node):
+    return [(int(x["interval"]), float(x["virtual_time"])) for x in scored(sandbox, node)]
+
+
+def check_replay(sandbox):
+    output = sandbox.command("replay", "out", "--verify", "--trust", "--threads=1")
+    assert "all as recorded" in output
+
+
+def check_saved_models(sandbox):
+    """The final weights are those of the last rows."""
+    nodes = summary(sandbox)["result"]["nodes"]
+    output = sandbox.command("evaluate", *(f"out/{x}.safetensors" for x in nodes), "--json")
+    files = json.loads(output[output.index("{\n") :])["files"]
+    reported = [float(scored(sandbox, node)[-1]["test_loss"]) for node in nodes]
+    assert [x["loss"] for x in files] == pytest.approx(reported)
+
+
+def check_timed_run(sandbox):
+    result = summary(sandbox)
+    assert result["status"] == "ok", result["warnings"]
+    assert result["virtual_seconds"] == 0.45
+    assert result["result"]["nodes"]
+    for node in result["result"]["nodes"]:
+        assert cuts(sandbox, node) == CUTS
+        assert len({x["test_loss"] for x in scored(sandbox, node)}) > 1
+        assert (sandbox.path / f"out/{node}.safetensors").exists()
+    check_replay(sandbox)
+
+
+@pytest.fixture(scope="module")
+def options():
+    listed = json.loads(program("list", "protocols", "--json"))["components"]
+    return {entry["name"]: {x["key"] for x in entry["options"]} for entry in listed}
+
+
+@pytest.mark.parametrize("variant", protocols())
+def test_every_protocol_is_cut_and_ended_by_time(sandbox, options, variant):
+    name = variant.partition(",")[0]
+    settings = [f"protocol.name={name}", *SETTINGS.get(variant, ())]
+    if "local_steps" in options[name]:
+        settings.append("protocol.local_steps=4")
+    sandbox.train("tiny", "nodes.count=6", "checkpoint={}", *TIMED, *UNEVEN, *settings)
+    check_timed_run(sandbox)
+
+
+PERSONAL = "model.tensors={'*.bias'='personal'}"
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ["protocol.name=sync_sgd", "protocol.servers=2"],
+        ["protocol.name=async_sgd", "protocol.servers=2"],
+        ["protocol.name=fedavg", "protocol.clients_per_round=2"],
+        ["protocol.name=fedavg", "protocol.local_steps=2", PERSONAL],
+        ["protocol.name=dsgd", PERSONAL],
+        ["protocol.name=pdmm_sgd", "communication.mode=async"],
+        ["protocol.python=peers.py:Noisy"],
+    ],
+    ids=" ".join,
+)
+def test_variants_save_the_models_of_the_last_cut(sandbox, settings):
+    sandbox.train("protocols", *TIMED, *UNEVEN, *settings)
+    check_timed_run(sandbox)
+    if "python" not in settings[0]:
+        check_saved_models(sandbox)
+
+
+@pytest.mark.parametrize("protocol", ["allreduce_sgd", "sync_sgd"])
+def test_an_unfinished_round_is_discarded(sandbox, protocol):
+    settings = f"protocol.name={protocol}", "node=[{id=1, slowdown=3}]"
+    sandbox.train("protocols", *settings, "training.duration=170ms")
+    sandbox.train("protocols", *settings, "training.steps=5", out="steps")
+    for node in summary(sandbox)["result"]["nodes"]:
+        timed, counted = sandbox.weights("out", node), sandbox.weights("steps", node)
+        assert all(timed[name].equal(counted[name]) for name in counted)
+
+
+def test_finished_peers_stay_in_later_cuts(sandbox):
+    """Twelve steps take 0.12 s, and 0.48 s at the straggler."""
+    straggler = "node=[{id=1, slowdown=4}]"
+    sandbox.train("protocols", "protocol.name=ad_psgd", "evaluation.interval=100ms", straggler)
+    assert cuts(sandbox, 1) == [*CUTS[:4], (5, 0.48)]
+    assert cuts(sandbox, 0)[:2] == [(1, 0.1), (2, 0.12)]
+    rows = scored(sandbox, 0)
+    assert [int(x["step"]) for x in rows] == [10, 12, 12, 12, 12]
+    assert [bool(x["train_loss"]) for x in rows] == [True, True, False, False, False]
+    assert len({x["test_loss"] for x in rows[1:]}) == 1
+    check_replay(sandbox)
+
+
+def test_a_duration_with_cuts_by_progress(sandbox):
+    """An epoch has four steps. The fast peers lead by many evaluations."""
+    settings = "protocol.name=ad_psgd", "training.duration=850ms", "evaluation.every=2"
+    sandbox.train("protocols", *settings, "node=[{id=1, slowdown=5}]")
+    assert summary(sandbox)["status"] == "ok"
+    assert "epoch" in sandbox.metrics()[0]
+    assert [int(x["step"]) for x in scored(sandbox, 0)] == [*range(8, 81, 8), 85]
+    assert [int(x["step"]) for x in scored(sandbox, 1)] == [8, 16, 17]
+    check_saved_models(sandbox)
+
+
+FAULTS = {
+    "crash": "kind='crash'",
+    "pause": "kind='pause', duration='100ms'",
+    "pause beyond the end": "kind='pause', duration='800ms'",
+    "rejoin": "kind='restart', duration='100ms'",
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("protocol", ["dsgd", "allreduce_sgd", "async_sgd", "fedavg"])
+def test_faults_delay_neither_cuts_nor_the_end(sandbox, protocol, fault):
+    settings = f"fault=[{{node=2, at='155ms', {FAULTS[fault]}}}]", "membership.elastic=true"
+    sandbox.train("protocols", f"protocol.name={protocol}", *TIMED, *settings)
+    result = summary(sandbox)
+    assert result["virtual_seconds"] == 0.45
+    assert cuts(sandbox, result["result"]["nodes"][0]) == CUTS
+    if fault == "crash":
+        assert result["excluded_nodes"] == [2]
+    elif fault in ("pause", "rejoin"):
+        assert result["excluded_nodes"] == []
+        if result["result"]["models"] == "peers":
+            assert cuts(sandbox, 2)[-2:] == CUTS[-2:]
+    check_replay(sandbox)
+
+
+@pytest.mark.parametrize("protocol", ["ad_psgd", "fedavg"])
+def test_early_stopping_counts_intervals(sandbox, protocol):
+    third = "stopping={metric='loss', patience=2, min_delta=100}"
+    sandbox.train("protocols", f"protocol.name={protocol}", *TIMED, *UNEVEN, third)
+    result = summary(sandbox)
+    assert result["status"] == "ok"
+    assert (result["stopping"]["reason"], result["stopping"]["interval"]) == ("patience", 3)
+    assert all(cuts(sandbox, node) == CUTS[:3] for node in result["result"]["nodes"])
+    check_saved_models(sandbox)
+
+
+@pytest.mark.parametrize("processes", [1, 2])
+@pytest.mark.parametrize("protocol", ["dsgd", "async_sgd"])
+def test_the_real_clock(sandbox, protocol, processes):
+    """A busy machine may delay or skip a cut, but the last one is always taken."""
+    settings = f"protocol.name={protocol}", "compute.delay=10ms"
+    flags = "--clock=real", f"--processes={processes}"
+    sandbox.train("protocols", *TIMED, *settings, flags=flags)
+    result = summary(sandbox)
+    assert result["status"] == "ok", result["warnings"]
+    for node in result["result"]["nodes"]:
+        positions = [position for position, _ in cuts(sandbox, node)]
+        assert positions == sorted(set(positions))
+        assert positions[-1] == 5
+    check_saved_models(sandbox)
+    check_replay(sandbox)

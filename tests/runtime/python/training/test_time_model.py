@@ -1,0 +1,146 @@
+"""The model that a node reports: outer models, complete rounds, buffers and evaluation mode."""
+
+import copy
+import csv
+import json
+from pathlib import Path
+
+import pytest
+import torch
+from torch.nn.functional import cross_entropy
+
+import caps_runtime as caps
+
+EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/protocols"
+SCENARIO = {
+    "nodes": {"count": 4},
+    "data": {"name": "synthetic", "train": 160, "test": 40, "height": 4, "width": 4},
+    "model": {"name": "mlp", "hidden": [4], "batch_norm": True},
+    "training": {"batch_size": 8},
+    "optimizer": {"lr": 0.1},
+    "compute": {"step_time": "10ms"},
+}
+SOURCE = """
+import torch
+from torch import nn
+import caps_runtime as caps
+
+def model():
+    torch.manual_seed(0)
+    return nn.Sequential(nn.Linear(4, 8), nn.BatchNorm1d(8), nn.Tanh(), nn.Linear(8, 3))
+
+def data(client):
+    x = torch.randn(8, 4, generator=torch.Generator().manual_seed(client))
+    return torch.utils.data.TensorDataset(x + 2 * client, x[:, :3].argmax(1))
+
+def task():
+    return caps.Task(model(), data, data)
+
+class AskLoss(caps.Protocol):
+    group = "clients"
+
+    def start_server(self, node):
+        node.clients.gather(node.clients.sample(), self.measure, then=self.show)
+
+    @caps.on_message
+    def measure(self, node):
+        node.evaluate(then=self.report)
+
+    def report(self, node, event):
+        node.upload({"value": event.loss})
+
+    def show(self, node, event):
+        node.log_metric("total", sum(x["value"] for x in event.received))
+        node.finish_step()
+"""
+
+
+@pytest.fixture(autouse=True)
+def in_empty_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture
+def task():
+    Path("normed.py").write_text(SOURCE)
+    exec(SOURCE, names := {})
+    return names["model"](), [names["data"](i).tensors for i in range(2)]
+
+
+def train(settings, scenario=SCENARIO):
+    return caps.run(scenario, overrides=settings, threads=1, quiet=True)
+
+
+def train_clients(protocol, rounds):
+    settings = {"task.python": "normed.py:task", "protocol.python": protocol, "nodes.count": 2}
+    settings |= {"training.rounds": rounds, "training.batch_size": 8, "optimizer.lr": 0.3}
+    return train(settings, {})
+
+
+def saved_step(file):
+    content = file.read_bytes()
+    header = json.loads(content[8 : 8 + int.from_bytes(content[:8], "little")])
+    return int(header["__metadata__"]["step"])
+
+
+@pytest.mark.parametrize(
+    ("name", "more"),
+    [
+        ("diloco", {"protocol.collective": "ring"}),
+        ("diloco", {"protocol.servers": 1}),
+        ("slowmo", {}),
+        ("sparseloco", {}),
+        ("noloco", {"topology.kind": "full", "communication.kind": "random_matching"}),
+        ("streaming_diloco", {"protocol.fragments": 1, "protocol.overlap": 0}),
+    ],
+)
+def test_the_outer_model_changes_only_when_a_round_ends(name, more):
+    settings = {"protocol.name": name, "protocol.local_steps": 3, "training.steps": 6, **more}
+    run = train(settings | {"evaluation.every_steps": 1, "evaluation.at_start": True})
+    for _, rows in run.metrics.dropna(subset="test_loss").groupby("node"):
+        losses = list(rows["test_loss"])
+        assert losses == [losses[step // 3 * 3] for step in range(7)]
+        assert len(set(losses)) == 3
+
+
+@pytest.mark.parametrize("name", ["local_sgd", "diloco"])
+def test_a_duration_ends_with_the_last_complete_round(name):
+    settings = {"protocol.name": name, "protocol.local_steps": 4, "topology.kind": "full"}
+    timed = train(settings | {"training.duration": "105ms"})
+    counted = train(settings | {"training.steps": 8})
+    torch.testing.assert_close(timed.state_dict(0), counted.state_dict(0), rtol=0, atol=0)
+    assert saved_step(timed.folder / "0.safetensors") == 8
+
+
+def test_personal_models_of_ditto_have_their_own_statistics(task):
+    shared, data = task
+    run = train_clients(f"{EXAMPLES}/ditto.py:Ditto", 3)
+    assert "reported_buffers" not in str(run.summary["warnings"])
+    personal = [copy.deepcopy(shared) for _ in data]
+    for _ in range(3):
+        uploads = [copy.deepcopy(shared) for _ in data]
+        for (x, y), own, upload in zip(data, personal, uploads):
+            for model, pull in (own, 0.1), (upload, 0):
+                model.zero_grad()
+                cross_entropy(model(x), y).backward()
+                for p, center in zip(model.parameters(), shared.parameters()):
+                    p.data -= 0.3 * (p.grad + pull * (p.data - center.data))
+        first, second = (x.state_dict() for x in uploads)
+        shared.load_state_dict({k: (first[k] + second[k]) / 2 for k in first})
+    for name in "0.weight", "1.running_mean", "1.running_var":
+        expected = personal[1].state_dict()[name]
+        torch.testing.assert_close(run.state_dict(1)[name], expected, rtol=0, atol=1e-4)
+
+
+def test_a_second_model_without_buffers_is_warned_of(task):
+    source = (EXAMPLES / "ditto.py").read_text()
+    Path("bare.py").write_text(source.replace('reported_buffers = "personal_buffers"', ""))
+    assert "reported_buffers" in str(train_clients("bare.py:Ditto", 1).summary["warnings"])
+
+
+def test_evaluate_uses_evaluation_mode(task):
+    model, data = task
+    with (train_clients("normed.py:AskLoss", 1).folder / "protocol.csv").open() as file:
+        (total,) = (float(x["value"]) for x in csv.DictReader(file) if "total" in x.values())
+    expected = sum(cross_entropy(model.eval()(x), y).item() for x, y in data)
+    assert total == pytest.approx(expected, rel=1e-5)

@@ -1,0 +1,89 @@
+"""Checks how training.duration and evaluation.interval are read, estimated and extended."""
+
+import json
+import os
+import subprocess
+
+import pandas as pd
+import pytest
+
+SCENARIO = """
+nodes.count = 3
+data = {name = "synthetic", train = 300, test = 50, height = 6, width = 6}
+model = {name = "mlp", hidden = [8]}
+training = {steps = 23, batch_size = 20}
+"""
+
+
+@pytest.fixture(autouse=True)
+def scenario(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "s.toml").write_text(SCENARIO)
+
+
+def program(command, *settings, code=0):
+    arguments = [os.environ["CAPS_RUNTIME"], *command.split()]
+    for setting in settings:
+        arguments += ["--set", setting]
+    result = subprocess.run(arguments, capture_output=True, text=True, check=False)
+    assert result.returncode == code, result.stderr
+    return result.stderr if code else result.stdout
+
+
+def check(*settings, file="s.toml"):
+    return json.loads(program(f"check {file} --json", *settings))
+
+
+def results(folder):
+    weights = {x.relative_to(folder): x.read_bytes() for x in folder.rglob("*.safetensors")}
+    return weights, pd.read_csv(folder / "metrics.csv").drop(columns="wall_time").to_csv()
+
+
+@pytest.mark.parametrize(
+    ("settings", "steps", "interval"),
+    [
+        ([], 400, "400ms"),
+        (["evaluation.every=1"], 400, "0s"),
+        (["evaluation.every_steps=5", "evaluation.interval=1s"], 400, "1s"),
+        (["evaluation.interval=1s", "evaluation.every=2", "training.epochs=2"], 10, "0s"),
+        (["node=[{id=0, slowdown=10}]"], (400 + 400 + 40) / 3, "400ms"),
+        (["clock.kind=real"], None, "400ms"),
+    ],
+)
+def test_later_keys_win_and_are_saved(tmp_path, settings, steps, interval):
+    (tmp_path / "saved.toml").write_text(program("check s.toml", "training.duration=4s", *settings))
+    plan = check(file="saved.toml")
+    assert plan["steps"] == steps
+    assert plan["scenario"]["evaluation"]["interval"] == interval
+
+
+@pytest.mark.parametrize(
+    ("setting", "remedy"),
+    [
+        ("compute.step_time=0s", "raise its compute.step_time"),
+        ("evaluation.interval=1us", "use a longer interval"),
+        ("checkpoint.every_steps=5", "use checkpoint.every,"),
+        ("training={steps=5, duration='1s'}", "conflicts with training.duration"),
+        ("privacy={level='sample', target_epsilon=3}", "privacy.max_epsilon instead"),
+    ],
+)
+def test_refusals(setting, remedy):
+    assert remedy in program("check s.toml", "training.duration=4s", setting, code=2)
+
+
+def test_extended_run_equals_longer_run(tmp_path):
+    interval, longer = "evaluation.interval=100ms", "training.duration=450ms"
+    program("--scenario s.toml --out short", interval, "training.duration=200ms")
+    program("--scenario s.toml --out long", interval, longer)
+    program("fork short/run.caps --at 50 --out fork", longer)
+    assert "cannot shorten" in program("resume short", "training.duration=100ms", code=2)
+    assert "set by training.duration" in program("resume short", "training.steps=99", code=2)
+    program("resume short", longer)
+    assert results(tmp_path / "short") == results(tmp_path / "long")
+    assert results(tmp_path / "fork") == results(tmp_path / "long")
+
+
+def test_a_schedule_in_percent_cannot_be_extended():
+    cosine = "lr_schedule={kind='cosine', unit='percent', length=100}"
+    program("--scenario s.toml --out out", "training.duration=100ms", cosine)
+    assert "fraction of the duration" in program("resume out", "training.duration=1s", code=2)

@@ -1,0 +1,88 @@
+"""Learning rate schedules that follow the fraction of training.duration."""
+
+import math
+
+import pytest
+from torch.testing import assert_close
+
+SCENARIO = """
+nodes.count = 4
+data = {name = "synthetic", train = 80, test = 20, height = 4, width = 4}
+model = {name = "mlp", hidden = [4]}
+training = {steps = 20, batch_size = 10}
+compute.step_time = "10ms"
+optimizer.lr = 0.1
+"""
+TIME = "training.duration=400ms"
+COSINE = "lr_schedule.kind=cosine"
+TASK = TIME, "compute.step_time=10ms", "task.options.optimizer=momentum"
+
+
+@pytest.fixture
+def box(sandbox):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    return sandbox
+
+
+def rates(box, node=0):
+    return [float(row["lr"]) for row in box.metrics() if row["node"] == str(node)]
+
+
+def cosine_at_cuts(rate, step_ms):
+    """The rates of the steps that end at the ten evaluations."""
+    percents = [(40 * k - step_ms) // 4 for k in range(1, 11)]
+    return pytest.approx([rate * (1 + math.cos(math.pi * x / 100)) / 2 for x in percents])
+
+
+def test_fast_and_slow_nodes_span_the_schedule(box):
+    box.train("s", TIME, COSINE, "protocol.name=ad_psgd", "node=[{id=1, step_time='40ms'}]")
+    assert rates(box, 0) == cosine_at_cuts(0.1, 10)
+    assert rates(box, 1) == cosine_at_cuts(0.1, 40)
+    box.command("replay", "out", "--verify")
+
+
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "protocol.buckets=2",
+        "protocol.collective=butterfly",
+        "protocol.name=demo",
+        "fault=[{kind='restart', node=2, at='95ms', duration='70ms'}]",
+    ],
+)
+def test_replicas_apply_the_same_rates(box, setting):
+    uneven = "node=[{id=1, step_time='23ms'}]", "edge=[{from=0, to=1, latency='7ms'}]"
+    common = "training.duration=1s", "evaluation.every_steps=1", "protocol.name=allreduce_sgd"
+    box.train("s", *common, COSINE, *uneven, setting)
+    by_step = {}
+    for row in box.metrics():
+        if row["node"].isdigit() and row["train_loss"]:
+            by_step.setdefault(row["step"], set()).add((row["lr"], row["test_loss"]))
+    assert all(len(found) == 1 for found in by_step.values())
+    assert rates(box)[-1] < 0.01
+    box.command("replay", "out", "--verify")
+
+
+def test_numbers_written_for_steps_do_not_become_percent(box):
+    scenario = box.path / "s.toml"
+    scenario.write_text(SCENARIO + "lr_schedule = {kind = 'cosine', length = 20}")
+    assert 'set lr_schedule.unit = "percent"' in box.train("s", TIME, code=2)
+    assert "which is not set" in box.train("s", "lr_schedule.unit=percent", code=2)
+    scenario.write_text(SCENARIO + "lr_schedule = {kind = 'step', step_size = 20}")
+    box.train("s", TIME)
+    assert rates(box) == pytest.approx([0.1] * 5 + [0.01] * 5)
+
+
+def test_a_task_scheduler_follows_the_time_however_often_it_is_evaluated(box):
+    settings = *TASK, "task.options.scheduler=cosine", "protocol={name='local_sgd', local_steps=8}"
+    box.train("torch_optimizers", *settings)
+    assert rates(box) == cosine_at_cuts(0.05, 10)
+    box.train("torch_optimizers", *settings, "evaluation.interval=400ms", out="once")
+    assert_close(box.weights("once"), box.weights(), atol=0, rtol=0)
+
+
+def test_a_task_scheduler_with_fixed_steps_is_refused(box):
+    with open(box.path / "torch_optimizers.py", "a") as file:
+        file.write("\ndef fixed(optimizer, _):\n    return lr_scheduler.StepLR(optimizer, 30)\n")
+    output = box.train("torch_optimizers", *TASK, "task.options.scheduler=fixed", code=2)
+    assert "Task.scheduler: cannot follow training.duration" in output
