@@ -4,6 +4,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caps {
 
@@ -12,7 +13,7 @@ void early_stopping::note_spent_budget(int64_t position) {
 }
 
 bool early_stopping::stops_after(const std::vector<metrics_row>& rows,
-                                 bool is_last) {
+                                 uint64_t model_steps, bool is_last) {
   if (rows.empty())
     return false;
   metric_aggregate metrics;
@@ -22,9 +23,13 @@ bool early_stopping::stops_after(const std::vector<metrics_row>& rows,
     report.position = row.position;
     report.step = std::max(report.step, row.step);
   }
+  // Patience in epochs or steps counts the work within a round too, but must
+  // not end a run with its initial model.
+  auto is_repeated = std::exchange(model_steps_, model_steps) == model_steps
+                     && (config_->times.has_interval() || model_steps == 0);
   if (config_->stopping.options.is_enabled())
-    report.reason
-      = rule_.add(config_->stopping, metrics, report.position, report.step);
+    report.reason = rule_.add(config_->stopping, metrics, report.position,
+                              report.step, is_repeated);
   if (report.reason.empty() && budget_spent_at_
       && report.position >= *budget_spent_at_)
     report.reason = "epsilon";
@@ -45,6 +50,7 @@ void early_stopping::report_best() const {
 }
 
 void early_stopping::visit_state(state_visitor& visitor) {
+  visit_value(visitor, "model_steps", model_steps_);
   auto spent_at = budget_spent_at_.value_or(-1);
   visit_value(visitor, "budget_spent_at", spent_at);
   budget_spent_at_ = spent_at < 0 ? std::nullopt : std::optional{spent_at};

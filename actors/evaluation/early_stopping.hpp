@@ -23,9 +23,11 @@ public:
   bool is_budget_spent() const noexcept { return budget_spent_at_.has_value(); }
 
   /// Judges the rows of one cut, and reports a stop to the observer.
+  /// @param model_steps the sum of the steps that produced its models
   /// @param is_last whether training ends there anyway
   /// @returns whether the run stops; the caller then reports the final models
-  bool stops_after(const std::vector<metrics_row>& rows, bool is_last);
+  bool stops_after(const std::vector<metrics_row>& rows, uint64_t model_steps,
+                   bool is_last);
 
   /// The position of the deciding cut, once there is one.
   std::optional<int64_t> stopped_at() const noexcept { return stopped_at_; }
@@ -38,6 +40,8 @@ public:
 private:
   const evaluator_config* config_ = nullptr;
   stopping_rule rule_;
+  /// Of the previous cut.
+  uint64_t model_steps_ = 0;
   std::optional<int64_t> stopped_at_;
   std::optional<int64_t> budget_spent_at_;
 };

@@ -1,5 +1,6 @@
 #include "actors/evaluation/evaluation_queue.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "actors/evaluation/node_reports.hpp"
 #include "messages/membership.hpp"
 
@@ -68,7 +69,13 @@ void evaluation_queue::add(const node_snapshot& report) {
   if (report.final)
     save(report);
   caf::anon_send(evaluator_, report);
-  if (!report.needs_confirmation())
+  // The node has brought this cut forward; see `report_if_budget_is_spent`.
+  if (report.is_budget_spent && !report.final && settings_.times.has_interval()
+      && !std::exchange(is_budget_spent_, true))
+    for (const auto& receiver : nodes_)
+      caf::anon_send(receiver.handle, evaluation_due{report.position});
+  if (!report.needs_confirmation()
+      || virtual_scheduler::of(system()) != nullptr)
     return;
   auto source = report.stamp.source;
   if (++unscored_[source] == unscored_reports_max)

@@ -20,8 +20,8 @@ namespace caps {
 /// queue, all nodes wait, so that none times out on another. Waiting would not
 /// delay a cut by time, so those are skipped instead.
 ///
-/// On the virtual clock there is no backlog, and only the last reports of
-/// stopped nodes pass through here.
+/// On the virtual clock there is no backlog, and only the reports that end a
+/// run pass through here.
 class evaluation_queue final : public caf::event_based_actor {
 public:
   /// @param nodes all nodes, by id
@@ -59,6 +59,7 @@ private:
   bool must_wait_ = false;
   std::optional<caf::actor_clock::time_point> waiting_since_;
   std::chrono::nanoseconds waited_{0};
+  bool is_budget_spent_ = false;
   bool has_warned_ = false;
   bool has_stopped_early_ = false;
   bool is_flushed_ = false;

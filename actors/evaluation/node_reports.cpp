@@ -85,6 +85,7 @@ void add_server_model(node_snapshot& worker, const node_snapshot& server,
   auto averaged = layout.averaged_numel();
   auto common = to_tensor(server.buffers).cpu().slice(0, 0, averaged);
   auto own = to_tensor(worker.buffers).cpu().slice(0, averaged);
+  worker.time = std::max(worker.time, server.time);
   worker.weights = server.weights;
   worker.buffers = to_payload(at::cat({common, own}));
 }

@@ -139,6 +139,21 @@ void peer_cuts::close(int64_t position, position_record& record) {
   stop_if_due(position, record);
 }
 
+node_snapshot peer_cuts::final_snapshot(const position_record& record,
+                                        node_id id) {
+  const auto& row = record.rows.at(id);
+  node_snapshot result;
+  result.stamp.source = id;
+  result.stamp.step = row.step;
+  result.stamp.version = static_cast<uint64_t>(
+    record.model_steps.contains(id) ? record.model_steps.at(id) : row.step);
+  result.position = row.position;
+  result.final = true;
+  result.weights = record.parameters.at(id).weights;
+  result.buffers = record.parameters.at(id).buffers;
+  return result;
+}
+
 void peer_cuts::repeat_final_rows(int64_t position,
                                   position_record& record) const {
   for (const auto& [id, end] : ended_) {
@@ -150,6 +165,7 @@ void peer_cuts::repeat_final_rows(int64_t position,
     row.train = {};
     row.train_samples = row.batches = 0;
     row.compute_time = {};
+    notify(snapshot_evaluated{final_snapshot(record, id), row});
   }
 }
 
@@ -158,18 +174,16 @@ bool peer_cuts::is_last(int64_t position) const {
     return true;
   if (config().times.has_interval())
     return live_count_by_position_.empty() && open_.size() == 1;
-  // At the end of a duration, the nodes are at different positions.
   return std::ranges::any_of(ended_, [&](const auto& entry) {
-    const auto& end = entry.second;
-    return end.last
-           && (config().times.has_duration() ? end.row.position <= position
-                                             : end.row.position == position);
+    return entry.second.last && entry.second.row.position == position;
   });
 }
 
 void peer_cuts::stop_if_due(int64_t position, const position_record& record) {
-  // A node with a slow link may have skipped the cut, and would lose its model.
-  if (config().times.has_interval())
+  // A node may have skipped the cut, or not have reached it within the
+  // duration. The others do not represent the run, and a stop would lose its
+  // model.
+  if (config().times.is_enabled())
     for (node_id id = 0; id < config().nodes; ++id) {
       auto end = ended_.find(id);
       auto holds_model = end == ended_.end() ? !offline_.contains(id)
@@ -185,21 +199,12 @@ void peer_cuts::stop_if_due(int64_t position, const position_record& record) {
     if (!has_left)
       rows.push_back(record.rows.at(id));
   }
-  if (!stopping().stops_after(rows, is_last(position)))
-    return;
-  for (const auto& row : rows) {
-    node_snapshot last;
-    last.stamp.source = row.node;
-    last.stamp.step = row.step;
-    last.stamp.version = static_cast<uint64_t>(
-      record.model_steps.contains(row.node) ? record.model_steps.at(row.node)
-                                            : row.step);
-    last.position = position;
-    last.final = true;
-    last.weights = record.parameters.at(row.node).weights;
-    last.buffers = record.parameters.at(row.node).buffers;
-    notify(last);
-  }
+  uint64_t model_steps = 0;
+  for (const auto& row : rows)
+    model_steps += final_snapshot(record, row.node).stamp.version;
+  if (stopping().stops_after(rows, model_steps, is_last(position)))
+    for (const auto& row : rows)
+      notify(final_snapshot(record, row.node));
 }
 
 metric_set

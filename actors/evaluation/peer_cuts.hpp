@@ -69,6 +69,9 @@ private:
   vectors keep(const std::map<int64_t, Record>& records, int64_t key,
                const vectors& model);
   static void load(std::map<node_id, vectors>& models);
+  /// Returns a node's model in a cut, as its final one.
+  static node_snapshot final_snapshot(const position_record& record,
+                                      node_id id);
   /// Adds the finished nodes to a later cut by time.
   void repeat_final_rows(int64_t position, position_record& record) const;
   /// Whether no node trains on after the cut, so that a stop saves nothing.

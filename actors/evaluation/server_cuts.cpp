@@ -37,6 +37,17 @@ bool needs_last_round(const node_snapshot& client,
          && !config.times.has_interval();
 }
 
+/// Repeats a finished worker's report, without its training metrics. Its model
+/// still changes, because the shared part is that of the servers.
+node_snapshot for_next_cut(node_snapshot worker) {
+  ++worker.position;
+  worker.train_loss = worker.train_accuracy
+    = std::numeric_limits<double>::quiet_NaN();
+  worker.train_metrics.clear();
+  worker.train_samples = worker.batches = worker.compute_time = 0;
+  return worker;
+}
+
 /// Groups the final parameter shards of all servers, which may be in different
 /// positions when a run is stopped.
 constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
@@ -64,7 +75,10 @@ void server_cuts::route(node_snapshot snapshot) {
       && config().result.includes(snapshot.stamp.source)) {
     if (stopping().stopped_at() && config().stopping.options.is_enabled())
       return; // `personal_models_` were the final ones
-    reported_[snapshot.stamp.source] = snapshot.position;
+    auto is_in_later_cuts = snapshot.final && config().times.has_interval();
+    reported_[snapshot.stamp.source] = is_in_later_cuts
+                                         ? std::numeric_limits<int64_t>::max()
+                                         : snapshot.position;
     if (!snapshot.has_model())
       personal_models_.erase(snapshot.stamp.source);
   }
@@ -113,16 +127,22 @@ void server_cuts::report_personal_model(node_snapshot snapshot) {
 void server_cuts::complete_personal_models() {
   if (server_model_.weights.empty())
     return;
+  auto is_by_time = config().times.has_interval();
   for (auto& [id, snapshot] : std::exchange(awaiting_server_, {})) {
     if (!server_model_.final
-        && (snapshot.final || snapshot.position > server_model_.position)) {
+        && ((snapshot.final && !is_by_time)
+            || snapshot.position > server_model_.position)) {
       awaiting_server_[id] = std::move(snapshot);
       continue;
     }
+    if (is_by_time || needs_last_round(snapshot, config()))
+      snapshot.position = std::max(snapshot.position, server_model_.position);
+    if (snapshot.final && !server_model_.final) {
+      awaiting_server_[id] = for_next_cut(snapshot);
+      snapshot.final = false;
+    }
     if (snapshot.weights.empty())
       add_server_model(snapshot, server_model_, config().model->layout());
-    if (needs_last_round(snapshot, config()))
-      snapshot.position = std::max(snapshot.position, server_model_.position);
     report_personal_model(snapshot);
   }
 }
@@ -142,8 +162,11 @@ void server_cuts::add_shard(const node_snapshot& snapshot) {
   if (stopping().stopped_at())
     return;
   notify(whole);
+  if (config().times.has_duration() && config().tracks_counter_resets)
+    fallback_ = whole.final ? node_snapshot{} : whole;
   if (!config().result.are_personal || whole.position == 0
-      || (stopping().is_budget_spent() && !whole.final))
+      || (stopping().is_budget_spent() && !whole.final
+          && !config().times.has_interval()))
     return close(std::move(whole));
   server_model_ = std::move(whole);
   complete_personal_models();
@@ -189,7 +212,8 @@ void server_cuts::close(node_snapshot whole) {
       scores.test = model.row.test;
     }
   rows.push_back(row);
-  if (!stopping().stops_after(rows, whole.final || is_flushed_))
+  if (!stopping().stops_after(rows, whole.stamp.version,
+                              whole.final || is_flushed_))
     return;
   if (auto scored = std::ssize(rows) - 1;
       !is_result && config().stopping.options.is_enabled()
@@ -234,6 +258,16 @@ void server_cuts::set_online(node_id node, int64_t) {
 
 void server_cuts::flush() {
   is_flushed_ = true;
+  if (fallback_.has_model()) {
+    notify(last_model{fallback_});
+    notify(node_event{
+      {},
+      fallback_.time,
+      fmt::format("a server was down when the run ended, so the saved model is "
+                  "that of the last evaluation, after step {}",
+                  fallback_.stamp.version),
+      event_severity::warning});
+  }
   if (!server_model_.weights.empty())
     close(std::exchange(server_model_, {}));
   // An incomplete set of shards cannot be evaluated, but still yields a row.

@@ -46,6 +46,9 @@ private:
   /// waits for theirs, and the reports of workers that wait for that model.
   node_snapshot server_model_;
   std::map<node_id, node_snapshot> awaiting_server_;
+  /// The servers' latest model until their final one arrives. A duration may
+  /// end while a server restarts. Not part of run snapshots.
+  node_snapshot fallback_;
   /// With [stopping]: each worker's latest personal model, and its scores.
   std::map<node_id, snapshot_evaluated> personal_models_;
   /// The last position of each holder of a personal model.

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include <fcntl.h>
@@ -44,6 +45,8 @@ struct spill_file::open_file {
   /// Negative if the file could not be created.
   int descriptor = -1;
   off_t size = 0;
+  /// The offsets of unused extents, by their size.
+  std::multimap<off_t, off_t> unused;
 
   open_file() {
     std::error_code problem;
@@ -65,20 +68,19 @@ struct spill_file::open_file {
   open_file& operator=(const open_file&) = delete;
 };
 
-/// A range of bytes that is appended to the file.
+/// A range of bytes in the file.
 class spill_file::extent final : public payload_storage {
 public:
   extent(std::shared_ptr<open_file> file, size_t size)
     : file_(std::move(file)), offset_(file_->size),
       size_(static_cast<off_t>(size)) {
-    file_->size += size_;
+    if (auto reused = file_->unused.extract(size_))
+      offset_ = reused.mapped();
+    else
+      file_->size += size_;
   }
 
-  /// A file system without holes frees the space when the file is closed.
-  ~extent() override {
-    ::fallocate(file_->descriptor, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                offset_, size_);
-  }
+  ~extent() override { file_->unused.emplace(size_, offset_); }
 
   bool write(std::byte* source) const {
     return transfer_all(::pwrite, file_->descriptor, source, size_, offset_);

@@ -7,7 +7,7 @@
 namespace caps {
 
 /// Keeps vectors in an unnamed temporary file until they are needed. The disk
-/// space of each is freed when its last payload is destroyed.
+/// space of each is reused once its last payload is destroyed. Not thread-safe.
 class spill_file {
 public:
   /// Returns an equal payload whose bytes are in the file. Returns `vector`

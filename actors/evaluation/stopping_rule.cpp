@@ -26,7 +26,8 @@ stopping_config::objective(const metric_names& available) const {
 
 std::string stopping_rule::add(const stopping_config& config,
                                const metric_aggregate& metrics,
-                               int64_t position, int64_t step) {
+                               int64_t position, int64_t step,
+                               bool is_repeated) {
   metrics_row mean;
   mean.train = metrics.train.mean();
   mean.validation = metrics.validation.mean();
@@ -45,7 +46,7 @@ std::string stopping_rule::add(const stopping_config& config,
   if (score - options.min_delta > reference_) {
     reference_ = score;
     waited_ = 0;
-  } else {
+  } else if (!is_repeated) {
     ++waited_;
   }
   if (options.has_target() && score >= objective.score(options.target))

@@ -31,10 +31,13 @@ class stopping_rule {
 public:
   /// Counts an evaluation, unless it lacks the monitored metric.
   /// @param metrics of all models that were evaluated at `step`
+  /// @param is_repeated whether the models are those of the previous
+  /// evaluation,
+  ///   which then costs no patience
   /// @returns "target" or "patience" if training should end; else empty
   std::string add(const stopping_config& config,
                   const metric_aggregate& metrics, int64_t position,
-                  int64_t step);
+                  int64_t step, bool is_repeated = false);
 
   /// Empty until an evaluation was counted.
   const std::optional<best_evaluation>& best() const noexcept { return best_; }

@@ -5,14 +5,15 @@
 
 namespace caps {
 
-void evaluation_gate::update(const evaluator_status& status, int64_t step) {
+void evaluation_gate::update(const evaluator_status& status, int64_t step,
+                             time_point now) {
   // A confirmation may be meant for the node's previous incarnation.
   if (status.confirms_report && unconfirmed_ > 0)
     --unconfirmed_;
   if (!std::exchange(must_wait_, status.must_wait))
-    suspended_at_ = clock::now();
+    suspended_at_ = now;
   else if (!must_wait_)
-    postpone_timers(step);
+    postpone_timers(step, now);
   while (!held_.empty() && !is_closed()) {
     auto handle = std::move(held_.front());
     held_.pop_front();
@@ -20,20 +21,19 @@ void evaluation_gate::update(const evaluator_status& status, int64_t step) {
   }
 }
 
-void evaluation_gate::postpone_timers(int64_t step) {
+void evaluation_gate::postpone_timers(int64_t step, time_point now) {
   // A node that makes no step while the others go on needs its timeouts.
   constexpr int64_t postponements_max = 3;
   if (std::exchange(postponed_step_, step) != step)
     postponements_ = 0;
   if (++postponements_ > postponements_max)
     return;
-  auto now = clock::now();
   auto grace = std::min(now - suspended_at_, training_.communication.timeout);
   timers_resume_at_ = std::max(timers_resume_at_, now + grace);
 }
 
-evaluation_gate::clock::duration evaluation_gate::timer_delay() const {
-  return std::max(clock::duration{0}, timers_resume_at_ - clock::now());
+std::chrono::nanoseconds evaluation_gate::timer_delay(time_point now) const {
+  return std::max(timers_resume_at_, now) - now;
 }
 
 } // namespace caps

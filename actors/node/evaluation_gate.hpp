@@ -3,6 +3,8 @@
 #include "actors/node/node_config.hpp"
 #include "messages/types.hpp"
 
+#include <caf/actor_clock.hpp>
+
 #include <chrono>
 #include <functional>
 #include <list>
@@ -14,7 +16,7 @@ namespace caps {
 /// not include it. On the virtual clock it is always open.
 class evaluation_gate {
 public:
-  using clock = std::chrono::steady_clock;
+  using time_point = caf::actor_clock::time_point;
 
   /// @param training must outlive this object
   explicit evaluation_gate(const training_config& training)
@@ -25,7 +27,7 @@ public:
 
   /// Takes a new status, and handles the held messages while it allows that.
   /// @param step the node's count of steps
-  void update(const evaluator_status& status, int64_t step);
+  void update(const evaluator_status& status, int64_t step, time_point now);
 
   /// Whether the node may send no further model, and so skips a cut by time.
   bool is_behind() const noexcept {
@@ -43,17 +45,17 @@ public:
 
   /// Returns by how much to postpone a timer that is due now. The other nodes
   /// were suspended too, and need time to send what this one waits for.
-  clock::duration timer_delay() const;
+  std::chrono::nanoseconds timer_delay(time_point now) const;
 
 private:
-  void postpone_timers(int64_t step);
+  void postpone_timers(int64_t step, time_point now);
 
   const training_config& training_;
   bool must_wait_ = false;
   int64_t unconfirmed_ = 0;
   std::list<std::function<void()>> held_;
-  clock::time_point suspended_at_{};
-  clock::time_point timers_resume_at_{};
+  time_point suspended_at_{};
+  time_point timers_resume_at_{};
   /// The step of the last postponement, and the postponements at that step.
   int64_t postponed_step_ = 0;
   int64_t postponements_ = 0;

@@ -85,7 +85,8 @@ template <class Message>
 auto node::unless_suspended() {
   auto pass = [this](const Message& message) {
     if (is_protocol_timer(message))
-      if (auto delay = parts_.reporter.gate().timer_delay(); delay.count() > 0)
+      if (auto delay = parts_.reporter.gate().timer_delay(clock().now());
+          delay.count() > 0)
         return parts_.messenger.send_after(delay, caf::make_message(message));
     unless_paused<Message>()(message);
   };
@@ -427,7 +428,7 @@ void node::handle(evaluation_due request) {
 }
 
 void node::handle(evaluator_status status) {
-  parts_.reporter.gate().update(status, parts_.step());
+  parts_.reporter.gate().update(status, parts_.step(), clock().now());
 }
 
 // -- snapshots ----------------------------------------------------------------

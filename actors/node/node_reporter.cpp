@@ -44,8 +44,10 @@ void node_reporter::close() {
 
 void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
-  if (environment_.times.has_interval())
+  if (environment_.times.has_interval()) {
     visit_value(visitor, "reported_activity", reported_activity_);
+    visit_value(visitor, "reported_spent_budget", has_reported_spent_budget_);
+  }
 }
 
 void node_reporter::send_marker(const snapshot_marker& x) {
@@ -202,7 +204,10 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   snapshot = disclosures_.release(std::move(snapshot));
   if (evaluator_ == evaluation_queue_ && snapshot.needs_confirmation())
     gate_.count_report();
-  caf::anon_send(when == trigger::stop ? evaluation_queue_ : evaluator_,
+  has_reported_spent_budget_ = snapshot.is_budget_spent;
+  auto ends_run = when == trigger::stop
+                  || (when == trigger::interval && snapshot.is_budget_spent);
+  caf::anon_send(ends_run ? evaluation_queue_ : evaluator_,
                  std::move(snapshot));
 }
 

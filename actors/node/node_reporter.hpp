@@ -78,6 +78,13 @@ public:
   /// Whether the node has a report for the cut by time at `position`.
   bool joins_cut(int64_t position) const;
 
+  /// The last position that the node has passed.
+  int64_t completed_position() const;
+
+  bool has_reported_spent_budget() const noexcept {
+    return has_reported_spent_budget_;
+  }
+
   /// Makes `position` that of the next report.
   void skip_cuts_before(int64_t position) { reported_ = position - 1; }
 
@@ -130,7 +137,6 @@ public:
   bool needs_model_after(int64_t step) const;
 
 private:
-  int64_t completed_position() const;
   int64_t next_position(trigger when) const;
   /// Increases whenever a client trains or sends.
   int64_t activity() const;
@@ -161,6 +167,7 @@ private:
   /// The last reported position.
   int64_t reported_ = 0;
   int64_t reported_activity_ = 0;
+  bool has_reported_spent_budget_ = false;
 };
 
 } // namespace caps

@@ -304,6 +304,7 @@ bool node_stepper::finish_step() {
       return false;
     report_results(node_reporter::trigger::periodic);
   }
+  report_if_budget_is_spent();
   reporter.record_weights_if_due();
   if (environment.states && (measured || training.ends_epoch(step())))
     parts_.joining.save_checkpoint(*environment.states);
@@ -321,6 +322,7 @@ void node_stepper::end_round() {
     report_results(node_reporter::trigger::periodic);
   parts_.training.release_model();
   parts_.reporter.models().reset();
+  report_if_budget_is_spent();
   if (reports)
     parts_.reporter.send_progress();
 }
@@ -358,6 +360,8 @@ void node_stepper::report_results(node_reporter::trigger when) {
   parts_.reporter.send_results(when, batch_metrics_, privacy());
   if (when == node_reporter::trigger::start)
     return; // the protocol has not started
+  ends_timed_run_ = when == node_reporter::trigger::stop
+                    && parts_.environment->times.has_duration();
   std::vector<metric_value> metrics;
   if (parts_.protocol)
     metrics = parts_.protocol->metrics();
@@ -373,6 +377,16 @@ void node_stepper::report_cut(int64_t position) {
     return;
   parts_.reporter.skip_cuts_before(position);
   report_results(node_reporter::trigger::interval);
+}
+
+void node_stepper::report_if_budget_is_spent() {
+  const auto& reporter = parts_.reporter;
+  if (!privacy_ || !parts_.environment->times.has_interval()
+      || !privacy_->config().adds_noise(parts_.id())
+      || reporter.has_reported_spent_budget() || !privacy_->is_spent())
+    return;
+  if (auto next = reporter.completed_position() + 1; reporter.joins_cut(next))
+    report_cut(next);
 }
 
 void node_stepper::stop() {

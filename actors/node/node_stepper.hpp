@@ -123,6 +123,7 @@ public:
   bool is_last_step() const noexcept override {
     return !parts_.training.idles() && step() + 1 == steps_total();
   }
+  bool ends_timed_run() const noexcept override { return ends_timed_run_; }
   void set_global_step(int64_t step) override {
     parts_.training.set_global_step(step);
   }
@@ -173,6 +174,10 @@ private:
   void commit_gradient(gradient_job& job);
   void trace_gradient(const gradient_job& job, double loss, double norm);
 
+  /// Takes the next cut by time at once, which ends the run. Until that cut,
+  /// the node would otherwise take steps with zero gradients.
+  void report_if_budget_is_spent();
+
   /// Returns the Byzantine fault in effect, if any; call during an event.
   std::optional<byzantine_attack> attack() const {
     return parts_.config.attack_at(parts_.messenger.now());
@@ -194,6 +199,8 @@ private:
   random_stream stream_;
   /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
+  /// Set by each report, so snapshots omit it.
+  bool ends_timed_run_ = false;
   model_work model_work_;
   /// What the deferred or pending computation does in place of a gradient.
   std::optional<program_work> program_work_;

@@ -55,8 +55,8 @@ protected:
 
 /// A view may have reset the codec, so only a run without changes is judged.
 void warn_of_unused_codec(node_context& node, std::string_view operations) {
-  if (node.step() == node.steps_total() && node.id() == 0
-      && node.view().value_or(0) == 0)
+  if ((node.step() == node.steps_total() || node.ends_timed_run())
+      && node.id() == 0 && node.view().value_or(0) == 0)
     node.degrade(fmt::format(
       "'compressible' had no effect: it applies only to vectors of the model's "
       "size in {}; list other messages in 'compressed_messages'",

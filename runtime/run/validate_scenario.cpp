@@ -115,7 +115,7 @@ bool has_unknown_files(const run_plan& plan) {
 std::string qualified_total(const run_plan& plan, const std::string& figure) {
   if (has_unknown_steps(plan))
     return "unknown";
-  return plan.training.times.has_duration() ? "up to " + figure : figure;
+  return plan.training.times.has_duration() ? "about " + figure : figure;
 }
 
 void print_estimate(const run_plan& plan, const run_options& options,

@@ -7,6 +7,7 @@
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/engine/planning/plan.hpp"
+#include "runtime/engine/planning/run_length.hpp"
 #include "runtime/scenario/toml_file.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -530,9 +531,10 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_of_lossy_links(plan, locations);
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
+  warn_of_link_backlog(plan, locations);
   warn_unreached_milestones(plan, locations);
   auto round = x.protocol.factory()->local_steps();
-  auto steps = plan.training.steps_total();
+  auto steps = most_steps(plan);
   if (peers && round > steps)
     locations.warn(
       "protocol.local_steps",

@@ -125,7 +125,7 @@ void plan_result(run_plan& plan) {
   for (auto& indices : plan.client_tests.samples)
     limit_test_samples(plan.scenario, indices);
   warn_of_missing_samples(plan);
-  if (rounds)
+  if (rounds && !plan.training.times.has_interval())
     warn_of_partial_checkpoints(plan, *rounds);
 }
 

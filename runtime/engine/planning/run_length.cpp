@@ -1,5 +1,6 @@
 #include "runtime/engine/planning/run_length.hpp"
 
+#include "actors/network/network_topology.hpp"
 #include "actors/node/node_context.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -11,6 +12,7 @@
 #include <chrono>
 #include <cmath>
 #include <functional>
+#include <map>
 #include <numeric>
 
 namespace caps {
@@ -118,6 +120,55 @@ int64_t nearest_length(double x) {
   return std::llround(std::clamp(x, 1.0, static_cast<double>(count_max)));
 }
 
+int64_t unhindered_steps(const run_plan& plan, const node_config& peer) {
+  const auto& times = plan.training.times;
+  if (!times.has_duration())
+    return plan.training.steps_total();
+  return nearest_length(unhindered_rate(plan, peer)
+                        * to_seconds(times.duration));
+}
+
+bool has_simulated_peers(const run_plan& plan) {
+  return plan.facts.has_model && plan.training.servers.empty()
+         && plan.scenario.clock == "virtual";
+}
+
+/// Estimates the bytes that wait at the fullest link when the run ends, if no
+/// peer waits and each spreads its messages evenly over its neighbors.
+double longest_link_queue(const run_plan& plan) {
+  const auto& training = plan.training;
+  const auto& network = *training.network;
+  auto model_bytes = static_cast<double>(training.layout().numel())
+                     * static_cast<double>(training.options.dtype().itemsize());
+  double result = 0;
+  double run_seconds = 0;
+  std::map<link_id, double> loads;
+  for (const auto& peer : plan.nodes) {
+    if (!peer.duties.has_data || (peer.links.empty() && network.is_ideal()))
+      continue;
+    auto setting = setting_of(plan, peer, 0);
+    auto cost = training.protocol->cost(setting);
+    auto steps = static_cast<double>(unhindered_steps(plan, peer));
+    auto seconds = steps / unhindered_rate(plan, peer);
+    run_seconds = std::max(run_seconds, seconds);
+    auto sent = steps / static_cast<double>(cost.steps) * cost.vectors
+                * model_bytes * training.protocol->memory(setting).compression;
+    for (auto to : peer.out_neighbors) {
+      auto bytes = sent / static_cast<double>(peer.out_neighbors.size());
+      if (auto own = peer.links.find(to);
+          own != peer.links.end() && own->second.bandwidth > 0)
+        result = std::max(result, bytes - own->second.bandwidth * seconds);
+      auto route = network.route(network.host_of(peer.id), network.host_of(to));
+      for (auto id : route.links)
+        loads[id] += bytes;
+    }
+  }
+  for (auto [id, bytes] : loads)
+    result
+      = std::max(result, bytes - network.links()[id].capacity * run_seconds);
+  return result;
+}
+
 } // namespace
 
 void plan_times(run_plan& plan, const source_map& locations) {
@@ -159,6 +210,30 @@ int64_t estimated_positions(const run_plan& plan) {
   return nearest_length(static_cast<double>(estimated_steps(plan))
                         / plan.facts.step_rate.value()
                         / to_seconds(times.interval));
+}
+
+int64_t most_steps(const run_plan& plan) {
+  if (!has_simulated_peers(plan))
+    return plan.training.steps_total();
+  int64_t result = 1;
+  for (const auto& peer : plan.nodes)
+    if (peer.duties.has_data)
+      result = std::max(result, unhindered_steps(plan, peer));
+  return result;
+}
+
+void warn_of_link_backlog(const run_plan& plan, source_map& locations) {
+  constexpr double harmless_bytes = 100e6;
+  if (!has_simulated_peers(plan) || plan.scenario.target.timing_only
+      || plan.training.communication.mode != communication_mode::overlap)
+    return;
+  if (auto bytes = longest_link_queue(plan); bytes > harmless_bytes)
+    locations.warn(
+      "communication.mode",
+      fmt::format("nodes never wait and send more than a link carries, so "
+                  "about {:.1f} GB of ever older messages will queue there, in "
+                  "memory; raise the bandwidth, send less or use \"sync\"",
+                  bytes / 1e9));
 }
 
 int64_t period_of(const run_plan& plan) {

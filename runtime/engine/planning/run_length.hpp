@@ -22,6 +22,14 @@ int64_t estimated_steps(const run_plan& plan);
 /// Like `estimated_steps`, in `training_config::report_unit`.
 int64_t estimated_positions(const run_plan& plan);
 
+/// Returns the steps of the fastest peer if it never waits; `steps_total` if
+/// the run has servers, no duration or the real clock.
+int64_t most_steps(const run_plan& plan);
+
+/// Warns if peers that never wait declare more traffic than a simulated link
+/// carries. Its queue has no bound, because one would change the results.
+void warn_of_link_backlog(const run_plan& plan, source_map& locations);
+
 // The functions below shorten runs whose time grows linearly with their length.
 // They require `run_facts::has_model`, and a run without a duration.
 

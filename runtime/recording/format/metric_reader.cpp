@@ -2,6 +2,8 @@
 
 #include "actors/observation/metric_columns.hpp"
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
@@ -23,19 +25,18 @@ metric_reader::metric_reader(recording_file& file, const std::string& name)
     = name.starts_with("edge.distance.") ? "consensus_distance" : name;
   if (!is_column_of_cut(column))
     return;
-  query cuts{file, "SELECT epoch, max(time) FROM metric WHERE name = ? AND "
-                   "epoch IS NOT NULL GROUP BY epoch"};
-  cuts.bind(column);
-  while (cuts.next())
-    cut_times_[cuts.integer(0).value_or(0)] = cuts.integer(1).value_or(0);
+  query members{file, "SELECT epoch, time FROM metric WHERE name = ? AND "
+                      "epoch IS NOT NULL"};
+  members.bind(column);
+  while (members.next())
+    cuts_.add(members.integer(0).value_or(0), members.integer(1).value_or(0));
 }
 
 std::optional<recorded_metric> metric_reader::next() {
   if (!rows_.next())
     return std::nullopt;
-  auto cut = cut_times_.find(rows_.integer(3).value_or(-1));
-  auto time
-    = cut != cut_times_.end() ? cut->second : rows_.integer(1).value_or(0);
+  auto time = std::max(rows_.integer(1).value_or(0),
+                       cuts_.at(rows_.integer(3).value_or(-1)));
   return recorded_metric{.sequence = rows_.integer(0).value_or(0),
                          .time = time,
                          .node = rows_.integer(2).value_or(-1),

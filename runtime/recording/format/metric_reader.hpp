@@ -1,9 +1,9 @@
 #pragma once
 
+#include "actors/observation/cut_times.hpp"
 #include "runtime/recording/format/query.hpp"
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 
@@ -35,7 +35,7 @@ public:
   explicit metric_reader(recording_file& file);
 
   /// Reads only the metric `name`, for a curve. A value that combines several
-  /// nodes gets the time of its cut, which is that of the latest member.
+  /// nodes gets the time of its cut.
   metric_reader(recording_file& file, const std::string& name);
 
   /// Returns `nullopt` after the last value.
@@ -43,8 +43,8 @@ public:
 
 private:
   query rows_;
-  /// By position; empty for a metric of single nodes.
-  std::map<int64_t, int64_t> cut_times_;
+  /// Empty for a metric of single nodes.
+  cut_times<int64_t> cuts_;
 };
 
 } // namespace caps

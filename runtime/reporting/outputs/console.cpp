@@ -1,5 +1,6 @@
 #include "runtime/reporting/outputs/console.hpp"
 
+#include "actors/observation/cut_times.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/reporting/outputs/last_row.hpp"
@@ -259,10 +260,10 @@ void console::clear_bar() {
 void console::print_evaluation(const std::vector<metrics_row>& rows) {
   clear_bar();
   metric_aggregate metrics;
-  double cut_time = 0;
+  cut_times<double> cuts;
   for (const auto& row : rows) {
     metrics.add(row);
-    cut_time = std::max(cut_time, row.time);
+    cuts.add(rows.front().position, row.time);
   }
   const auto& first = rows.front();
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
@@ -273,7 +274,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   auto length = run_.facts.length ? fmt::format("/{}", *run_.facts.length) : "";
   auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, length,
-                          stopwatch_.seconds(), clock, cut_time);
+                          stopwatch_.seconds(), clock, cuts.at(first.position));
   if (auto nodes = std::ssize(rows) - (run_.roles().servers > 0 ? 1 : 0);
       nodes > 0 && nodes < run_.roles().training_nodes)
     text += fmt::format("  {} of {} nodes", nodes, run_.roles().training_nodes);

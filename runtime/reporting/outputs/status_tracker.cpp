@@ -115,11 +115,11 @@ run_end status_tracker::assess(run_end end) const {
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
   if (end.code == exit_code::success && !has_stopped_early_) {
-    if (has_duration_ && !stepped_at_)
+    if (has_duration_ && (!stepped_at_ || model_step_ == uint64_t{0}))
       end.warnings.emplace_back(
         "the run ended before its first step or round was complete, so the "
         "result is untrained; increase training.duration");
-    if (stepped_at_ && *stepped_at_ < time_ / 2)
+    else if (stepped_at_ && *stepped_at_ < time_ / 2)
       end.warnings.push_back(fmt::format(
         "no step or round was completed after {:.4g} s of {:.4g} s; the nodes "
         "may be deadlocked or cut off from each other",
@@ -172,6 +172,7 @@ void status_tracker::notify(const run_event& event) {
     [&](const node_snapshot& snapshot) {
       if (snapshot.final) {
         finished_.insert(snapshot.stamp.source);
+        model_step_ = std::max(snapshot.stamp.version, model_step_.value_or(0));
         auto weights = to_tensor(snapshot.weights);
         final_norm_
           = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));

@@ -82,6 +82,8 @@ private:
   std::map<node_id, int64_t> steps_;
   /// The time of the last row that had a new step, in seconds.
   std::optional<double> stepped_at_;
+  /// The latest step of any final model, which omits an unfinished round.
+  std::optional<uint64_t> model_step_;
   std::optional<node_id> result_server_;
   bool has_stopped_early_ = false;
   /// Describes an edge on which nearly all messages timed out; empty for none.

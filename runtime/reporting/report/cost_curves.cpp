@@ -1,13 +1,14 @@
 #include "runtime/reporting/report/cost_curves.hpp"
 
+#include "actors/observation/cut_times.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "actors/observation/metric_columns.hpp"
+#include "runtime/reporting/outputs/latest_values.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <iterator>
-#include <limits>
 #include <set>
 #include <utility>
 
@@ -26,47 +27,6 @@ struct curve_update {
 };
 
 using curve_updates = std::vector<curve_update>;
-
-struct value_totals {
-  double sum = 0;
-  double weight = 0;
-  double min = std::numeric_limits<double>::infinity();
-  double max = -std::numeric_limits<double>::infinity();
-};
-
-/// A segment tree over the nodes' latest values. A running sum would not
-/// recover from a huge or non-finite value that is later replaced.
-class latest_value_tree {
-public:
-  explicit latest_value_tree(const curve_updates& updates) {
-    for (const auto& update : updates)
-      leaves_.try_emplace(update.node);
-    size_t count = 0;
-    for (auto& [node, leaf] : leaves_)
-      leaf = count++;
-    tree_.resize(2 * leaves_.size());
-  }
-
-  /// Returns whether the node had or now has a value.
-  bool set(node_id node, const value_totals& value) {
-    auto i = leaves_.size() + leaves_.at(node);
-    auto before = std::exchange(tree_[i], value);
-    for (i /= 2; i > 0; i /= 2) {
-      const auto& left = tree_[2 * i];
-      const auto& right = tree_[2 * i + 1];
-      tree_[i]
-        = {left.sum + right.sum, left.weight + right.weight,
-           std::fmin(left.min, right.min), std::fmax(left.max, right.max)};
-    }
-    return before.weight > 0 || value.weight > 0;
-  }
-
-  const value_totals& totals() const { return tree_.at(1); }
-
-private:
-  std::map<node_id, size_t> leaves_;
-  std::vector<value_totals> tree_;
-};
 
 /// Skips the rows without a finite time, which only a corrupt file has.
 std::map<std::string, curve_updates>
@@ -89,19 +49,18 @@ updates_by_column(const finished_run& run) {
 
 /// Returns the curve of a column that describes a whole cut.
 std::vector<cost_point> curve_of_cuts(const curve_updates& updates) {
-  std::map<int64_t, cost_point> cuts;
+  cut_times<double> cuts;
+  std::map<int64_t, double> values;
   for (const auto& x : updates) {
-    auto& cut = cuts[x.row->position];
-    cut = {std::max(cut.time, x.time), x.value, x.value, x.value};
+    cuts.add(x.row->position, x.time);
+    values[x.row->position] = x.value;
   }
   std::vector<cost_point> result;
-  for (auto [position, cut] : cuts) {
-    // A cut includes the nodes that ended at an earlier position.
-    if (!result.empty() && cut.time <= result.back().time) {
-      cut.time = result.back().time;
+  for (auto [position, value] : values) {
+    auto time = cuts.at(position);
+    if (!result.empty() && result.back().time == time)
       result.pop_back();
-    }
-    result.push_back(cut);
+    result.push_back({time, value, value, value});
   }
   return result;
 }
@@ -112,6 +71,11 @@ public:
   cost_curve_builder(const finished_run& run, curve_updates rows)
     : run_(run), rows_(std::move(rows)) {
     std::ranges::stable_sort(rows_, {}, &curve_update::time);
+    for (const auto& x : rows_)
+      indices_.try_emplace(x.node);
+    size_t count = 0;
+    for (auto& [node, index] : indices_)
+      index = count++;
     find_cut_times();
     find_departures();
   }
@@ -149,7 +113,7 @@ public:
                                 curve_updates updates) const {
     if (is_column_of_cut(name))
       return curve_of_cuts(updates);
-    auto is_score = name.starts_with("test_") || name.starts_with("val_");
+    auto is_score = is_score_column(name);
     auto is_training = name.starts_with("train_");
     curve_updates of_workers;
     curve_updates of_server;
@@ -171,11 +135,11 @@ public:
         result = curve_of_cuts(of_server);
       updates = std::move(of_workers);
     }
-    std::set<node_id> awaited;
+    std::set<size_t> awaited;
     if (is_score || !run_.has_servers())
       for (const auto& x : updates)
         if (!run_.joining || !run_.joining->contains(x.node))
-          awaited.insert(x.node);
+          awaited.insert(indices_.at(x.node));
     append_means(name, std::move(updates), std::move(awaited), result);
     return result;
   }
@@ -186,14 +150,14 @@ private:
   }
 
   void find_cut_times() {
-    std::map<int64_t, double> times;
+    cut_times<double> cuts;
     for (const auto& x : rows_)
-      times[x.row->position] = x.time;
-    for (const auto& [position, time] : times)
-      cut_times_.insert(time);
-    for (const auto& x : rows_)
+      cuts.add(x.row->position, x.time);
+    for (const auto& x : rows_) {
+      cut_times_.insert(cuts.at(x.row->position));
       if (x.node == run_.nodes)
         cut_times_.insert(x.time);
+    }
   }
 
   void find_departures() {
@@ -231,10 +195,9 @@ private:
     }
   }
 
-  /// Averages like `metric_aggregate`, once each of the `awaited` nodes has a
-  /// value or has left.
+  /// Averages like `metric_aggregate`.
   void append_means(const std::string& name, curve_updates updates,
-                    std::set<node_id> awaited,
+                    std::set<size_t> awaited,
                     std::vector<cost_point>& to) const {
     auto column = parse_metric_column(name).value_or(metric_column{});
     auto is_perplexity = column.metric == perplexity_metric;
@@ -256,28 +219,26 @@ private:
     if (!is_federated())
       for (size_t i = 0; i < updates.size(); i += stride)
         times.insert(updates[i].time);
-    latest_value_tree latest{updates};
+    latest_values latest{indices_.size(), std::move(awaited)};
     auto next = updates.begin();
-    auto has_changed = false;
     for (auto time : times) {
-      for (; next != updates.end() && next->time <= time; ++next) {
-        has_changed = latest.set(next->node, totals_of(*next)) || has_changed;
-        awaited.erase(next->node);
-      }
-      const auto& all = latest.totals();
-      if (!has_changed || !awaited.empty() || all.weight == 0)
+      for (; next != updates.end() && next->time <= time; ++next)
+        latest.set(indices_.at(next->node), totals_of(*next));
+      if (!latest.take_point())
         continue;
+      const auto& all = latest.totals();
       auto mean = all.sum / all.weight;
       to.push_back(
         {time, is_perplexity ? std::exp(mean) : mean, all.min, all.max});
-      has_changed = false;
     }
   }
 
   const finished_run& run_;
   /// In ascending time.
   curve_updates rows_;
-  /// The times of each position's latest row, and of the first server's rows.
+  /// Each node's index in `latest_values`.
+  std::map<node_id, size_t> indices_;
+  /// The times of the cuts, and of the first server's rows.
   std::set<double> cut_times_;
   curve_updates departures_;
 };

@@ -229,7 +229,8 @@ private:
     if (plan == nullptr)
       return without_speedups("its code or data is unavailable");
     if (plan->training.times.has_duration())
-      return without_speedups("training.duration sets it");
+      return without_speedups(
+        "the run lasts for training.duration on any hardware");
     progress_.begin("simulating the run with faster resources");
     return find_speedups(
       *plan, measured_run_of(run, *plan),

@@ -44,11 +44,11 @@ std::vector<tagged_scalar> scalars_of(const metrics_row& x,
 }
 
 void row_mean::add(const metrics_row& x, double seconds, bool trains) {
-  time_.seconds = std::max(time_.seconds, seconds);
+  cuts_.add(x.position, seconds);
   if (trains == trains_)
-    time_.step = std::max(time_.step, x.step);
+    step_ = std::max(step_, x.step);
   else if (trains)
-    time_.step = x.step;
+    step_ = x.step;
   trains_ = trains_ || trains;
   position_ = x.position;
   progress_.add(progress_values(x));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/observation/cut_times.hpp"
 #include "actors/observation/metric_aggregate.hpp"
 #include "actors/observation/run_event.hpp"
 #include "runtime/reporting/tensorboard/event_file.hpp"
@@ -33,8 +34,8 @@ public:
   ///   takes precedence over a server's
   void add(const metrics_row& x, double seconds, bool trains);
 
-  /// The latest time and the largest step.
-  const event_time& when() const noexcept { return time_; }
+  /// The cut's time and the largest step.
+  event_time when() const { return {cuts_.at(position_), step_}; }
 
   /// Returns each per-node metric averaged over the nodes that report it, and
   /// the global metrics.
@@ -43,7 +44,8 @@ public:
   int64_t position() const noexcept { return position_; }
 
 private:
-  event_time time_;
+  cut_times<double> cuts_;
+  int64_t step_ = 0;
   bool trains_ = false;
   metric_aggregate metrics_;
   int64_t position_ = 0;

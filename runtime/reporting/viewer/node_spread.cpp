@@ -1,5 +1,7 @@
 #include "runtime/reporting/viewer/node_spread.hpp"
 
+#include "runtime/reporting/outputs/latest_values.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <numeric>
@@ -8,16 +10,17 @@ namespace caps {
 
 namespace {
 
-/// @pre `values` is not empty
-void append_statistics(std::vector<float> values, node_spread& to) {
+/// @pre some node has a value
+float median_of_nodes(const latest_values& latest) {
+  std::vector<float> values;
+  for (const auto& x : latest.by_node())
+    if (x.weight > 0)
+      values.push_back(static_cast<float>(x.min));
   auto half = values.begin() + std::ssize(values) / 2;
   std::ranges::nth_element(values, half);
   auto below
     = values.size() % 2 == 1 ? half : std::max_element(values.begin(), half);
-  auto [least, most] = std::ranges::minmax(values);
-  to.low.push_back(least);
-  to.middle.push_back(std::midpoint(*below, *half));
-  to.high.push_back(most);
+  return std::midpoint(*below, *half);
 }
 
 } // namespace
@@ -25,33 +28,31 @@ void append_statistics(std::vector<float> values, node_spread& to) {
 node_spread spread_of(const curve_bundle& curves,
                       const std::vector<size_t>& nodes,
                       const std::vector<node_spans>& spans,
-                      const round_index& rounds) {
-  struct latest_value {
-    float value = std::nanf("");
-    size_t round = 0;
-  };
-  std::vector<latest_value> latest(curves.nodes.size());
-  node_spread result;
+                      const round_index& rounds,
+                      const std::optional<std::set<size_t>>& awaited) {
+  latest_values latest{curves.nodes.size(),
+                       awaited.value_or(std::set<size_t>{})};
+  std::vector<size_t> last_round(curves.nodes.size());
+  std::vector<float> gaps(curves.times.size(), std::nanf(""));
+  node_spread result{gaps, gaps, gaps};
   for (size_t i = 0; i < curves.times.size(); ++i) {
     auto time = curves.times[i];
     auto round = rounds.rounds_at(time);
-    auto has_changed = false;
-    std::vector<float> values;
     for (auto node : nodes) {
-      auto& own = latest[node];
-      if (auto value = curves.nodes[node][i]; !std::isnan(value)) {
-        own = {value, round};
-        has_changed = true;
-      } else if (own.round + 1 < round
+      auto value = static_cast<double>(curves.nodes[node][i]);
+      if (!std::isnan(value)) {
+        latest.set(node, {value, 1, value, value});
+        last_round[node] = round;
+      } else if ((!awaited && last_round[node] + 1 < round)
                  || (node < spans.size() && spans[node].is_down_at(time))) {
-        own = {};
+        latest.set(node, {});
       }
-      if (!std::isnan(own.value))
-        values.push_back(own.value);
     }
-    if (!has_changed)
-      values = {std::nanf("")};
-    append_statistics(std::move(values), result);
+    if (!latest.take_point())
+      continue;
+    result.low[i] = static_cast<float>(latest.totals().min);
+    result.middle[i] = median_of_nodes(latest);
+    result.high[i] = static_cast<float>(latest.totals().max);
   }
   return result;
 }

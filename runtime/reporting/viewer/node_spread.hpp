@@ -3,12 +3,14 @@
 #include "runtime/reporting/viewer/curves.hpp"
 #include "runtime/reporting/viewer/spans.hpp"
 
+#include <optional>
+#include <set>
 #include <vector>
 
 namespace caps {
 
 /// The minimum, median and maximum over nodes at each of the times of a
-/// `curve_bundle`; NaN where none of the nodes has a new value.
+/// `curve_bundle`; NaN where the curve has no new point.
 struct node_spread {
   std::vector<float> low;
   std::vector<float> middle;
@@ -16,12 +18,14 @@ struct node_spread {
 };
 
 /// Summarizes the latest values of `nodes`, which report at different times.
-/// Omits nodes that are down, and in a federated run values from before the
-/// previous round.
+/// Omits nodes that are down. In a federated run, values other than evaluation
+/// scores expire after the next round.
 /// @param nodes indices of non-empty series in `curves`
+/// @param awaited set only for scores: the nodes that the curve waits for
 node_spread spread_of(const curve_bundle& curves,
                       const std::vector<size_t>& nodes,
                       const std::vector<node_spans>& spans,
-                      const round_index& rounds);
+                      const round_index& rounds,
+                      const std::optional<std::set<size_t>>& awaited);
 
 } // namespace caps

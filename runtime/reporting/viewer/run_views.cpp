@@ -1,5 +1,8 @@
 #include "runtime/reporting/viewer/run_views.hpp"
 
+#include "actors/observation/start_sequence.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/outputs/latest_values.hpp"
 #include "runtime/reporting/viewer/node_spread.hpp"
 
 #include <algorithm>
@@ -30,6 +33,17 @@ json list_of(const std::vector<float>& all) {
   for (auto x : all)
     result.push_back(json_number(x));
   return result;
+}
+
+bool joins_late(recording_file& file, const event_index& events, size_t node) {
+  const auto& own = events.of_node(node);
+  if (own.empty())
+    return false;
+  query start{file, "SELECT message FROM event WHERE sequence = ? AND "
+                    "kind = 'start'"};
+  start.bind(events.number_of(own.front()));
+  return start.next()
+         && start.integer(0) == static_cast<int64_t>(late_join_sequence);
 }
 
 } // namespace
@@ -189,7 +203,7 @@ json run_views::moment(uint32_t event, const std::string& metric) {
   return result;
 }
 
-json run_views::spread(const curve_bundle& all) const {
+json run_views::spread(const curve_bundle& all, bool is_score) const {
   std::vector<size_t> training, others;
   for (size_t i = 0; i < all.nodes.size(); ++i) {
     auto trains = i < nodes_ && file_.nodes()[i].id < roles_.training_nodes;
@@ -200,7 +214,14 @@ json run_views::spread(const curve_bundle& all) const {
   std::string name = training.empty() ? "servers" : roles_.training_role + "s";
   if (nodes.size() == 1)
     name = nodes[0] < nodes_ ? file_.nodes()[nodes[0]].name : "all";
-  auto [low, middle, high] = spread_of(all, nodes, spans_, rounds_);
+  std::optional<std::set<size_t>> awaited;
+  if (is_score) {
+    awaited.emplace();
+    for (auto node : training)
+      if (!joins_late(file_, events_, node))
+        awaited->insert(node);
+  }
+  auto [low, middle, high] = spread_of(all, nodes, spans_, rounds_, awaited);
   return {{"of", name},
           {"count", nodes.size()},
           {"low", list_of(low)},
@@ -224,7 +245,7 @@ json run_views::curve(const std::string& name, time_window window,
   return {{"times", all.times},
           {"curves", std::move(chosen)},
           {"non_finite", std::move(non_finite)},
-          {"spread", spread(all)}};
+          {"spread", spread(all, is_score_column(name))}};
 }
 
 } // namespace caps

@@ -66,7 +66,7 @@ public:
                                size_t points, const std::vector<size_t>& nodes);
 
 private:
-  nlohmann::ordered_json spread(const curve_bundle& all) const;
+  nlohmann::ordered_json spread(const curve_bundle& all, bool is_score) const;
 
   recording_file& file_;
   node_roles roles_;

@@ -181,7 +181,7 @@ bool is_duration(std::chrono::nanoseconds x) {
 void check_plan(const run_plan& plan) {
   const auto& training = plan.training;
   CHECK(is_count(training.steps_total()));
-  if (training.steps == 0)
+  if (training.steps == 0 && !training.times.has_duration())
     CHECK(training.steps_total() / training.steps_per_epoch
           == plan.scenario.epochs);
   auto round = training.communication.schedule->round();

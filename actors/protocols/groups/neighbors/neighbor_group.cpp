@@ -336,17 +336,24 @@ void neighbor_group::unpack(size_t index, message& received) {
     require_like(values["weights"], own_["weights"], "its vector");
 }
 
+/// A short run can end before the timeout.
+void neighbor_group::warn_if_never_heard(size_t index) {
+  if (!edges_[index].silence.never_heard())
+    return;
+  auto id = node_.in_neighbors()[index].id;
+  if (owner_.peers().is_available(id))
+    node_.degrade(fmt::format(
+      "node {} finishes without any message from node {}", node_.id(), id));
+}
+
 void neighbor_group::detect_silence(size_t index) {
   auto id = node_.in_neighbors()[index].id;
   auto& from = edges_[index];
   auto peer = owner_.peers().find(id);
   if (peer != nullptr && (peer->is_gone || peer->is_closed))
     return;
-  // A short run can end before the timeout.
-  if (node_.is_last_step() && from.silence.never_heard()
-      && owner_.peers().is_available(id))
-    node_.degrade(fmt::format(
-      "node {} finishes without any message from node {}", node_.id(), id));
+  if (node_.is_last_step())
+    warn_if_never_heard(index);
   // A neighbor that was heard in its last rounds has finished normally, even if
   // its very last messages were lost. Its final state stays in use.
   constexpr int64_t last_rounds = 8;
@@ -426,6 +433,9 @@ void neighbor_group::observe(const gradient_ready& batch) {
 void neighbor_group::add_metrics(std::vector<metric_value>& metrics) {
   if (codec_)
     codec_->add_metrics(metrics);
+  if (node_.ends_timed_run())
+    for (size_t i = 0; i < edges_.size(); ++i)
+      warn_if_never_heard(i);
 }
 
 void neighbor_group::visit_state(state_visitor& visitor) {

@@ -177,6 +177,7 @@ private:
   void select_by_tag(std::vector<message>& arrivals);
   bool admit(message& received);
   void unpack(size_t index, message& received);
+  void warn_if_never_heard(size_t index);
   void detect_silence(size_t index);
   at::Tensor mean_of(const at::Tensor& own,
                      const std::vector<message>& received) const;

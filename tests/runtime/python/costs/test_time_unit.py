@@ -48,6 +48,18 @@ def test_a_duration_shorter_than_the_first_round(sandbox):
     assert "increase training.duration" in warnings
 
 
+@pytest.mark.parametrize("protocol", ["local_sgd", "diloco"])
+def test_local_steps_without_a_round_leave_the_model_untrained(sandbox, protocol):
+    warnings = train(sandbox, DURATION, f"protocol.name={protocol}", "protocol.local_steps=50")
+    assert "exceeds the run's 40 steps" in warnings
+    assert "the result is untrained" in warnings
+
+
+def test_a_duration_in_which_no_message_arrives(sandbox):
+    settings = "protocol.name=dsgd", "communication.mode=overlap", "link.message_loss=1"
+    assert "node 3 finishes without any message from node 2" in train(sandbox, DURATION, *settings)
+
+
 def test_outputs_count_intervals(sandbox):
     train(sandbox, DURATION, "evaluation.interval=100ms", "checkpoint.every=2")
     assert {row["interval"] for row in sandbox.metrics()} == {"1", "2", "3", "4"}
@@ -56,4 +68,4 @@ def test_outputs_count_intervals(sandbox):
     for source in "out", "out/run.caps":
         output = sandbox.command("report-data", source, "--quiet", "--classify=none")
         assert '"unit":"interval"' in output.replace(" ", "")
-        assert "training.duration sets it" in output
+        assert "lasts for training.duration" in output

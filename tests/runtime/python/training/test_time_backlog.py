@@ -89,7 +89,7 @@ def task():
     def loss(model, batch):
         if not model.training and model.bias != 0 and not Path("slept").exists():
             Path("slept").touch()
-            time.sleep(5)
+            time.sleep(12)
         return (model(batch) - 1).square().mean()
 
     model = torch.nn.Linear(1, 1)
@@ -104,7 +104,7 @@ def test_waiting_for_an_evaluation_causes_no_timeouts(sandbox):
     (sandbox.path / "sleepy.toml").write_text("""
         task.python = "sleepy.py:task"
         training = { epochs = 8, batch_size = 4 }
-        communication.timeout = "2s"
+        communication.timeout = "5s"
         node = [{ id = 1, delay = "20ms" }]
     """)
     sandbox.train("sleepy", flags=["--processes=2"])

@@ -59,7 +59,7 @@ def test_every_protocol_is_cut_and_ended_by_time(sandbox, options, variant):
     settings = [f"protocol.name={name}", *SETTINGS.get(variant, ())]
     if "local_steps" in options[name]:
         settings.append("protocol.local_steps=4")
-    sandbox.train("tiny", "nodes.count=6", "checkpoint={}", *TIMED, *UNEVEN, *settings)
+    sandbox.train("tiny", "nodes.count=6", "checkpoint.every_steps=0", *TIMED, *UNEVEN, *settings)
     check_timed_run(sandbox)
 
 
@@ -160,9 +160,11 @@ def test_early_stopping_counts_intervals(sandbox, protocol):
 @pytest.mark.parametrize("protocol", ["dsgd", "async_sgd"])
 def test_the_real_clock(sandbox, protocol, processes):
     """A busy machine may delay or skip a cut, but the last one is always taken."""
-    settings = f"protocol.name={protocol}", "compute.delay=10ms"
+    settings = f"protocol.name={protocol}", "compute.delay=50ms"
     flags = "--clock=real", f"--processes={processes}"
-    sandbox.train("protocols", *TIMED, *settings, flags=flags)
+    # The last interval is long, so that a node whose clock starts late also ends in it.
+    times = "training.duration=2450ms", "evaluation.interval=500ms"
+    sandbox.train("protocols", *times, *settings, flags=flags)
     result = summary(sandbox)
     assert result["status"] == "ok", result["warnings"]
     for node in result["result"]["nodes"]:
@@ -171,3 +173,45 @@ def test_the_real_clock(sandbox, protocol, processes):
         assert positions[-1] == 5
     check_saved_models(sandbox)
     check_replay(sandbox)
+
+
+STRAGGLER = "node=[{id=1, slowdown=4}]"
+
+
+def test_finished_workers_are_scored_with_the_server_model_of_each_cut(sandbox):
+    settings = "protocol.name=async_sgd", "evaluation.interval=100ms", PERSONAL
+    sandbox.train("protocols", *settings, STRAGGLER)
+    assert cuts(sandbox, 0) == cuts(sandbox, 1) == [*CUTS[:4], (5, 0.48)]
+    assert len({x["test_loss"] for x in scored(sandbox, 0)}) == 5
+    check_saved_models(sandbox)
+
+
+def test_checkpoints_include_finished_peers(sandbox):
+    settings = "protocol.name=ad_psgd", "evaluation.interval=100ms", "checkpoint.every=4"
+    sandbox.train("protocols", *settings, STRAGGLER)
+    assert (sandbox.path / "out/checkpoints/interval-000004/0.safetensors").exists()
+
+
+def test_an_unchanged_model_costs_no_patience(sandbox):
+    settings = "protocol.name=diloco", "protocol.local_steps=35"
+    sandbox.train("protocols", *TIMED, *settings, "stopping={patience=1, min_delta=100}")
+    assert summary(sandbox)["stopping"]["interval"] == 4
+
+
+@pytest.mark.parametrize("protocol", ["dsgd", "sync_sgd", "fedavg"])
+def test_a_spent_privacy_budget_does_not_wait_for_the_interval(sandbox, protocol):
+    privacy = "privacy={level='sample', noise_multiplier=1, max_epsilon=8}"
+    sandbox.train("protocols", f"protocol.name={protocol}", "training.duration=100s", privacy)
+    result = summary(sandbox)
+    assert (result["status"], result["stopping"]["reason"]) == ("ok", "epsilon")
+    assert 0 < result["virtual_seconds"] < 1
+    check_replay(sandbox)
+
+
+def test_a_server_that_is_down_at_the_end_leaves_its_last_cut(sandbox):
+    settings = "protocol.name=async_sgd", "nodes.count=3"
+    fault = "fault=[{node=3, at='440ms', kind='restart', duration='20ms'}]"
+    sandbox.train("protocols", *TIMED, *settings, fault, code=5)
+    sandbox.train("protocols", *settings, "training.duration=400ms", out="cut")
+    saved, expected = sandbox.weights("out", 3), sandbox.weights("cut", 3)
+    assert all(saved[name].equal(expected[name]) for name in expected)

@@ -150,6 +150,20 @@ TEST_CASE_METHOD(fixture, "the spread has the latest value of each live node",
   CHECK(spread["high"] == json({1, 2, 9, 9, 4}));
 }
 
+TEST_CASE_METHOD(fixture, "the spread of a score waits for all live nodes",
+                 "[view_api]") {
+  // Node 2 is down from 20 to 22 ms.
+  made.execute("UPDATE event SET kind = 'down' WHERE sequence = 15");
+  made.metric(3, 1 * ms, 0, 1, "val_f1", 1);
+  made.metric(3, 2 * ms, 1, 1, "val_f1", 2);
+  made.metric(15, 21 * ms, 0, 2, "val_f1", 4);
+  made.metric(24, 31 * ms, 2, 1, "val_f1", 9);
+  made.commit();
+  auto spread = ask("curves", R"({"metric": "val_f1", "from": 0, "to": 42000000,
+                                  "columns": 100})")["spread"];
+  CHECK(spread["middle"] == json::parse("[null, null, 3, 4]"));
+}
+
 TEST_CASE_METHOD(fixture, "fields that no event has are not offered",
                  "[view_api]") {
   made.execute("UPDATE event SET loss = NULL, norm = NULL");

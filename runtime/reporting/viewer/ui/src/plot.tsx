@@ -74,6 +74,13 @@ export function Plot({
         ? []
         : `${x(times[i] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`,
     );
+  // A value holds until the next one, so that none appears before it exists.
+  const steps = (all: string[], first: "H" | "V" = "H") =>
+    all
+      .map((at, i) =>
+        i === 0 ? at : `${first}${at.split(" ")[first === "H" ? 0 : 1]}L${at}`,
+      )
+      .join("");
   const line = ({ label, color, emphasis, times, values }: Line) => {
     const all = points(times, values);
     return (
@@ -81,7 +88,7 @@ export function Plot({
         <title>{label}</title>
         <path
           class="line"
-          d={all.length > 0 ? `M${all.join("L")}` : ""}
+          d={all.length > 0 ? `M${steps(all)}` : ""}
           stroke-width={emphasis === "strong" ? 1.6 : 1.2}
         />
         {all.length < maxPoints && (
@@ -125,9 +132,9 @@ export function Plot({
           </text>,
         ])}
       </g>
-      {band && band.times.length > 0 && (
+      {band && points(band.times, band.high).length > 0 && (
         <path
-          d={`M${[...points(band.times, band.high), ...points(band.times, band.low).reverse()].join("L")}Z`}
+          d={`M${steps(points(band.times, band.high))}L${steps(points(band.times, band.low).reverse(), "V")}Z`}
           fill={band.color}
           opacity={0.2}
         />
