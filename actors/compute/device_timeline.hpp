@@ -37,10 +37,10 @@ public:
   /// Returns the duration of the computation, without that delay.
   duration end_gradient(duration now);
 
-  /// @pre `backlog` has scheduled all collected work
   /// Discounts the time for which a finished gradient has waited for its node.
   void exclude_wait(duration time) noexcept { gradient_start_ += time; }
 
+  /// @pre `backlog` has scheduled all collected work
   void visit_state(state_visitor& visitor);
 
 private:

@@ -18,6 +18,13 @@ namespace {
 /// handled quickly, but each holds a model.
 constexpr int64_t queued_rounds_max = 8;
 
+template <class Message>
+void send_to_all(const std::vector<node_handle>& nodes,
+                 const Message& message) {
+  for (const auto& receiver : nodes)
+    caf::anon_send(receiver.handle, message);
+}
+
 } // namespace
 
 evaluation_queue::evaluation_queue(caf::actor_config& actor,
@@ -72,8 +79,7 @@ void evaluation_queue::add(const node_snapshot& report) {
   // The node has brought this cut forward; see `report_if_budget_is_spent`.
   if (report.is_budget_spent && !report.final && settings_.times.has_interval()
       && !std::exchange(is_budget_spent_, true))
-    for (const auto& receiver : nodes_)
-      caf::anon_send(receiver.handle, evaluation_due{report.position});
+    send_to_all(nodes_, evaluation_due{report.position});
   if (!report.needs_confirmation()
       || virtual_scheduler::of(system()) != nullptr)
     return;
@@ -107,8 +113,7 @@ void evaluation_queue::update_status() {
   // Steps after an early stop would only spend time and privacy budget.
   auto next = is_full || has_stopped_early_;
   if (std::exchange(must_wait_, next) != next)
-    for (const auto& receiver : nodes_)
-      caf::anon_send(receiver.handle, evaluator_status{false, next});
+    send_to_all(nodes_, evaluator_status{false, next});
 }
 
 void evaluation_queue::time_wait(bool is_waiting) {
@@ -119,8 +124,7 @@ void evaluation_queue::time_wait(bool is_waiting) {
 
 void evaluation_queue::request_cut(evaluation_due cut) {
   if (nodes_at_limit_ == 0) {
-    for (const auto& receiver : nodes_)
-      caf::anon_send(receiver.handle, cut);
+    send_to_all(nodes_, cut);
     return;
   }
   if (!std::exchange(has_warned_, true))

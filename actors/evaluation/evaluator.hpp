@@ -40,8 +40,8 @@ struct evaluator_state {
 
 /// The actor that turns the nodes' reports into the results of a run. A
 /// `cut_collector` groups them, the `model_scorer` evaluates their models, and
-/// `early_stopping` decides whether the run goes on. The actor blocks while it
-/// scores a model; `evaluation_queue` bounds what arrives meanwhile.
+/// `early_stopping` decides whether the run continues. The actor blocks while
+/// it scores a model; `evaluation_queue` bounds what arrives meanwhile.
 evaluator_actor::behavior_type
 evaluator(evaluator_actor::stateful_pointer<evaluator_state> self,
           evaluator_config config);

@@ -32,8 +32,7 @@ public:
   /// Counts an evaluation, unless it lacks the monitored metric.
   /// @param metrics of all models that were evaluated at `step`
   /// @param is_repeated whether the models are those of the previous
-  /// evaluation,
-  ///   which then costs no patience
+  ///   evaluation, which then costs no patience
   /// @returns "target" or "patience" if training should end; else empty
   std::string add(const stopping_config& config,
                   const metric_aggregate& metrics, int64_t position,
