@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string_view>
 
 namespace caps {
@@ -129,6 +130,12 @@ reported_model model_selector::select(bool is_by_time) {
     return *kept_;
   auto model = with_reported_tensors(*kept_);
   return model.weights.defined() ? model : own_model();
+}
+
+bool model_selector::omits_undeclared_round(const reported_model& model) const {
+  return config_.role == node_role::peer
+         && training_.step() - model.step
+              > std::max(model.step, environment_.protocol->local_steps());
 }
 
 bool model_selector::lacks_reported_buffers() {

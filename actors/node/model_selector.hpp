@@ -52,6 +52,10 @@ public:
   /// Returns the node's current vectors, without asking the protocol.
   reported_model own_model() const;
 
+  /// Whether `model` omits most of a peer's steps, and more than a declared
+  /// round has. The protocol's declarations then do not describe its rounds.
+  bool omits_undeclared_round(const reported_model& model) const;
+
   /// Whether the protocol reports a second model without buffers of its own.
   bool lacks_reported_buffers();
 

@@ -23,7 +23,7 @@ bool training_config::is_synchronous() const {
   if (!servers.empty())
     return !protocol->servers().update_per_gradient;
   return communication.mode != communication_mode::async
-         && protocol->modes() != std::vector{communication_mode::async};
+         && !protocol->has_asynchronous_peers();
 }
 
 node_config complete(node_config config, const node_environment& environment) {

@@ -121,7 +121,8 @@ struct training_config {
   /// Describes `model`. Without one, it has no tensors.
   const task_description& describe_model() const;
 
-  /// Whether the peers or workers wait for each other in each round.
+  /// Whether the peers or workers have common rounds, as the protocol and
+  /// `communication.mode` declare.
   bool is_synchronous() const;
 
   /// The shape of `train`. Without it, there are no classes and no tokens.

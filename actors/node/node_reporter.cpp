@@ -110,9 +110,15 @@ reported_model node_reporter::select_model(trigger when) {
       note("reported_weights does not cover buffers, so its model was scored "
            "and saved with the node's own, such as BatchNorm statistics; give "
            "it its own with reported_buffers, as the example ditto.py does");
-    return models_.select(
-      environment_.times.is_enabled()
-      && (when == trigger::interval || when == trigger::stop));
+    auto model
+      = models_.select(environment_.times.is_enabled()
+                       && (when == trigger::interval || when == trigger::stop));
+    if (when == trigger::stop && models_.omits_undeclared_round(model))
+      note("a peer's result omits most of its steps, because an unfinished "
+           "call of train counts as an unfinished round; declare its length "
+           "as steps_per_round, or asynchronous = True if there are no rounds "
+           "(C++: local_steps, has_asynchronous_peers)");
+    return model;
   } catch (const std::exception& e) {
     status_.fail_in_report(
       fmt::format("node {}: {}", config_.id, message_of(e)));

@@ -310,6 +310,13 @@ public:
     return outer_optimizer_vectors().has_value();
   }
 
+  /// Whether peers train without common rounds in every communication mode. A
+  /// cut by time then takes their current models. Otherwise it leaves out an
+  /// unfinished round, and each `role::train` belongs to one round.
+  virtual bool has_asynchronous_peers() const {
+    return modes() == std::vector{communication_mode::async};
+  }
+
   /// Whether the peers form a directed ring in place of [topology]. Each
   /// membership view then closes the ring and takes effect immediately. See
   /// `ring_group`.

@@ -229,7 +229,9 @@ described_optimizer(const worker_message& description, const std::string& field,
   const auto& x = all.at(field);
   std::optional<schedule_unit> unit;
   if (const auto& interval = x.at("interval"); !interval.is_null())
-    unit = interval == "epoch" ? schedule_unit::epoch : schedule_unit::step;
+    unit = interval == "epoch"     ? schedule_unit::epoch
+           : interval == "percent" ? schedule_unit::percent
+                                   : schedule_unit::step;
   optimizer_recipe recipe{run,
                           field,
                           x.at("rate"),

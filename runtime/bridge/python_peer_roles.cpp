@@ -33,6 +33,8 @@ public:
 
   int64_t local_steps() const final { return trait("steps_per_round"); }
 
+  bool has_asynchronous_peers() const final { return trait("asynchronous"); }
+
   std::optional<double> outer_optimizer_vectors() const final {
     return code_.outer_vectors();
   }

@@ -536,13 +536,10 @@ int64_t role::undisturbed_steps() const {
 bool role::is_within_round() const {
   if (!computation_ || computation_->use != computation::purpose::training)
     return std::ranges::any_of(groups_, &role_part::has_steps_to_count);
-  // Training for the whole run, or for longer than any `protocol.local_steps`,
-  // is not a round: such a protocol communicates in other handlers.
-  constexpr int64_t local_steps_max = 1'000'000;
-  auto left = computation_->remaining;
+  // Training for the whole run is not a round, because nothing follows it.
   return computation_->is_round
-         || (left <= local_steps_max
-             && computation_->batches.steps + left < node_.steps_total());
+         || computation_->batches.steps + computation_->remaining
+              < node_.steps_total();
 }
 
 void role::take_local_step() {

@@ -48,55 +48,27 @@ void require_one_shard(const run_plan& plan, const task_optimizer& x,
       locations.location("protocol.servers"), x.name));
 }
 
-/// Returns the lowest and highest factor of the positions in [first, end).
-std::pair<double, double> factor_range(const schedule& rates, int64_t first,
-                                       int64_t end) {
-  auto low = rates.rate(1, first);
-  auto high = low;
-  for (auto position = first + 1; position < end; ++position) {
-    low = std::min(low, rates.rate(1, position));
-    high = std::max(high, rates.rate(1, position));
+/// Returns an optimizer whose scheduler steps once per percent of the duration,
+/// or nothing if neither the run nor the scheduler goes by time.
+/// @throws input_error if only one of them does
+std::optional<scheduled_optimizer>
+scheduled_by_time(const task_optimizer& source, std::string_view field,
+                  const time_plan& times) {
+  auto counts_percent = source.unit == schedule_unit::percent;
+  if (!times.has_duration()) {
+    if (counts_percent)
+      throw input_error(
+        "Task.scheduler_interval: counts percent of "
+        "training.duration, which is not set; set it, or use \"step\"");
+    return std::nullopt;
   }
-  return {low, high};
-}
-
-/// Whether a scheduler that gives `coarse` for 100 steps gives the same curve,
-/// stretched, for a longer run. Rounding may shift it by two positions.
-bool scales_with_length(const task_optimizer& source, const schedule& coarse) {
-  constexpr int64_t stretch = 10;
-  constexpr int64_t shift = 2;
-  auto fine = source.for_length(stretch * percent_per_run).rates.value();
-  auto [lowest, highest] = factor_range(coarse, 0, percent_per_run);
-  auto tolerance = 0.01 * (highest - lowest);
-  for (int64_t position = 0; position < percent_per_run; ++position) {
-    auto [low, high]
-      = factor_range(fine, stretch * std::max<int64_t>(0, position - shift),
-                     stretch * std::min(percent_per_run, position + shift + 1));
-    auto factor = coarse.rate(1, position);
-    if (factor < low - tolerance || factor > high + tolerance)
-      return false;
-  }
-  return lowest < highest; // or else its first milestone may be a later step
-}
-
-/// Returns an optimizer whose scheduler steps once per percent of the duration.
-/// @throws input_error if the scheduler has fixed numbers of steps
-scheduled_optimizer scheduled_by_time(const task_optimizer& source,
-                                      std::string_view field) {
-  auto result = source.for_length(percent_per_run);
-  if (!result.rates)
-    return result;
-  auto rates = *result.rates;
-  if (!scales_with_length(source, rates))
+  if (source.unit && !counts_percent)
     throw input_error(fmt::format(
-      "Task.{}: cannot follow training.duration, because its rates do not "
-      "scale with its argument `steps`; derive all its lengths from that, as "
-      "in CosineAnnealingLR(optimizer, steps), or remove training.duration",
+      "Task.{}: cannot follow training.duration, whose number of steps is "
+      "unknown; set scheduler_interval=\"percent\" to step it 100 times, and "
+      "derive all its lengths from its argument `steps`",
       field));
-  result.rates.emplace(
-    schedule_unit::percent, warm_up{},
-    [rates](int64_t position) { return rates.rate(1, position); });
-  return result;
+  return source.for_length(percent_per_run);
 }
 
 void adopt_inner(run_plan& plan, const task_optimizer& inner,
@@ -121,8 +93,8 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
   if (inner.unit)
     replace_table(plan, "lr_schedule", x.lr_schedule, "scheduler", locations);
   auto [rule, rates] = locations.locate("task.python", [&] {
-    if (training.times.has_duration())
-      return scheduled_by_time(inner, "scheduler");
+    if (auto timed = scheduled_by_time(inner, "scheduler", training.times))
+      return *timed;
     return inner.for_length(inner.unit ? schedule_units(plan, *inner.unit) : 1);
   });
   training.optimizer = std::move(rule);
@@ -157,8 +129,9 @@ void adopt_outer(run_plan& plan, const task_optimizer& outer,
   auto period = training.protocol->local_steps();
   training.outer_period = period;
   training.outer_optimizer = locations.locate("task.python", [&] {
-    if (training.times.has_duration())
-      return scheduled_by_time(outer, "outer_scheduler");
+    if (auto timed
+        = scheduled_by_time(outer, "outer_scheduler", training.times))
+      return *timed;
     return outer.for_length((steps + period - 1) / period);
   });
 }

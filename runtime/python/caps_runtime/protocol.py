@@ -207,7 +207,8 @@ class Protocol(_Protocol):
             estimates.
         uses_mixing: "neighbors": whether the mixing weights have an effect.
         asynchronous: "servers": whether each push is an update. "clients": see
-            `FederatedProtocol.asynchronous`.
+            `FederatedProtocol.asynchronous`. Peers: whether they have no common rounds, so that an
+            evaluation by time takes their current models instead of their last complete rounds.
         workers_update: "servers": whether the workers apply ``[optimizer]``, rather than the
             servers.
         hierarchical: "clients": whether site aggregators stand between the clients and the server.

@@ -51,8 +51,8 @@ class Task:
         scheduler: ``scheduler(optimizer, steps)`` creates a scheduler, or several, for the result
             of `optimizer` and a run of `steps` scheduler steps. It replaces ``[lr_schedule]``.
         scheduler_interval: Whether `scheduler` steps after each "step" or "epoch". In a federated
-            run, it steps after each round. With ``training.duration``, it steps after each
-            percent of that time, and `steps` is 100.
+            run, it steps after each round. ``training.duration`` needs "percent": both schedulers
+            then step after each percent of that time, and `steps` is 100.
         outer_optimizer: Like `optimizer`, in place of the protocol's outer or server optimizer.
         outer_scheduler: Like `scheduler`; it steps after each outer step.
         step: ``step(model, batch, optimizer)`` is a whole training step, with backward passes and

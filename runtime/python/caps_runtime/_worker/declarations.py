@@ -43,7 +43,6 @@ _GROUPS_OF = {
     "site_state": ("clients",),
     "steps_per_round": ("neighbors", "ring", "servers"),
     "uses_mixing": ("neighbors",),
-    "asynchronous": ("servers", "clients"),
     "workers_update": ("servers",),
     "hierarchical": ("clients",),
     "sites": ("clients",),

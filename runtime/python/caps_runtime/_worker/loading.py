@@ -179,11 +179,12 @@ def _check_optimizer_fields(task: Task) -> None:
         needed = "outer_optimizer" if field.startswith("outer_") else "optimizer"
         if getattr(task, needed) is None:
             raise TaskError(f"Task.{field} needs Task.{needed}")
-    if task.scheduler_interval not in ("step", "epoch"):
+    if (interval := task.scheduler_interval) not in ("step", "epoch", "percent"):
         raise TaskError(
-            f'Task.scheduler_interval is {task.scheduler_interval!r}, expected "step" or "epoch"'
+            f'Task.scheduler_interval is {interval!r}, expected "step", "epoch" or "percent"'
         )
-    if task.scheduler_interval != "step" and task.scheduler is None:
+    applies_to_outer = interval == "percent" and task.outer_scheduler is not None
+    if interval != "step" and task.scheduler is None and not applies_to_outer:
         raise TaskError("Task.scheduler_interval needs Task.scheduler")
 
 

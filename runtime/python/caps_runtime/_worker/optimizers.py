@@ -74,7 +74,9 @@ class TaskOptimizer:
         self._make = getattr(task, field)
         self._scheduler_field = field.replace("optimizer", "scheduler")
         self._make_scheduler = getattr(task, self._scheduler_field)
-        self._interval = task.scheduler_interval if field == "optimizer" else "step"
+        self._interval = task.scheduler_interval
+        if field != "optimizer" and self._interval == "epoch":
+            self._interval = "step"
         #: Whether ``Task.step`` calls the optimizers.
         self.has_custom_step = field == "optimizer" and task.step is not None
         self._classes: dict[str, type] = {}

@@ -112,6 +112,33 @@ def test_a_duration_ends_with_the_last_complete_round(name):
     assert saved_step(timed.folder / "0.safetensors") == 8
 
 
+LONG_CALL = """
+import caps_runtime as caps
+
+class LongCall(caps.Protocol):
+    asynchronous = caps.option(False)
+    steps = caps.option(1)
+
+    def start(self, node):
+        node.train(2, then=self.proceed)
+
+    def proceed(self, node):
+        node.train(self.steps, then=self.proceed)
+"""
+
+
+@pytest.mark.parametrize(
+    ("asynchronous", "steps", "saved"),
+    [(False, 3, 8), (False, 100, 2), (False, 10**7, 2), (True, 100, 10)],
+)
+def test_peers_have_rounds_unless_they_declare_otherwise(asynchronous, steps, saved):
+    Path("long.py").write_text(LONG_CALL)
+    settings = {"protocol.python": "long.py:LongCall", "training.duration": "105ms"}
+    run = train(settings | {"protocol.asynchronous": asynchronous, "protocol.steps": steps})
+    assert saved_step(run.folder / "0.safetensors") == saved
+    assert ("asynchronous = True" in str(run.summary["warnings"])) == (saved == 2)
+
+
 def test_personal_models_of_ditto_have_their_own_statistics(task):
     shared, data = task
     run = train_clients(f"{EXAMPLES}/ditto.py:Ditto", 3)

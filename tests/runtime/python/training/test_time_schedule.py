@@ -16,6 +16,7 @@ optimizer.lr = 0.1
 TIME = "training.duration=400ms"
 COSINE = "lr_schedule.kind=cosine"
 TASK = TIME, "compute.step_time=10ms", "task.options.optimizer=momentum"
+PERCENT = "task.options.scheduler_interval=percent"
 
 
 @pytest.fixture
@@ -75,14 +76,21 @@ def test_numbers_written_for_steps_do_not_become_percent(box):
 
 def test_a_task_scheduler_follows_the_time_however_often_it_is_evaluated(box):
     settings = *TASK, "task.options.scheduler=cosine", "protocol={name='local_sgd', local_steps=8}"
-    box.train("torch_optimizers", *settings)
+    box.train("torch_optimizers", PERCENT, *settings)
     assert rates(box) == cosine_at_cuts(0.05, 10)
-    box.train("torch_optimizers", *settings, "evaluation.interval=400ms", out="once")
+    box.train("torch_optimizers", PERCENT, *settings, "evaluation.interval=400ms", out="once")
     assert_close(box.weights("once"), box.weights(), atol=0, rtol=0)
 
 
-def test_a_task_scheduler_with_fixed_steps_is_refused(box):
-    with open(box.path / "torch_optimizers.py", "a") as file:
-        file.write("\ndef fixed(optimizer, _):\n    return lr_scheduler.StepLR(optimizer, 30)\n")
-    output = box.train("torch_optimizers", *TASK, "task.options.scheduler=fixed", code=2)
-    assert "Task.scheduler: cannot follow training.duration" in output
+@pytest.mark.parametrize("prefix", ["", "outer_"])
+def test_a_task_declares_that_its_scheduler_counts_percent(box, prefix):
+    settings = (
+        "protocol={name='diloco', local_steps=4}",
+        f"task.options.{prefix}optimizer=momentum",
+        f"task.options.{prefix}scheduler=cosine",
+    )
+    output = box.train("torch_optimizers", *settings, TIME, code=2)
+    assert f"Task.{prefix}scheduler: cannot follow training.duration" in output
+    assert 'scheduler_interval="percent"' in output
+    assert "which is not set" in box.train("torch_optimizers", *settings, PERCENT, code=2)
+    box.train("torch_optimizers", *settings, TIME, PERCENT)
