@@ -27,12 +27,12 @@ void send_to_all(const std::vector<node_handle>& nodes,
 
 } // namespace
 
-evaluation_queue::evaluation_queue(caf::actor_config& actor,
-                                   evaluator_config settings,
-                                   caf::actor evaluator,
-                                   std::vector<node_handle> nodes)
-  : caf::event_based_actor(actor), settings_(std::move(settings)),
-    evaluator_(std::move(evaluator)), nodes_(std::move(nodes)) {}
+evaluation_queue::evaluation_queue(
+  caf::actor_config& actor, std::shared_ptr<const training_config> training,
+  run_observer* observer, caf::actor evaluator, std::vector<node_handle> nodes)
+  : caf::event_based_actor(actor), training_(std::move(training)),
+    observer_(observer), evaluator_(std::move(evaluator)),
+    nodes_(std::move(nodes)) {}
 
 void evaluation_queue::on_exit() {
   evaluator_ = nullptr;
@@ -52,7 +52,7 @@ caf::behavior evaluation_queue::make_behavior() {
       is_flushed_ = true;
       time_wait(false);
       if (waited_.count() > 0)
-        settings_.observer->notify(evaluation_wait{waited_});
+        observer_->notify(evaluation_wait{waited_});
       return delegate(evaluator_, caf::flush_atom::value);
     },
   };
@@ -77,7 +77,7 @@ void evaluation_queue::add(const node_snapshot& report) {
     save(report);
   caf::anon_send(evaluator_, report);
   // The node has brought this cut forward; see `report_if_budget_is_spent`.
-  if (report.is_budget_spent && !report.final && settings_.times.has_interval()
+  if (report.is_budget_spent && !report.final && training_->times.has_interval()
       && !std::exchange(is_budget_spent_, true))
     send_to_all(nodes_, evaluation_due{report.position});
   if (!report.needs_confirmation()
@@ -107,8 +107,8 @@ void evaluation_queue::add(const node_report& report) {
 }
 
 void evaluation_queue::update_status() {
-  auto is_full = (nodes_at_limit_ > 0 && !settings_.times.has_interval())
-                 || queued_rounds_ >= queued_rounds_max * settings_.nodes;
+  auto is_full = (nodes_at_limit_ > 0 && !training_->times.has_interval())
+                 || queued_rounds_ >= queued_rounds_max * training_->nodes;
   time_wait(is_full);
   // Steps after an early stop would only spend time and privacy budget.
   auto next = is_full || has_stopped_early_;
@@ -128,9 +128,9 @@ void evaluation_queue::request_cut(evaluation_due cut) {
     return;
   }
   if (!std::exchange(has_warned_, true))
-    settings_.observer->notify(node_event{
+    observer_->notify(node_event{
       {},
-      (cut.position * settings_.times.interval).count(),
+      (cut.position * training_->times.interval).count(),
       "some evaluations were skipped, because they take longer than "
       "evaluation.interval; increase it, or lower evaluation.test_samples",
       event_severity::warning});
@@ -139,22 +139,23 @@ void evaluation_queue::request_cut(evaluation_due cut) {
 void evaluation_queue::save(const node_snapshot& report) {
   if (!report.has_model())
     return;
-  auto& observer = *settings_.observer;
-  if (settings_.is_server(report.stamp.source)) {
+  if (std::ranges::count(training_->servers, report.stamp.source,
+                         &server_shard::server)
+      > 0) {
     shards_[report.stamp.source] = report;
-    if (shards_.size() < settings_.servers.size())
+    if (shards_.size() < training_->servers.size())
       return;
     server_model_ = join_shards(std::exchange(shards_, {}));
-    observer.notify(last_model{*server_model_});
+    observer_->notify(last_model{*server_model_});
   } else if (report.weights.empty()) {
     private_parts_.push_back(report);
   } else {
-    observer.notify(last_model{report});
+    observer_->notify(last_model{report});
   }
   if (server_model_)
     for (auto& worker : std::exchange(private_parts_, {})) {
-      add_server_model(worker, *server_model_, settings_.model->layout());
-      observer.notify(last_model{std::move(worker)});
+      add_server_model(worker, *server_model_, training_->model->layout());
+      observer_->notify(last_model{std::move(worker)});
     }
 }
 

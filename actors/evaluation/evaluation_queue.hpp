@@ -1,11 +1,13 @@
 #pragma once
 
-#include "actors/evaluation/evaluator_config.hpp"
+#include "actors/node/node_config.hpp"
+#include "actors/observation/run_observer.hpp"
 
 #include <caf/event_based_actor.hpp>
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -24,9 +26,12 @@ namespace caps {
 /// run pass through here.
 class evaluation_queue final : public caf::event_based_actor {
 public:
+  /// @param observer outlives this actor
   /// @param nodes all nodes, by id
-  evaluation_queue(caf::actor_config& actor, evaluator_config settings,
-                   caf::actor evaluator, std::vector<node_handle> nodes);
+  evaluation_queue(caf::actor_config& actor,
+                   std::shared_ptr<const training_config> training,
+                   run_observer* observer, caf::actor evaluator,
+                   std::vector<node_handle> nodes);
 
   const char* name() const override { return "evaluation_queue"; }
 
@@ -49,7 +54,8 @@ private:
   /// Reports a `last_model` for each model that `report` completes.
   void save(const node_snapshot& report);
 
-  evaluator_config settings_;
+  std::shared_ptr<const training_config> training_;
+  run_observer* observer_;
   caf::actor evaluator_;
   std::vector<node_handle> nodes_;
   /// The queued models of each node, and the number of nodes at the limit.

@@ -82,7 +82,6 @@ public:
   int64_t step() const noexcept { return training_.step(); }
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }
-  bool ends_timed_run() const noexcept { return training_.ends_timed_run(); }
   void set_global_step(int64_t step) { training_.set_global_step(step); }
   int64_t elapsed_percent() const { return training_.elapsed_percent(); }
   int64_t schedule_percent() const { return training_.schedule_percent(); }

@@ -360,8 +360,12 @@ void node_stepper::report_results(node_reporter::trigger when) {
   parts_.reporter.send_results(when, batch_metrics_, privacy());
   if (when == node_reporter::trigger::start)
     return; // the protocol has not started
-  ends_timed_run_ = when == node_reporter::trigger::stop
-                    && parts_.environment->times.has_duration();
+  auto is_complete = parts_.environment->times.has_duration()
+                       ? when == node_reporter::trigger::stop
+                       : when == node_reporter::trigger::end_of_training
+                           && step() == steps_total();
+  if (parts_.protocol && is_complete)
+    parts_.protocol->process_end();
   std::vector<metric_value> metrics;
   if (parts_.protocol)
     metrics = parts_.protocol->metrics();

@@ -123,7 +123,6 @@ public:
   bool is_last_step() const noexcept override {
     return !parts_.training.idles() && step() + 1 == steps_total();
   }
-  bool ends_timed_run() const noexcept override { return ends_timed_run_; }
   void set_global_step(int64_t step) override {
     parts_.training.set_global_step(step);
   }
@@ -199,8 +198,6 @@ private:
   random_stream stream_;
   /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
-  /// Set by each report, so snapshots omit it.
-  bool ends_timed_run_ = false;
   model_work model_work_;
   /// What the deferred or pending computation does in place of a gradient.
   std::optional<program_work> program_work_;

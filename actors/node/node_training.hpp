@@ -120,10 +120,6 @@ public:
   /// client, whose run is as long as the server's.
   virtual bool is_last_step() const noexcept = 0;
 
-  /// Whether the node makes its last report in a run with `training.duration`,
-  /// which has no last step.
-  virtual bool ends_timed_run() const noexcept { return false; }
-
   /// Sets the run's progress, in updates per node, which may differ from this
   /// node's own count. The learning rate schedule follows it from now on.
   virtual void set_global_step(int64_t step) = 0;

@@ -99,6 +99,9 @@ public:
   /// its last messages are acknowledged.
   virtual bool is_finished() const noexcept = 0;
 
+  /// Called once, after the last step or when a run with a duration ends.
+  virtual void process_end() = 0;
+
   /// Returns the pending waits, for deadlock diagnostics.
   virtual std::vector<waiting> waits() const = 0;
 

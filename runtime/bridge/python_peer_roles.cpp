@@ -57,8 +57,7 @@ protected:
 
 /// A view may have reset the codec, so only a run without changes is judged.
 void warn_of_unused_codec(node_context& node, std::string_view operations) {
-  if ((node.step() == node.steps_total() || node.ends_timed_run())
-      && node.id() == 0 && node.view().value_or(0) == 0)
+  if (node.id() == 0 && node.view().value_or(0) == 0)
     node.degrade(fmt::format(
       "'compressible' had no effect: it applies only to vectors of the model's "
       "size in {}; list other messages in 'compressed_messages'",
@@ -76,7 +75,7 @@ public:
     announce_end();
   }
 
-  void add_metrics(std::vector<metric_value>&) override {
+  void end_run() override {
     if (neighbors_.is_codec_unused())
       warn_of_unused_codec(node(), "the operations of node.neighbors");
   }
@@ -200,7 +199,7 @@ public:
                    .aggregation = &options.aggregation}),
       ring_(*this, options_of_averages(code, options)) {}
 
-  void add_metrics(std::vector<metric_value>&) override {
+  void end_run() override {
     if (ring_.is_codec_unused())
       warn_of_unused_codec(node(), "node.ring.average");
   }

@@ -142,6 +142,12 @@ void role::process_timer() {
   handle_event([&] { channel_.tick(); });
 }
 
+void role::process_end() {
+  for (auto group : groups_)
+    group->end_run();
+  end_run();
+}
+
 void role::process_loss(node_id peer, const std::string& reason) {
   handle_event([&] {
     if (channel_.is_reachable(peer))

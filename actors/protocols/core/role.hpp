@@ -379,6 +379,7 @@ public:
   bool is_within_round() const final;
   void process_message(const protocol_message& content) final;
   void process_timer() final;
+  void process_end() final;
   void process_loss(node_id peer, const std::string& reason) final;
   std::vector<waiting> waits() const override { return channel_.waits(); }
   std::vector<metric_value> metrics() final;

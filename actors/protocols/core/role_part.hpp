@@ -71,6 +71,11 @@ public:
   /// operation.
   virtual void end_event() {}
 
+  /// The node has taken its last step, or a run with a duration has ended. For
+  /// warnings about the whole run; it must neither throw nor start an
+  /// operation.
+  virtual void end_run() {}
+
   /// Appends metrics since training started, at each evaluation. That may be
   /// between any two events, so it must not affect training.
   virtual void add_metrics(std::vector<metric_value>&) {}

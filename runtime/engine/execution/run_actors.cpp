@@ -179,8 +179,7 @@ void run_actors::spawn_coordination(const actor_services& services,
   for (const auto& own : plan_.nodes)
     config.nodes.push_back({own.id, resolve_(no_node, own.id)});
   actors_.evaluation_queue = adopt(system_.spawn<evaluation_queue>(
-    make_evaluator_config(plan_, *services.environment->compute, observer),
-    actors_.evaluator, config.nodes));
+    services.environment, &observer, actors_.evaluator, config.nodes));
   if (virtual_scheduler::of(system_) == nullptr)
     actors_.evaluator = actors_.evaluation_queue;
   config.evaluator = actors_.evaluation_queue;

@@ -1,8 +1,6 @@
 #include "runtime/recording/merge/clock_alignment.hpp"
 
-#include "messages/base/options.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 
@@ -140,12 +138,6 @@ first_times(const shard_hosts& all,
     if (auto& first = result[all.of(i)]; !times[i].empty())
       first = std::min(first.value_or(times[i].front()), times[i].front());
   return result;
-}
-
-bool has_training_duration(recording_shard& part) {
-  auto keys = parse_toml(part.file.meta("scenario").value_or(""), "scenario");
-  auto text = keys["training"]["duration"].value_or(std::string{"0s"});
-  return parse_duration(text).count() > 0;
 }
 
 /// Counts the drift since the `first` event as uncertainty. Correcting it would
@@ -288,7 +280,7 @@ shard_clock_offsets(const shard_list& parts,
     if (!first[i])
       continue; // the host has no events
     if (found[i]) {
-      if (found[i]->drift != 0 && has_training_duration(*parts.front()))
+      if (found[i]->drift != 0 && parts.front()->file.meta("duration"))
         leave_drift_uncorrected(*found[i], *first[i]);
       remarks.push_back(describe_offset(*found[i], all.name(i)));
       continue;

@@ -433,7 +433,11 @@ void neighbor_group::observe(const gradient_ready& batch) {
 void neighbor_group::add_metrics(std::vector<metric_value>& metrics) {
   if (codec_)
     codec_->add_metrics(metrics);
-  if (node_.ends_timed_run())
+}
+
+void neighbor_group::end_run() {
+  // A last step has checked this in its exchange, before neighbors could close.
+  if (node_.step() < node_.steps_total())
     for (size_t i = 0; i < edges_.size(); ++i)
       warn_if_never_heard(i);
 }

@@ -143,6 +143,7 @@ public:
   int64_t steps_between_starts() const override;
   void enter_view(const edge_changes& changes) override;
   void observe(const gradient_ready& batch) override;
+  void end_run() override;
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 private:
