@@ -256,7 +256,12 @@ void start_nodes(coordinator_pointer self) {
       caf::anon_send(node.handle, start_training{});
   if (st.config.membership)
     self->send(st.config.membership, start_training{elapsed.count()});
-  schedule_tick(self, time_since_start(self));
+  // A snapshot may fall between the time of a cut and the nodes' reports, so
+  // the latest cut is requested again. Nodes that have reported it ignore that.
+  if (resumes && virtual_scheduler::of(self->system()) == nullptr)
+    follow_time_plan(self);
+  else
+    schedule_tick(self, time_since_start(self));
   if (st.running.empty()) // the snapshot was taken as the last node finished
     flush(self);
 }

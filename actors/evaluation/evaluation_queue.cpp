@@ -37,6 +37,7 @@ evaluation_queue::evaluation_queue(
 void evaluation_queue::on_exit() {
   evaluator_ = nullptr;
   nodes_.clear();
+  training_.reset();
 }
 
 caf::behavior evaluation_queue::make_behavior() {

@@ -3,6 +3,7 @@
 #include "actors/evaluation/node_reports.hpp"
 #include "actors/node/serialized_state.hpp"
 #include "actors/observation/row_state.hpp"
+#include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
@@ -112,8 +113,13 @@ void server_cuts::route(node_snapshot snapshot) {
 }
 
 void server_cuts::report_personal_model(node_snapshot snapshot) {
+  auto report_time = snapshot.time;
+  if (snapshot.weights.empty())
+    add_server_model(snapshot, server_model_, config().model->layout());
   notify(snapshot);
   auto row = scorer().score(snapshot);
+  if (report_time < snapshot.time)
+    row.report_time = to_seconds(std::chrono::nanoseconds{report_time});
   report_rows(snapshot, row);
   if (config().stopping.options.is_enabled())
     personal_models_[row.node] = {snapshot, row};
@@ -141,8 +147,6 @@ void server_cuts::complete_personal_models() {
       awaiting_server_[id] = for_next_cut(snapshot);
       snapshot.final = false;
     }
-    if (snapshot.weights.empty())
-      add_server_model(snapshot, server_model_, config().model->layout());
     report_personal_model(snapshot);
   }
 }

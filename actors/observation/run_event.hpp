@@ -8,8 +8,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -50,6 +52,9 @@ struct metrics_row {
   int64_t batches = 0;
   /// `epsilon_metric` and `privacy_steps_metric`, in a private run.
   metric_set privacy{};
+  /// The time of a worker's report in seconds, if `time` is that of a later
+  /// server model that completes it. Not in metrics.csv.
+  std::optional<double> report_time{};
 
   /// Becomes the node's next row, but keeps the training metrics if the node
   /// has not trained since.
@@ -73,6 +78,9 @@ struct edge_row {
   /// Messages on this edge that timed out.
   uint64_t missed = 0;
 };
+
+/// By sender and receiver.
+using latest_edge_rows = std::map<std::pair<node_id, node_id>, edge_row>;
 
 /// All nodes after one round: a line of rounds.csv.
 struct round_row {

@@ -10,6 +10,7 @@
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/version.hpp"
@@ -477,6 +478,9 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   watch_faults(plan, all);
   watch_stragglers(plan, all);
   watch_time_budget(plan, all);
+  if (options.changes.empty()) // a fork may have changed the bandwidths
+    all.watch_link_backlog(
+      std::bind_front(measured_link_backlog, std::cref(plan)));
   auto& earlier
     = all.add<output_committer>(results, options, plan.nodes.size());
   auto recording = record(plan, settings, options, log, all);

@@ -83,6 +83,17 @@ public:
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
+  /// The default of the other lengths is 0, but `epochs = 1` would read as the
+  /// length of the run.
+  void mark_conflicting(std::string_view name, std::string_view) override {
+    constexpr std::string_view unused = "\nepochs = 1\n";
+    if (prefix_ != "training." || name != "epochs")
+      return;
+    if (auto place = out_.find(unused, out_.rfind("\n[training]"));
+        place != std::string::npos)
+      out_.erase(place, unused.size() - 1);
+  }
+
 private:
   void line(std::string_view name, std::string_view value) {
     fmt::format_to(std::back_inserter(out_), "{} = {}\n", name, value);

@@ -8,7 +8,8 @@
 namespace caps {
 
 /// Serializes a scenario with all keys explicit, so that it does not depend on
-/// defaults. Parsing the result gives the same scenario.
+/// defaults. It omits only `training.epochs` beside another length. Parsing the
+/// result gives the same scenario.
 std::string to_toml(scenario x);
 
 /// Returns the files and directories in the keys that are declared as paths or

@@ -133,9 +133,14 @@ bool has_simulated_peers(const run_plan& plan) {
          && plan.scenario.clock == "virtual";
 }
 
-/// Estimates the bytes that wait at the fullest link when the run ends, if no
-/// peer waits and each spreads its messages evenly over its neighbors.
-double longest_link_queue(const run_plan& plan) {
+constexpr double harmless_queue_bytes = 100e6;
+
+/// Estimates the bytes that wait at the fullest link when the run ends, if each
+/// peer spreads its messages evenly over its neighbors. 0 if peers may wait.
+double predicted_link_queue(const run_plan& plan) {
+  if (!has_simulated_peers(plan) || plan.scenario.target.timing_only
+      || plan.training.communication.mode != communication_mode::overlap)
+    return 0;
   const auto& training = plan.training;
   const auto& network = *training.network;
   auto model_bytes = static_cast<double>(training.layout().numel())
@@ -223,17 +228,57 @@ int64_t most_steps(const run_plan& plan) {
 }
 
 void warn_of_link_backlog(const run_plan& plan, source_map& locations) {
-  constexpr double harmless_bytes = 100e6;
-  if (!has_simulated_peers(plan) || plan.scenario.target.timing_only
-      || plan.training.communication.mode != communication_mode::overlap)
-    return;
-  if (auto bytes = longest_link_queue(plan); bytes > harmless_bytes)
+  if (auto bytes = predicted_link_queue(plan); bytes > harmless_queue_bytes)
     locations.warn(
       "communication.mode",
       fmt::format("nodes never wait and send more than a link carries, so "
                   "about {:.1f} GB of ever older messages will queue there, in "
                   "memory; raise the bandwidth, send less or use \"sync\"",
                   bytes / 1e9));
+}
+
+std::optional<std::string> measured_link_backlog(const run_plan& plan,
+                                                 const latest_edge_rows& edges,
+                                                 double seconds) {
+  constexpr double in_flight_max = 10; // messages per edge that are no backlog
+  const auto& network = *plan.training.network;
+  double longest = 0;
+  // A sender transfers the same payload only once to each host.
+  std::map<std::pair<node_id, size_t>, double> to_hosts;
+  for (const auto& [ends, row] : edges) {
+    auto messages = static_cast<double>(row.messages_sent);
+    if (messages <= in_flight_max || std::min(row.from, row.to) < 0
+        || std::max(row.from, row.to) >= plan.training.nodes)
+      continue;
+    auto bytes
+      = static_cast<double>(row.bytes_sent) * (1 - in_flight_max / messages);
+    const auto& links = plan.nodes[static_cast<size_t>(row.from)].links;
+    if (auto own = links.find(row.to); own != links.end()) {
+      bytes *= 1 - own->second.drop;
+      if (own->second.bandwidth > 0)
+        longest = std::max(longest, bytes - own->second.bandwidth * seconds);
+    }
+    if (!network.is_ideal()) {
+      auto& most = to_hosts[{row.from, network.host_of(row.to)}];
+      most = std::max(most, bytes);
+    }
+  }
+  std::map<link_id, double> loads;
+  for (const auto& [ends, bytes] : to_hosts) {
+    auto route = network.route(network.host_of(ends.first), ends.second);
+    for (auto id : route.links)
+      loads[id] += bytes;
+  }
+  for (auto [id, bytes] : loads)
+    longest = std::max(longest, bytes - network.links()[id].capacity * seconds);
+  if (longest <= harmless_queue_bytes
+      || predicted_link_queue(plan) > harmless_queue_bytes)
+    return std::nullopt;
+  return fmt::format(
+    "nodes sent more than a link carries, so about {:.1f} GB "
+    "of ever older messages had not arrived when the run ended; raise the "
+    "bandwidth, send less or let the senders wait",
+    longest / 1e9);
 }
 
 int64_t period_of(const run_plan& plan) {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "actors/observation/run_event.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
 #include <optional>
+#include <string>
 
 // Relates the length of a run to its time. Lengths are in the unit of
 // `training_config::steps_total`: steps, or rounds of a federated run.
@@ -29,6 +31,12 @@ int64_t most_steps(const run_plan& plan);
 /// Warns if peers that never wait declare more traffic than a simulated link
 /// carries. Its queue has no bound, because one would change the results.
 void warn_of_link_backlog(const run_plan& plan, source_map& locations);
+
+/// Returns a warning if the nodes of a finished run have sent much more than a
+/// simulated link carries in `seconds`, and that was not predicted.
+std::optional<std::string> measured_link_backlog(const run_plan& plan,
+                                                 const latest_edge_rows& edges,
+                                                 double seconds);
 
 // The functions below shorten runs whose time grows linearly with their length.
 // They require `run_facts::has_model`, and a run without a duration.

@@ -26,7 +26,7 @@ void idle_nodes::add(const metrics_row& row) {
   if (row.crashed)
     options_.absent.insert(row.node);
   if (auto& last = last_steps_[row.node]; row.step > last.step)
-    last = {row.step, row.time};
+    last = {row.step, row.report_time.value_or(row.time)};
 }
 
 void idle_nodes::add(const view_row& view) {

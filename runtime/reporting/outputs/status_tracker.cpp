@@ -114,7 +114,17 @@ run_end status_tracker::assess(run_end end) const {
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
-  if (end.code == exit_code::success && !has_stopped_early_) {
+  if (auto text = link_backlog_ ? link_backlog_(edges_, time_) : std::nullopt)
+    end.warnings.push_back(*text);
+  if (end.code == exit_code::success && !stop_reason_.empty()
+      && model_step_ == uint64_t{0})
+    end.warnings.push_back(fmt::format(
+      "the run stopped early before its first step or round was complete, so "
+      "the result is untrained; {}",
+      stop_reason_ == "epsilon"
+        ? "raise privacy.max_epsilon or the noise, or use fewer local steps"
+        : "check the " + stop_reason_ + " that stopped it"));
+  if (end.code == exit_code::success && stop_reason_.empty()) {
     if (has_duration_ && (!stepped_at_ || model_step_ == uint64_t{0}))
       end.warnings.emplace_back(
         "the run ended before its first step or round was complete, so the "
@@ -158,7 +168,7 @@ void status_tracker::notify(const run_event& event) {
                fmt::format("view {}: {}", view.number, view.cause));
     },
     [&](const stopping_report& x) {
-      has_stopped_early_ = !x.reason.empty();
+      stop_reason_ = x.reason;
       if (x.reason.empty() && !x.best)
         warn("stopping.metric had no effect: no evaluation reported it");
     },
@@ -207,6 +217,8 @@ void status_tracker::check_row(const metrics_row& row) {
 }
 
 void status_tracker::check_edge(const edge_row& row) {
+  if (link_backlog_)
+    edges_[{row.from, row.to}] = row;
   if (late_edge_.empty() && row.missed >= 3
       && 4 * row.missed > 3 * row.messages_sent)
     late_edge_ = fmt::format(

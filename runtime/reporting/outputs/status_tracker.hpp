@@ -47,6 +47,14 @@ public:
     result_server_ = server;
   }
 
+  /// Gets the traffic and the seconds of the run, and may return a warning.
+  using backlog_check = std::function<std::optional<std::string>(
+    const latest_edge_rows&, double)>;
+
+  void watch_link_backlog(backlog_check check) {
+    link_backlog_ = std::move(check);
+  }
+
   /// Adds status, warnings and excluded nodes to `end`. A successful run
   /// becomes a diverged one if any evaluation loss was not finite.
   run_end assess(run_end end) const;
@@ -85,7 +93,10 @@ private:
   /// The latest step of any final model, which omits an unfinished round.
   std::optional<uint64_t> model_step_;
   std::optional<node_id> result_server_;
-  bool has_stopped_early_ = false;
+  /// Empty unless the run has stopped early.
+  std::string stop_reason_;
+  backlog_check link_backlog_;
+  latest_edge_rows edges_;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
   /// For each node with a row: whether the last one has an evaluated model.

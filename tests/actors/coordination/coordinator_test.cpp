@@ -151,4 +151,36 @@ TEST_CASE("all outputs ignore a node that reports after the stop deadline",
   CHECK(run.seen.kept == steps);
 }
 
+TEST_CASE("a resumed run requests its latest cut again", "[coordinator]") {
+  outputs seen;
+  std::vector<int64_t> cuts;
+  caf::actor_system_config config;
+  add_messages(config);
+  config.set("scheduler.policy", caf::atom("testing"));
+  caf::actor_system system{config};
+  auto& scheduler
+    = dynamic_cast<caf::scheduler::test_coordinator&>(system.scheduler());
+  auto saved = std::make_shared<coordinator_state>();
+  saved->running = {0};
+  saved->started = -201ms;
+  coordinator_config all;
+  all.nodes.push_back({0, system.spawn(discarding_actor)});
+  all.evaluator = system.spawn([&cuts]() -> caf::behavior {
+    return {[&cuts](evaluation_due cut) { cuts.push_back(cut.position); }};
+  });
+  all.times.interval = 100ms;
+  all.observer = &seen;
+  all.from = saved;
+  all.on_resume = [] {};
+  auto resumed = system.spawn(coordinator, all);
+  caf::anon_send(resumed, start_training{});
+  scheduler.run();
+  CHECK(cuts == std::vector<int64_t>{2});
+  caf::anon_send_exit(resumed, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(all.evaluator, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(all.nodes[0].handle, caf::exit_reason::user_shutdown);
+  scheduler.run();
+  scheduler.clock().cancel_all();
+}
+
 } // namespace coordinator_test

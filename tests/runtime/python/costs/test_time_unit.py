@@ -69,3 +69,47 @@ def test_outputs_count_intervals(sandbox):
         output = sandbox.command("report-data", source, "--quiet", "--classify=none")
         assert '"unit":"interval"' in output.replace(" ", "")
         assert "lasts for training.duration" in output
+
+
+def test_workers_with_personal_tensors_idle_from_their_own_last_step(sandbox):
+    settings = STEPS, "protocol.name=async_sgd"
+    personal = train(sandbox, *settings, "model.tensors={'*.bias'='personal'}")
+    assert "3 nodes finished early and idled for 90 %" in personal
+
+
+@pytest.mark.parametrize(
+    ("length", "local_steps"),
+    [("training.duration=100s", 100), ("training.epochs=100", 100), ("training.epochs=100", 1)],
+)
+def test_a_privacy_budget_that_ends_before_the_first_round(sandbox, length, local_steps):
+    privacy = "privacy={level='sample', noise_multiplier=1, max_epsilon=8}"
+    protocol = f"protocol={{name='diloco', local_steps={local_steps}}}"
+    warnings = train(sandbox, length, protocol, privacy)
+    assert ("untrained; raise privacy.max_epsilon" in warnings) == (local_steps > 1)
+
+
+FLOOD = """
+import torch
+import caps_runtime as caps
+
+class Flood(caps.Protocol):
+    def start(self, node):
+        if node.id == 0:
+            node.send(1, self.receive, {"padding": torch.zeros(250_000)})
+        node.train(then=self.start)
+
+    @caps.on_message
+    def receive(self, node):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    "limit", ["link.bandwidth=1Mbit/s", "network.uplink=1Mbit/s", "link.bandwidth=1Gbit/s"]
+)
+def test_a_link_queue_is_measured_in_any_mode(sandbox, limit):
+    """Node 0 sends 800 Mbit/s."""
+    (sandbox.path / "flood.py").write_text(FLOOD)
+    settings = "protocol.python=flood.py:Flood", "nodes.count=2", "recording.level=off"
+    warnings = train(sandbox, *settings, "training.duration=1200ms", limit)
+    assert ("more than a link carries" in warnings) == ("Mbit" in limit)

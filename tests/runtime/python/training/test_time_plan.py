@@ -54,6 +54,7 @@ def test_later_keys_win_and_are_saved(tmp_path, settings, steps, interval):
     (tmp_path / "saved.toml").write_text(program("check s.toml", "training.duration=4s", *settings))
     plan = check(file="saved.toml")
     assert plan["steps"] == steps
+    assert ("epochs" in plan["scenario"]["training"]) == ("training.epochs=2" in settings)
     assert plan["scenario"]["evaluation"]["interval"] == interval
 
 

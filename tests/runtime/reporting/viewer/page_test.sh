@@ -44,6 +44,12 @@ if ! diff -r built "$ui/page" >/dev/null; then
 fi
 echo "the embedded viewer is up to date"
 
+# The scripts reuse recordings, which must be those of this program.
+if ! sha256sum --check --status program.sha256 2>/dev/null <"$program"; then
+  rm -rf runs
+  sha256sum <"$program" >program.sha256
+fi
+
 cp "$here"/*.mjs .
 node axes_test.mjs
 
