@@ -34,7 +34,7 @@ public:
 
   /// Declares the state that each client keeps between its rounds. It is
   /// initialized when the client is first sampled. If the server does not use
-  /// an upload, the changes of that round are rolled back.
+  /// an upload, that round's changes to this state are rolled back.
   virtual std::vector<state_field> client_state() const { return {}; }
 
   /// Returns the message for the clients of a round. It must have the field

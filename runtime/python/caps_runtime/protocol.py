@@ -402,7 +402,7 @@ class FederatedProtocol(_Protocol):
     Attributes:
         server_state: The server's state by name, available in ``server.state``.
         client_state: What each client keeps between its rounds, initialized when it is first
-            sampled.
+            sampled. If the server does not use an upload, that round's changes are rolled back.
         asynchronous: Without rounds in lock step: a client that has uploaded is replaced at once,
             and the server aggregates every ``protocol.buffer_size`` uploads.
         broadcast_vectors: The size of a broadcast in multiples of the parameters, for cost

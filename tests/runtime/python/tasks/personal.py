@@ -85,3 +85,16 @@ def memory():
         return TensorDataset(torch.randn(count, 4), torch.full((count,), 3 + 6 * node))
 
     return caps.Task(Memory(), one_class, loss=lambda model, batch: model(*batch))
+
+
+def step_counters():
+    """With a learning rate of 1, each tensor counts the steps that it has kept."""
+    model = nn.ParameterDict({x: nn.Parameter(torch.zeros(())) for x in ("body", "head")})
+    model.register_buffer("passes", torch.zeros(()))
+
+    def loss(model, _):
+        if model.training:
+            model.passes.add_(1)
+        return -model["body"] - model["head"]
+
+    return caps.Task(model, lambda _: [0] * 4, lambda _: [0], loss=loss)

@@ -231,3 +231,26 @@ def test_a_rejoining_peer_keeps_its_head(box):
     box.train("mlp", *settings, "fault=[{kind='restart', node=1, at='55ms', duration='40ms'}]")
     assert "with the state of node" in (box.path / "out/log.txt").read_text()
     assert torch.equal(box.weights(node=1)["fc2.weight"], box.weights("whole", 1)["fc2.weight"])
+
+
+@pytest.mark.parametrize(
+    "delay",
+    ["node=[{id=1, slowdown=3}]", "edge=[{from=1, to=2, bidirectional=false, latency='50ms'}]"],
+    ids=["interrupted", "late_upload"],
+)
+def test_a_late_client_keeps_only_its_own_tensors(box, delay):
+    """Client 1 misses all five deadlines."""
+    box.train(
+        "python",
+        "task.python=personal.py:step_counters",
+        "nodes.count=2",
+        "optimizer={lr=1, momentum=0, weight_decay=0}",
+        "training={rounds=5, batch_size=1, max_grad_norm=0}",
+        "protocol={name='fedavg', deadline='70ms'}",
+        "model.tensors={head='personal', passes='local'}",
+        delay,
+    )
+    steps = max(int(x["step"]) for x in box.metrics() if x["node"] == "1")
+    late = {name: x.item() for name, x in box.weights(node=1).items()}
+    assert steps > 4
+    assert late == {"body": 20, "head": steps, "passes": steps}
