@@ -102,6 +102,16 @@ int64_t batches_per_pass(const run_plan& plan, const sampler_options& options,
   return planned_sampler(plan, options, node).steps_per_epoch();
 }
 
+std::optional<int64_t> find_single_sample_batch(const run_plan& plan,
+                                                int64_t node) {
+  auto batches = planned_sampler(plan, plan.training.sampling, node);
+  auto count = batches.steps_per_epoch();
+  for (int64_t index = 0; index < count; ++index)
+    if (batches.next().size() == 1)
+      return index;
+  return std::nullopt;
+}
+
 void check_data_loading(const run_plan& plan, const source_map& locations) {
   const auto& scenario = plan.scenario;
   const auto& train = *plan.data.train;

@@ -31,6 +31,12 @@ std::optional<pass_size> longest_pass(const run_plan& plan);
 int64_t batches_per_pass(const run_plan& plan, const sampler_options& options,
                          int64_t node);
 
+/// Returns the index of the first mini-batch with one sample in a training
+/// node's first pass. Private data counts as a plain dataset.
+/// @pre the data is not a stream
+std::optional<int64_t> find_single_sample_batch(const run_plan& plan,
+                                                int64_t node);
+
 /// Refuses keys that conflict with a task's sampler or streams.
 /// @throws input_error
 void check_data_loading(const run_plan& plan, const source_map& locations);

@@ -461,21 +461,25 @@ void check_batch_size(const run_plan& plan, const source_map& locations) {
   if (!sampling.merge_single_sample || loading.has_batch_sampler
       || !loading.stream_sizes.empty())
     return;
-  const auto& all = plan.node_shards;
-  auto single = std::ranges::find_if(all, [&](const auto& shard) {
-    return sampler{shard, sampling, random_stream{0}}.batch_size() == 1;
-  });
-  if (single == all.end()
-      || trains_on_single_sample(plan.training, *probe_data(plan.data)))
-    return;
-  throw input_error(fmt::format(
-    "{}: node {} would train on batches of one sample, but batch normalization "
-    "needs at least two; {}",
-    locations.location(sampling.batch_size == 1 ? "training.batch_size"
-                                                : "model"),
-    single - all.begin(),
-    sampling.batch_size == 1 ? "increase training.batch_size"
-                             : "give every node at least two samples"));
+  for (int64_t node = 0; node < std::ssize(plan.node_shards); ++node) {
+    auto index = find_single_sample_batch(plan, node);
+    if (!index)
+      continue;
+    if (trains_on_single_sample(plan.training, *probe_data(plan.data)))
+      return;
+    std::string_view remedy = "give every node at least two samples";
+    if (sampling.batch_size == 1)
+      remedy = "increase training.batch_size";
+    else if (*index > 0)
+      remedy = "set training.drop_last = true to skip the sampler's last batch";
+    throw input_error(
+      fmt::format("{}: node {} would train on batches of one sample, but batch "
+                  "normalization needs at least two; {}",
+                  locations.location(sampling.batch_size == 1 || *index > 0
+                                       ? "training.batch_size"
+                                       : "model"),
+                  node, remedy));
+  }
 }
 
 /// @param samples the training samples that were partitioned

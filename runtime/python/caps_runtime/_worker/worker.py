@@ -27,7 +27,7 @@ from .data import (
     read_batch,
     to_device,
 )
-from .errors import TaskError, format_error
+from .errors import ProtocolError, TaskError, format_error
 from .evaluation_trial import EvaluationTrial
 from .functions import FunctionCall
 from .generators import Generators
@@ -71,11 +71,22 @@ class Worker(RequestHandler):
         #: The settings that the task has given to Opacus.
         self._privacy: dict[str, float] | None = None
         self._clipper: PerSampleClipper | None = None
+        #: The number of samples in the latest batch of the current request.
+        self._batch_size: int | None = None
 
     def dispatch(self, method: str, tensors: Tensors, fields: dict[str, Any]) -> Reply:
         if written := fields.pop("written", None):
             self._vectors.forget(written)
-        return super().dispatch(method, tensors, fields)
+        self._batch_size = None
+        try:
+            return super().dispatch(method, tensors, fields)
+        except (TaskError, ProtocolError):
+            raise
+        except Exception as error:
+            is_evaluation = method in ("evaluate", "try_evaluation", "whole_set_metrics")
+            if advice := self._single_sample_advice(is_evaluation):
+                raise TaskError(format_error(error) + advice) from None
+            raise
 
     def load(self, _: Tensors, **fields: Any) -> Reply:
         """Builds the model and the datasets."""
@@ -101,7 +112,8 @@ class Worker(RequestHandler):
         except TaskError:
             raise
         except Exception as error:
-            raise TaskError(f"in a trial step before training: {format_error(error)}") from None
+            reason = format_error(error) + self._single_sample_advice(is_evaluation=False)
+            raise TaskError(f"in a trial step before training: {reason}") from None
         parameters = self._inventory.parameters
         is_double = any(x.value.dtype == torch.float64 for x in parameters)
         dtype = "float64" if is_double else self._settings.dtype
@@ -338,6 +350,25 @@ class Worker(RequestHandler):
         self._guard.check()
         return scores
 
+    def _single_sample_advice(self, is_evaluation: bool) -> str:
+        """Returns a line to append to the task's exception if its batch had one sample."""
+        if self._batch_size != 1 or self._privacy_level() == "sample":  # DP-SGD splits batches
+            return ""
+        if is_evaluation:
+            remedy = "choose an evaluation.batch_size that leaves no such batch"
+        elif self._task.batch_sampler is not None:
+            remedy = "make Task.batch_sampler yield at least two indices per batch"
+        elif self._settings.batch_size == 1:
+            remedy = "increase training.batch_size"
+        else:
+            remedy = "give every node at least two samples"
+            if not self._settings.drop_last:
+                remedy = f"set training.drop_last = true, and {remedy}"
+        return (
+            "\nThe batch had one sample. If the model needs more, as with batch normalization or "
+            f"squeeze(), {remedy}"
+        )
+
     def _make_borrower(self, field: str) -> BorrowedOptimizer:
         untrained = self._inventory.state + self._inventory.constants
         return BorrowedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
@@ -483,9 +514,9 @@ class Worker(RequestHandler):
                 "generators (the global ones are already seeded), and do not modify its data"
             )
         request = Request(node, tuple(samples), seed)
-        batch, size = self._loader.read(request, upcoming, self._generators)
+        batch, self._batch_size = self._loader.read(request, upcoming, self._generators)
         batch = self._on_device(batch)
-        return batch, self._objective.count(batch, size)
+        return batch, self._objective.count(batch, self._batch_size)
 
     def _batch(self, seed: int, split: str, samples: Sequence[int]) -> tuple[Any, float]:
         """Seeds the generators, and returns a batch and its weight in means."""
@@ -497,7 +528,11 @@ class Worker(RequestHandler):
 
     def _read(self, split: str, samples: Sequence[int]) -> Any:
         """Collates a batch, which the task may modify in place."""
-        return self._on_device(read_batch(self._task, self._splits[split], samples))
+        source = self._splits[split]
+        batch = read_batch(self._task, source, samples)
+        is_stream = isinstance(source, StreamSplit)  # one index stands for a whole trial batch
+        self._batch_size = len(source.fetch(samples) if is_stream else samples)
+        return self._on_device(batch)
 
     def _on_device(self, batch: Any) -> Any:
         device = self._objective.device

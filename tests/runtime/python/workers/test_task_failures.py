@@ -21,6 +21,7 @@ def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, mess
     output = sandbox.train("ring", failing(how), "task.timeout=3s", code=code)
     for message in ["node 0 at step 5", *messages]:
         assert message in output
+    assert "one sample" not in output
     assert {"1", "2"} <= {x["epoch"] for x in sandbox.metrics()}
     assert sandbox.weights()["1.num_batches_tracked"] == 4
 
@@ -37,6 +38,28 @@ def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, mess
 @pytest.mark.matrix(2)
 def test_invalid_tasks_are_refused_before_training(sandbox, setting, message):
     assert message in sandbox.train("ring", setting, code=2)
+
+
+@pytest.mark.parametrize(
+    ("kind", "size", "code", "advice", "remedy"),
+    [
+        ("sampler", 4, 2, "set training.drop_last = true", "training.drop_last=true"),
+        ("stream", 4, 1, "set training.drop_last = true", "training.drop_last=true"),
+        ("no_buffers", 4, 1, "set training.drop_last = true", "training.drop_last=true"),
+        ("stream", 1, 2, "increase training.batch_size", "training.batch_size=3"),
+        ("evaluation", 4, 1, "choose an evaluation.batch_size", "evaluation.batch_size=3"),
+        ("batch_sampler", None, 1, "make Task.batch_sampler yield at least two", None),
+    ],
+)
+def test_a_batch_of_one_sample_names_a_remedy_that_works(sandbox, kind, size, code, advice, remedy):
+    (sandbox.path / "s.toml").write_text("nodes.count = 1\ntraining.steps = 4")
+    settings = [
+        f"task={{python='single_sample.py:make_task', options={{kind='{kind}'}}}}",
+        *([f"training.batch_size={size}"] if size else []),
+    ]
+    assert advice in sandbox.train("s", *settings, code=code)
+    if remedy:
+        sandbox.train("s", *settings, remedy, out="repaired")
 
 
 def test_a_failed_evaluation_stops_the_run_and_keeps_the_weights(sandbox):
