@@ -14,6 +14,10 @@ rank_operation::rank_operation(worker_message command)
   if (fields.contains("ring")) {
     const auto& ring = fields["ring"];
     ring_position position{ring.at(0), ring.at(1), ring.at(2), ring.at(3)};
+    if (fields.at("op") == "MIN")
+      reduction_ = ring_allreduce::reduction::minimum;
+    else if (fields.at("op") == "MAX")
+      reduction_ = ring_allreduce::reduction::maximum;
     chunk_ = ring_.emplace().start(slots_.at("sum"), position, position.size);
     return;
   }
@@ -41,7 +45,7 @@ bool rank_operation::advance_ring(const transport& messages) {
     auto next = messages.receive(awaited_);
     if (!next)
       return false;
-    chunk_ = ring_->receive(next->data);
+    chunk_ = ring_->receive(next->data, reduction_);
   }
 }
 

@@ -12,7 +12,7 @@
 
 namespace caps {
 
-/// One rank's part in a `torch.distributed` call: a ring all-reduce that sums,
+/// One rank's part in a `torch.distributed` call: a ring all-reduce,
 /// or a schedule of sends and receives. See _launch/schedules.py.
 class rank_operation {
 public:
@@ -67,6 +67,7 @@ private:
   std::vector<action> schedule_;
   size_t next_ = 0;
   std::optional<ring_allreduce> ring_;
+  ring_allreduce::reduction reduction_ = ring_allreduce::reduction::sum;
   /// The chunk that the ring has yet to send or to sum up.
   at::Tensor chunk_;
   node_id awaited_ = no_node;

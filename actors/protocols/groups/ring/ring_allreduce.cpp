@@ -18,12 +18,16 @@ at::Tensor ring_allreduce::start(at::Tensor term, const ring_position& position,
   return latest_chunk_of(term_);
 }
 
-at::Tensor ring_allreduce::receive(const at::Tensor& chunk) {
+at::Tensor ring_allreduce::receive(const at::Tensor& chunk, reduction op) {
   ++hop_;
-  if (!is_gathering())
-    return chunk.add(latest_chunk_of(term_));
-  latest_chunk_of(result_).copy_(chunk);
-  return chunk;
+  if (is_gathering()) {
+    latest_chunk_of(result_).copy_(chunk);
+    return chunk;
+  }
+  auto own = latest_chunk_of(term_);
+  if (op == reduction::sum)
+    return chunk.add(own);
+  return op == reduction::minimum ? chunk.minimum(own) : chunk.maximum(own);
 }
 
 void ring_allreduce::gather(const at::Tensor& chunk) {

@@ -19,6 +19,9 @@ namespace caps {
 /// others. All nodes therefore get identical bits.
 class ring_allreduce {
 public:
+  /// How the terms are combined, element by element, into the "sum".
+  enum class reduction { sum, minimum, maximum };
+
   /// Starts a collective and returns this node's term of the first chunk.
   /// @param term shape [N], the same on all nodes; it is not modified
   /// @param chunks the chunks after that many are empty
@@ -47,7 +50,7 @@ public:
 
   /// Takes the predecessor's next chunk and returns the next one to send,
   /// unless `has_sum` or `is_complete`.
-  at::Tensor receive(const at::Tensor& chunk);
+  at::Tensor receive(const at::Tensor& chunk, reduction op = reduction::sum);
 
   /// Starts the all-gather with the result for the latest chunk.
   /// @pre has_sum()

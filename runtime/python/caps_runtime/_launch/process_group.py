@@ -79,9 +79,9 @@ class ProcessGroup(dist.ProcessGroup):
         """The outputs get the reductions of the inputs from index `first` on."""
         term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
         dtype, rank, size = term.dtype, self._rank, self._size
-        if op in ("SUM", "AVG") and dtype in DTYPE_NAMES and dtype != torch.bool:
+        if op in ("SUM", "AVG", "MIN", "MAX") and dtype in DTYPE_NAMES and dtype != torch.bool:
             ring = [rank, size, self._nodes[rank - 1], self._nodes[(rank + 1) % size]]
-            algorithm, slots = {"ring": ring}, {"sum": term}
+            algorithm, slots = {"ring": ring, "op": op}, {"sum": term}
         else:  # rarely more than a few numbers
             algorithm = self._schedule(schedules.all_gather(rank, size))
             slots = {str(rank): _bytes(term.clone())}
