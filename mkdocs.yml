@@ -76,6 +76,7 @@ nav:
           - Federated learning: actors/protocols/federated.md
           - Differential privacy: scenarios/privacy.md
           - Compression: actors/protocols/compression.md
+          - CaPS in a DDP script: runtime/python/ddp.md
           - Robust aggregation: actors/protocols/robust.md
           - Protocols in Python: runtime/python/protocols.md
       - Simulate:

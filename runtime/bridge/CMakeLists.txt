@@ -64,8 +64,8 @@ set(launch_files ${patch_files}
   settings.py sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
 list(TRANSFORM launch_files PREPEND _launch/)
 list(APPEND worker_files ${launch_files}
-  compressor.py groups.py local_model.py logged.py messages.py nodes.py
-  protocol.py role_node.py task.py)
+  _ddp_hook.py compressor.py ddp.py groups.py local_model.py logged.py
+  messages.py nodes.py protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
 add_custom_command(OUTPUT ${archive}
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"

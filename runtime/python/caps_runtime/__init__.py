@@ -6,6 +6,7 @@ from ._errors import RunError
 from .comparison import compare
 from .compressor import Compressor
 from .cursor import CommandResult, Cursor, RecordedEvent
+from .ddp import compress_gradients
 from .diagnosis import Diagnosis, Finding
 from .local_model import LocalModel, LocalOptimizer
 from .logged import log
@@ -57,6 +58,7 @@ __all__ = [
     "Task",
     "Viewer",
     "compare",
+    "compress_gradients",
     "load",
     "log",
     "on_message",

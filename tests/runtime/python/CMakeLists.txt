@@ -49,7 +49,7 @@ caps_pytest_folder(costs
   calibrate compute_time field_sizes memory prediction speedups target
   target_scale time_breakdown time_unit traffic)
 caps_pytest_folder(extensions
-  capabilities compressors edge_compression example_protocols launch
+  capabilities compressors ddp edge_compression example_protocols launch
   launch_idioms
   model_functions peer_algorithm
   protocol_model protocols)
@@ -127,6 +127,7 @@ if(NOT CAPS_CONDA_PREFIX AND NOT CAPS_SANITIZE)
     ${here}/training/test_task_semantics.py::test_ten_steps_match_a_pytorch_loop
     ${here}/training/test_task_optimizers.py::test_groups_and_a_scheduler_match_ddp
     ${here}/training/test_data_loading.py::test_one_node_equals_a_data_loader_loop
+    ${here}/extensions/test_ddp.py::test_results_match_plain_ddp_on_gloo
     ${here}/extensions/test_launch.py::test_every_call_has_the_right_result
     ${here}/extensions/test_launch.py::test_replay_and_fork_repeat_the_run)
   set_tests_properties(python.current_pytorch PROPERTIES SKIP_RETURN_CODE 77

@@ -120,6 +120,7 @@ def provide_package() -> None:
     package = sys.modules["caps_runtime"] = ModuleType("caps_runtime")
     for name in [
         "compressor",
+        "ddp",
         "local_model",
         "logged",
         "messages",

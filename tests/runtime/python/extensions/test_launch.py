@@ -4,7 +4,6 @@ import importlib.util
 import json
 import re
 import textwrap
-from pathlib import Path
 
 import psutil
 import pytest
@@ -13,7 +12,6 @@ from pytest import approx
 
 from launching import SLOW, launch, launch_code, needs_current, printed, run_on_gloo, saved, summary
 
-EXAMPLES = Path(__file__).parents[4] / "scenarios" / "examples"
 needs_transformers = pytest.mark.skipif(
     not importlib.util.find_spec("transformers"), reason="needs transformers"
 )
@@ -82,17 +80,6 @@ def test_script_gets_its_arguments_and_ends_as_in_python(sandbox):
     assert "unknown option" in launch(sandbox, "--nproc-per-node 2 script.py", code=2)
 
 
-def test_caps_hook_skips_layers(sandbox):
-    sent = []
-    for option in ("", "--unchanged 101"):
-        launch(sandbox, f"{EXAMPLES}/scripts/caps_hook.py {option}")
-        sent.append(int(sandbox.metrics()[-1]["bytes_sent"]))
-        assert float(sandbox.metrics()[-1]["train_loss"]) < 0.5 * float(
-            sandbox.metrics()[0]["train_loss"]
-        )
-    assert sent[0] < 0.8 * sent[1]
-
-
 # -- time
 
 
@@ -112,9 +99,10 @@ def test_clocks_follow_steps_stragglers_and_sleep(sandbox):
     assert [row["step"] for row in sandbox.metrics()] == ["10"] * 3
 
 
-def test_asynchronous_work_overlaps_with_computation(sandbox):
-    source = """
-        work = dist.all_reduce(torch.ones(750_000), async_op=True)
+@pytest.mark.parametrize("op", ["SUM", "MAX"])
+def test_asynchronous_work_overlaps_with_computation(sandbox, op):
+    source = f"""
+        work = dist.all_reduce(torch.ones(750_000), dist.ReduceOp.{op}, async_op=True)
         time.sleep(3)
         assert not work.is_completed()
         work.wait()

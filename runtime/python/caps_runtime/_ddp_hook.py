@@ -1,0 +1,136 @@
+"""The hook of `compress_gradients`, which averages a bucket of gradients in two all-reduces.
+
+The first finds the largest exponent of each row and column over all ranks. The second sums the
+submatrices that are not zero. All ranks decode the same two results, so they get identical bits.
+"""
+
+# DDP compares the hook's annotations with classes, so they must not become strings.
+import time
+import weakref
+from typing import NamedTuple, Optional
+
+import torch
+import torch.distributed as dist
+from torch.nn import functional
+from torch.nn.parallel import DistributedDataParallel
+
+#: Short rows or columns share an exponent, so that its byte covers at least this many elements.
+_MIN_ELEMENTS = 32
+#: Sums in float16 stay below 2^12, which leaves room for rounding up to its limit of 2^16.
+_SUM_EXPONENT = 12
+_FLOAT32_BIAS, _FLOAT32_MANTISSA_BITS = 127, 23
+_TEARDOWN_SECONDS = 0.1
+
+
+class Options(NamedTuple):
+    #: None for the default group, which DDP could not pickle as part of a hook's state.
+    group: Optional[dist.ProcessGroup]
+    lossless: bool
+
+
+def register(model: DistributedDataParallel, lossless: bool) -> None:
+    if not isinstance(model, DistributedDataParallel):
+        raise TypeError(
+            f"compress_gradients got {type(model).__name__}, expected a DistributedDataParallel; "
+            "call it on the result of DistributedDataParallel(model)"
+        )
+    if any(x.requires_grad and x.is_complex() for x in model.parameters()):
+        raise TypeError(
+            "compress_gradients does not support complex parameters; store them as real ones, and "
+            "call torch.view_as_complex in the forward pass"
+        )
+    group = None if model.process_group is dist.group.WORLD else model.process_group
+    model.register_comm_hook(Options(group, lossless), average_bucket)
+    # Gloo's thread needs the GIL to free the last callback, and the group's destructor holds the
+    # GIL while it joins that thread. A pause before that, or at exit, avoids the deadlock.
+    is_simulated = not type(model.process_group).__module__.startswith("torch.")
+    if not is_simulated:
+        weakref.finalize(model, time.sleep, _TEARDOWN_SECONDS)
+
+
+def average_bucket(options: Options, bucket: dist.GradBucket) -> torch.futures.Future[torch.Tensor]:
+    buffer, group = bucket.buffer(), options.group
+    ranks = dist.get_world_size(group)
+    if buffer.is_sparse or buffer.numel() == 0:
+        work = dist.all_reduce(buffer.div_(ranks), group=group, async_op=True)
+        return work.get_future().then(lambda done: done.value()[0])
+
+    shapes = [x.shape for x in bucket.parameters() if x.numel() > 0]
+    gradients = buffer.split([x.numel() for x in shapes])
+    matrices = [x.view(shape[0] if shape else 1, -1) for x, shape in zip(gradients, shapes)]
+
+    # This blocks, because collectives that callbacks start have another order on each rank.
+    own = [axis for matrix in matrices for axis in _exponents(matrix)]
+    largest = torch.cat(own)
+    dist.all_reduce(largest, dist.ReduceOp.MAX, group)
+    axes = largest.split([len(x) for x in own])
+
+    rounds = buffer.dtype == torch.float32 and not options.lossless
+    parts = [_Submatrix(*x, rounds) for x in zip(matrices, axes[::2], axes[1::2])]
+    terms = [x.encode(ranks) for x in parts]
+    sizes = [len(x) for x in terms]
+
+    def decode(done: torch.futures.Future) -> torch.Tensor:
+        for part, total in zip(parts, done.value()[0].split(sizes)):
+            part.decode(total)
+        return buffer
+
+    return dist.all_reduce(torch.cat(terms), group=group, async_op=True).get_future().then(decode)
+
+
+def _group_sizes(matrix: torch.Tensor) -> list[int]:
+    """Returns how many consecutive rows, and how many columns, share an exponent."""
+    return [-(-_MIN_ELEMENTS // length) for length in reversed(matrix.shape)]
+
+
+def _exponents(matrix: torch.Tensor) -> list[torch.Tensor]:
+    """Returns a uint8 for each group of rows, and for each group of columns.
+
+    It is 0 if the group is zero. Otherwise it is e > 0, and in float32, the group's finite
+    magnitudes are below 2^(e - 127).
+    """
+    tiny = torch.finfo(matrix.dtype).tiny  # non-finite values are sent, but do not set the scale
+    magnitudes = matrix.abs().nan_to_num_(nan=tiny, posinf=tiny)
+    result = []
+    for maxima, size in zip((magnitudes.amax(1), magnitudes.amax(0)), _group_sizes(matrix)):
+        groups = functional.pad(maxima.double(), (0, -len(maxima) % size)).view(-1, size).amax(1)
+        biased = (groups.frexp().exponent + _FLOAT32_BIAS).clamp_(1, 255)
+        result.append((biased * (groups != 0)).byte())
+    return result
+
+
+class _Submatrix:
+    """The rows and columns of one gradient that are not zero on all ranks."""
+
+    def __init__(
+        self, matrix: torch.Tensor, rows: torch.Tensor, columns: torch.Tensor, rounds: bool
+    ) -> None:
+        """`rows` and `columns` are the maxima of `_exponents` over the ranks."""
+        rows, columns = (
+            x.repeat_interleave(size)[:length]
+            for x, size, length in zip((rows, columns), _group_sizes(matrix), matrix.shape)
+        )
+        self._matrix = matrix
+        self._index = rows.nonzero(), columns.nonzero().T  # [r, 1] and [1, c]
+        self._shape = tuple(x.numel() for x in self._index)
+        self._is_whole = self._shape == matrix.shape
+        #: The unit of each row's float16 values, [r, 1]: a power of two, built exactly from bits.
+        self._units = None
+        if rounds:
+            exponents = (rows[self._index[0]].int() - _SUM_EXPONENT).clamp_(min=1)
+            self._units = (exponents << _FLOAT32_MANTISSA_BITS).view(torch.float32)
+
+    def encode(self, ranks: int) -> torch.Tensor:
+        """Returns this rank's term of the mean, [r * c]."""
+        values = (self._matrix if self._is_whole else self._matrix[self._index]) / ranks
+        return (values if self._units is None else values.div_(self._units).half()).flatten()
+
+    def decode(self, total: torch.Tensor) -> None:
+        """Overwrites the gradient with the sum of all ranks' terms."""
+        mean = total.view(self._shape)
+        if self._units is not None:
+            mean = mean.float().mul_(self._units)
+        if self._is_whole:
+            self._matrix.copy_(mean)
+        else:
+            self._matrix.zero_()[self._index] = mean  # the ranks' zeros may differ in sign
