@@ -39,10 +39,11 @@ registry<stream_compressor_factory> built_in_stream_compressors() {
     {"powersgd",
      "low-rank approximation of weight matrices (PowerSGD: Vogels et al. 2019)",
      powersgd});
-  result.add({"caps",
-              "convergence-aware parameter skipping: omits layers or blocks "
-              "that have nearly stopped changing (CaPS-Learn)",
-              caps_skipping});
+  result.add(
+    {"caps",
+     "convergence-aware parameter skipping: sends only the elements that "
+     "change the weights in bfloat16 (PULSE), or only such layers (CaPS-Learn)",
+     caps_skipping});
   return result;
 }
 

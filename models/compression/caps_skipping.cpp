@@ -4,7 +4,6 @@
 #include "models/compression/parts.hpp"
 #include "models/compression/value_format.hpp"
 #include "models/kernels/fused_pass.hpp"
-#include "models/kernels/nearest_half.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/clone.h>
@@ -24,38 +23,40 @@ namespace {
 
 struct caps_options {
   std::string detection = "all";
-  /// Decimal digits to compare; negative for exact comparison.
-  double round_factor = 4;
+  /// Decimal digits to compare; negative for the precision of `values`.
+  double round_factor = -1;
   double sample = 0.05;
-  int64_t block = 0;
+  int64_t block = 1;
   std::string metric = "loss";
-  skip_threshold_options threshold;
-  value_format values;
+  skip_threshold_options threshold{.unchange_rate = 100, .adjust_rate = 0};
+  value_format values{"bfloat16"};
   bool error_feedback = true;
 
   rounding_digits digits() const {
     return round_factor < 0 ? rounding_digits{} : round_factor;
   }
 
-  wire_precision precision() const {
-    return values.rounds() ? wire_precision::half : wire_precision::exact;
-  }
+  /// Single elements need neither a threshold nor a list of regions.
+  bool has_regions() const { return block != 1; }
 };
 
-/// Selects the regions to send.
+/// Selects the ranges to send.
 class region_selector {
 public:
   region_selector(const caps_options& options, const parameter_layout& layout,
                   random_stream& stream)
-    : options_(options), parts_(change_regions(layout, options.block)),
-      numel_(layout.numel()), threshold_(options.threshold.unchange_rate) {
+    : options_(options), numel_(layout.numel()),
+      threshold_(options.threshold.unchange_rate) {
+    if (!options.has_regions())
+      return;
+    parts_ = change_regions(layout, options.block);
     if (options.detection != "all")
       samples_ = random_samples(parts_, options.sample, stream);
   }
 
-  const std::vector<element_range>& parts() const noexcept { return parts_; }
-
-  double threshold() const noexcept { return threshold_; }
+  std::optional<double> threshold() const noexcept {
+    return options_.has_regions() ? std::optional{threshold_} : std::nullopt;
+  }
 
   void observe(double loss, double accuracy) {
     if (adjusts_at(options_.threshold, observed_))
@@ -64,16 +65,14 @@ public:
     ++observed_;
   }
 
-  /// Selects by comparing two parameter versions.
-  std::vector<bool> select(const at::Tensor& now, const at::Tensor& before) {
-    return select(now, before, options_.precision());
-  }
-
-  /// The same, with `now` rounded as `precision` specifies.
-  std::vector<bool> select(const at::Tensor& now, const at::Tensor& before,
-                           wire_precision precision) {
+  /// Selects by comparing `now`, rounded to `precision`, with `before`.
+  std::vector<element_range> select(const at::Tensor& now,
+                                    const at::Tensor& before,
+                                    wire_precision precision) {
     auto digits = options_.digits();
     count_passes(2 * (samples_.empty() ? 1 : options_.sample), now);
+    if (!options_.has_regions())
+      return changed_ranges(now, before, digits, precision);
     auto unchanged
       = samples_.empty()
           ? unchanged_percent(now, before, parts_, digits, precision)
@@ -84,23 +83,33 @@ public:
       count_passes(4, now);
       count_changes(now, before, digits, changes_, precision);
     }
-    return regions_to_send(unchanged, threshold_);
+    return below_threshold(unchanged);
   }
 
-  /// Adds the new gradient to `unsent` and selects by the effect of a step
-  /// along the sum.
-  std::vector<bool> select(const at::Tensor& unsent, const unsent_step& step) {
-    auto unchanged = add_unsent(unsent, step, parts_, options_.digits());
-    if (options_.detection == "all") {
-      count_passes(2, unsent);
-      return regions_to_send(unchanged, threshold_);
+  /// Adds `update` to `unsent`, and selects by the effect of that sum on the
+  /// weights.
+  std::vector<element_range> select(const at::Tensor& unsent,
+                                    const gradient_to_send& update) {
+    auto digits = options_.digits();
+    auto rate = update.effect == update_effect::applied ? -update.learning_rate
+                                                        : update.learning_rate;
+    if (digits && options_.has_regions() && options_.detection == "all") {
+      count_passes(2, unsent); // the general case below, in a single pass
+      return below_threshold(add_unsent(
+        unsent, {update.values, update.weights, rate}, parts_, digits));
     }
-    auto after = at::empty_like(unsent);
-    fused_pass(into(after), from(step.weights, unsent),
-               [c = coefficient{-step.learning_rate}](auto w, auto r) {
-                 return w + c * r;
-               });
-    return select(after, step.weights, wire_precision::exact);
+    unsent.add_(update.values);
+    // An element's rounding error waits for its next nonzero update. Otherwise
+    // each row of an embedding would be sent several times.
+    if (!digits && update.effect == update_effect::unknown)
+      return select(options_.has_regions() ? unsent : update.values,
+                    at::zeros_like(unsent), wire_precision::exact);
+    auto stepped = at::empty_like(unsent);
+    fused_pass(into(stepped), from(update.weights, unsent),
+               [c = coefficient{-rate}](auto w, auto r) { return w + c * r; });
+    auto precision
+      = digits ? wire_precision::exact : options_.values.precision();
+    return select(stepped, at_precision(update.weights, precision), precision);
   }
 
   void visit_state(state_visitor& visitor) {
@@ -116,6 +125,11 @@ public:
   }
 
 private:
+  std::vector<element_range>
+  below_threshold(const std::vector<double>& unchanged) const {
+    return chosen_ranges(parts_, regions_to_send(unchanged, threshold_));
+  }
+
   void adjust() {
     const auto& threshold = options_.threshold;
     metrics_.push_back(metric_sum_
@@ -174,8 +188,7 @@ private:
       return drop_frozen(x);
     if (!unsent_.defined())
       unsent_ = at::zeros_like(x.values);
-    auto sent = counted(
-      selector_.select(unsent_, {x.values, x.weights, x.learning_rate}));
+    auto sent = counted(selector_.select(unsent_, x));
     auto result = pack_parts(unsent_, sent, format_);
     add_decompressed(result, -1, unsent_);
     return result;
@@ -188,40 +201,30 @@ private:
   compressed_vector drop_frozen(const gradient_to_send& x) {
     auto active = previous_.defined()
                     ? selector_.select(copy_, previous_, wire_precision::exact)
-                    : std::vector<bool>(selector_.parts().size(), true);
+                    : std::vector{element_range{0, x.values.numel()}};
     previous_ = std::exchange(copy_, at::clone(x.weights));
     return pack_parts(x.values, counted(active), format_);
   }
 
   compressed_vector compress_parameters(const at::Tensor& weights,
                                         random_stream&) override {
-    auto sent
-      = counted(selector_.select(weights, residual_ ? copy_ : previous_));
+    auto sent = counted(selector_.select(weights, residual_ ? copy_ : previous_,
+                                         format_.precision()));
     auto result = pack_parts(weights, sent, format_);
     place_decompressed(result, copy_);
     if (!residual_)
-      save_previous(weights);
+      previous_ = at_precision(weights, format_.precision());
     return result;
   }
 
-  /// Saves the weights for comparison in the next step.
-  void save_previous(const at::Tensor& weights) {
-    if (format_.rounds())
-      fused_pass(into(previous_), from(weights),
-                 [](auto w) { return nearest_half(w); });
-    else
-      previous_.copy_(weights);
-  }
-
-  /// Updates the per-layer skip statistics and returns the ranges to send.
-  std::vector<element_range> counted(const std::vector<bool>& sent) {
-    auto result = chosen_ranges(selector_.parts(), sent);
-    auto next = result.begin();
+  /// Adds the ranges to the per-layer skip statistics, and returns them.
+  std::vector<element_range> counted(std::vector<element_range> sent) {
+    auto next = sent.begin();
     for (const auto& [whole, record] : layers_) {
       auto end = whole.offset + whole.numel;
       record->elements += whole.numel;
       record->skipped += whole.numel;
-      for (; next != result.end() && next->offset < end; ++next) {
+      for (; next != sent.end() && next->offset < end; ++next) {
         auto last = next->offset + next->numel;
         record->skipped
           -= std::min(end, last) - std::max(whole.offset, next->offset);
@@ -229,7 +232,7 @@ private:
           break; // the range extends into the next layer
       }
     }
-    return result;
+    return sent;
   }
 
   struct layer {
@@ -265,7 +268,7 @@ public:
                    "frequently changed (history)");
     visitor.real("round_factor", x.round_factor, between(-1, 15),
                  "decimal digits to round to before comparing (3.3: multiples "
-                 "of 0.0005); negative: exact comparison");
+                 "of 0.0005); negative: compare at `precision`");
     visitor.real("sample", x.sample, {.min = 0, .max = 1, .min_open = true},
                  "fraction of each layer or block to sample");
     visitor.integer(
@@ -293,6 +296,14 @@ public:
     visitor.boolean("error_feedback", x.error_feedback,
                     "error feedback: send skipped values later; otherwise drop "
                     "them, as published");
+    if (!x.has_regions()) {
+      for (auto name : {"detection", "sample", "unchange_rate", "adjust_rate",
+                        "lower_bound", "max_bound", "scheduling_freq",
+                        "history_length", "metric"})
+        visitor.mark_ineffective(
+          name, "block is 1; set block = 0 to skip whole layers");
+      return;
+    }
     if (x.detection == "all")
       visitor.mark_ineffective("sample", "detection is \"all\"");
     if (x.threshold.adjust_rate != 0)
@@ -308,12 +319,16 @@ public:
     return std::make_unique<caps_compressor>(options_, layout, stream);
   }
 
-  bool only_skips_ranges() const override { return !options_.values.rounds(); }
+  bool only_skips_ranges() const override { return true; }
 
   void check() const override {
     const auto& x = options_.threshold;
     caps::check(x);
-    if (x.adjust_rate > 0
+    if (!options_.has_regions() && !options_.error_feedback)
+      throw input_error(
+        "caps: error_feedback = false would freeze each element that is "
+        "unchanged once; remove it, or set block = 0 for the published rule");
+    if (options_.has_regions() && x.adjust_rate > 0
         && !between(x.lower_bound, x.max_bound).contains(x.unchange_rate))
       throw input_error(
         fmt::format("caps: unchange_rate {} lies outside lower_bound {} to "
@@ -321,7 +336,11 @@ public:
                     x.unchange_rate, x.lower_bound, x.max_bound));
   }
 
-  compressor_traits traits() const override { return {.needs_loss = true}; }
+  compressor_traits traits() const override {
+    return {.needs_loss = true,
+            .assumes_sgd
+            = options_.error_feedback && options_.digits().has_value()};
+  }
 
 private:
   caps_options options_;

@@ -5,17 +5,18 @@
 
 namespace caps {
 
-/// CaPS, convergence-aware parameter skipping (the published program
-/// CaPS-Learn): skips layers, or blocks of layers, in which at least
-/// `unchange_rate` percent of the elements are unchanged.
+/// CaPS, convergence-aware parameter skipping. By default, it sends an element
+/// only if that changes a weight at `precision` (PULSE, arXiv 2602.03839).
 ///
-/// A parameter is unchanged if it equals the receiver's replica, so slow drift
-/// is eventually sent. A gradient element is unchanged if the parameter w
-/// equals w - lr r, where r is the accumulated unsent gradient. Skipped
-/// gradients are added to the block's next transmission (error feedback).
+/// A parameter is unchanged if its rounded value equals the receiver's replica.
+/// Updates accumulate in a residual r, which also keeps their rounding errors.
+/// An element of r is unchanged if the weight rounds to the same value with and
+/// without it. If the `update_effect` is unknown, only zeros are unchanged.
 ///
-/// With `precision` = "half", values are sent as float16. Gradient rounding
-/// errors stay in r; parameters are compared after rounding.
+/// The other options give the rule of the published program CaPS-Learn. A layer
+/// or a `block` is skipped if at least `unchange_rate` percent of it is
+/// unchanged. `round_factor` compares decimal digits, and estimates an unknown
+/// effect as w - lr r.
 ///
 /// With `error_feedback` = false as published: parameters are compared with
 /// those of the step before, and the next gradient of an unchanged part is

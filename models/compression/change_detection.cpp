@@ -1,7 +1,9 @@
 #include "models/compression/change_detection.hpp"
 
+#include "models/compression/compressed_vector.hpp"
 #include "models/kernels/nearest_half.hpp"
 
+#include <ATen/ops/empty_like.h>
 #include <ATen/ops/from_blob.h>
 
 #include <fmt/format.h>
@@ -24,6 +26,16 @@ double rounding_scale(double digits) {
   return std::pow(10.0, digits);
 }
 
+/// Calls `f` with a function that rounds elements or tensors to `precision`.
+template <class F>
+auto with_wire_rounding(wire_precision precision, F f) {
+  if (precision == wire_precision::half)
+    return f([](auto x) { return nearest_half(x); });
+  if (precision == wire_precision::bfloat16)
+    return f([](auto x) { return nearest_bfloat16(x); });
+  return f([](auto x) { return x; });
+}
+
 /// Calls `f` with an equality predicate on elements or tensors. It converts its
 /// first argument to the wire precision and rounds both to `digits`.
 template <class F>
@@ -35,9 +47,21 @@ auto with_equality(rounding_digits digits, wire_precision precision, F f) {
       return nearbyint(c * arriving(x)) == nearbyint(c * y);
     });
   };
-  return precision == wire_precision::half
-           ? compare([](auto x) { return nearest_half(x); })
-           : compare([](auto x) { return x; });
+  return with_wire_rounding(precision, compare);
+}
+
+template <class T, class Equal>
+std::vector<element_range> unequal_ranges(const T* x, const T* y, int64_t numel,
+                                          Equal equal) {
+  std::vector<element_range> result;
+  for (int64_t i = 0; i < numel; ++i) {
+    auto first = i;
+    while (i < numel && !equal(x[i], y[i]))
+      ++i;
+    if (i > first)
+      result.push_back({first, i - first});
+  }
+  return result;
 }
 
 double percent(int64_t part, int64_t whole) {
@@ -111,6 +135,30 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
       result.push_back({entry.offset + i, std::min(step, entry.numel - i)});
   }
   return result;
+}
+
+at::Tensor at_precision(const at::Tensor& x, wire_precision precision) {
+  auto result = at::empty_like(x);
+  with_wire_rounding(
+    precision, [&](auto rule) { fused_pass(into(result), from(x), rule); });
+  return result;
+}
+
+std::vector<element_range> changed_ranges(const at::Tensor& now,
+                                          const at::Tensor& before,
+                                          rounding_digits digits,
+                                          wire_precision precision) {
+  auto now_here = host_vector(now);
+  auto before_here = host_vector(before);
+  flat_view x{now_here};
+  flat_view y{before_here};
+  fused::check({0, x.numel()}, x, &y, &y + 1);
+  return with_equality(digits, precision, [&](auto equal) {
+    if (auto p = x.elements<float>())
+      return unequal_ranges(p, y.elements<float>(), x.numel(), equal);
+    return unequal_ranges(x.elements<double>(), y.elements<double>(), x.numel(),
+                          equal);
+  });
 }
 
 std::vector<double> unchanged_percent(const at::Tensor& now,

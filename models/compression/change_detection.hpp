@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/base/random_stream.hpp"
+#include "models/compression/value_format.hpp"
 #include "models/kernels/fused_pass.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
@@ -33,11 +34,20 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
 /// 0.0005. NaN never compares equal.
 using rounding_digits = std::optional<double>;
 
-/// Precision in which `now` would be transmitted, and is therefore compared.
-enum class wire_precision : uint8_t { exact, half };
+/// Returns a copy of the flat vector `x` with each element rounded to
+/// `precision`, in the dtype of `x`.
+at::Tensor at_precision(const at::Tensor& x, wire_precision precision);
 
-/// Returns the percentage of equal elements in each region of `now` and
-/// `before`, in one pass.
+/// Returns the maximal ranges of elements in which `now`, rounded to
+/// `precision`, differs from `before`.
+/// @throws error unless both are flat vectors of one length, of float or double
+std::vector<element_range> changed_ranges(const at::Tensor& now,
+                                          const at::Tensor& before,
+                                          rounding_digits digits,
+                                          wire_precision precision);
+
+/// Returns the percentage of equal elements in each region of `now`, rounded to
+/// `precision`, and `before`, in one pass.
 /// @throws error if the tensors or regions do not match
 std::vector<double>
 unchanged_percent(const at::Tensor& now, const at::Tensor& before,

@@ -114,10 +114,11 @@ void check_length(const compressed_vector& x, const char* name,
            fmt::format("it has {} {}, expected {}", part.numel(), name, numel));
 }
 
-/// Throws unless the values have dtype `type` or Half.
+/// Throws unless the values have dtype `type`, Half or BFloat16.
 void check_elements(const compressed_vector& x, at::ScalarType type) {
-  auto half = x.values.defined() && x.values.scalar_type() == at::kHalf;
-  check_part(x, "values", x.values, half ? at::kHalf : type);
+  auto sent = x.values.defined() ? x.values.scalar_type() : type;
+  auto is_rounded = sent == at::kHalf || sent == at::kBFloat16;
+  check_part(x, "values", x.values, is_rounded ? sent : type);
 }
 
 /// Throws if there are more values than elements.
@@ -217,11 +218,13 @@ void decode_few_bits(const compressed_vector& compressed, bool add, T weight,
   }
 }
 
-/// Calls `f` with the elements that were sent, of type T or of half precision.
+/// Calls `f` with the elements that were sent, of type T or of 16 bits.
 template <class T, class F>
 void with_values(const compressed_vector& x, F f) {
   if (x.values.scalar_type() == at::kHalf)
     f(static_cast<const at::Half*>(x.values.data_ptr<at::Half>()));
+  else if (x.values.scalar_type() == at::kBFloat16)
+    f(static_cast<const at::BFloat16*>(x.values.data_ptr<at::BFloat16>()));
   else
     f(static_cast<const T*>(x.values.data_ptr<T>()));
 }
@@ -381,6 +384,8 @@ void place_decompressed(const compressed_vector& compressed,
   if (compressed.kind != compression_kind::parts
       && compressed.kind != compression_kind::none)
     refuse(compressed, "this kind cannot overwrite elements in place");
+  if (compressed.values.numel() == 0)
+    return;
   fused::mark_written(view);
   auto place = [&]<class T>(T* out) {
     for_each_part<T>(compressed, [=](element_range range, auto value) {
@@ -393,12 +398,10 @@ void place_decompressed(const compressed_vector& compressed,
     return place(p);
   if (auto p = view.elements<double>())
     return place(p);
-  int64_t first = 0;
-  for (const auto& range : ranges_of(compressed)) {
-    target.narrow(0, range.offset, range.numel)
-      .copy_(compressed.values.narrow(0, first, range.numel));
-    first += range.numel;
-  }
+  // There may be millions of ranges, too many for a transfer each.
+  auto here = target.cpu();
+  place_decompressed(compressed, here);
+  target.copy_(here);
 }
 
 void add_decompressed(const compressed_vector& x, double factor,

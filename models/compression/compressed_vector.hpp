@@ -44,8 +44,8 @@ struct compressed_vector {
   compression_kind kind = compression_kind::none;
   /// Length of the uncompressed vector.
   int64_t numel = 0;
-  /// Elements as float, double or Half (value_format.hpp), or quantization
-  /// levels as Byte, such as 128 + 127 x/scale.
+  /// Elements as float, double, Half or BFloat16 (value_format.hpp), or
+  /// quantization levels as Byte, such as 128 + 127 x/scale.
   at::Tensor values{};
   /// Byte-encoded indices (packed_indices.hpp), ranges (packed_ranges.hpp) or
   /// matrix shapes (low_rank.hpp).

@@ -9,6 +9,17 @@
 
 namespace caps {
 
+/// How much of a vector a compressor defers to later messages. It decides which
+/// runs warn of lost accuracy; see actors/protocols/compression.md.
+enum class compression_strength : uint8_t {
+  /// As with 4 bits or more per element.
+  mild,
+  /// As with signs.
+  strong,
+  /// As with 1 % of the elements.
+  extreme,
+};
+
 /// Interface for stateless, lossy vector compression. The caller tracks the
 /// compression error, with `error_feedback` or a public copy (CHOCO-SGD).
 /// Thread-safe.
@@ -34,6 +45,10 @@ public:
   /// Estimates the fraction of the squared norm of a vector of `numel` elements
   /// that sparsification retains, in (0, 1]; 1 if every element is sent.
   virtual double retained_fraction(int64_t /*numel*/) const { return 1; }
+
+  virtual compression_strength strength() const noexcept {
+    return compression_strength::mild;
+  }
 };
 
 using compressor_factory = factory<std::unique_ptr<compressor>>;

@@ -135,7 +135,8 @@ public:
   compressor_traits traits() const override {
     auto inner = inner_->make();
     return {.compresses = !inner->is_exact(),
-            .fixed_size = inner->fixed_size()};
+            .fixed_size = inner->fixed_size(),
+            .strength = inner->strength()};
   }
 
 private:

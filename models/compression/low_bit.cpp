@@ -81,6 +81,11 @@ public:
 
   bool fixed_size() const noexcept override { return true; }
 
+  compression_strength strength() const noexcept override {
+    return Levels::bits == 1 ? compression_strength::strong
+                             : compression_strength::mild;
+  }
+
 private:
   static constexpr int64_t in_byte = 8 / Levels::bits;
 

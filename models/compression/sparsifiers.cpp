@@ -65,6 +65,11 @@ public:
 
   bool fixed_size() const noexcept override { return true; }
 
+  compression_strength strength() const noexcept override {
+    return ratio_ <= 0.01 ? compression_strength::extreme
+                          : compression_strength::mild;
+  }
+
 private:
   double ratio_;
   value_format format_;
@@ -97,6 +102,11 @@ public:
   }
 
   bool fixed_size() const noexcept override { return true; }
+
+  compression_strength strength() const noexcept override {
+    return ratio_ < 0.1 ? compression_strength::extreme
+                        : compression_strength::mild;
+  }
 
 private:
   double ratio_;

@@ -48,7 +48,8 @@ compressed_vector stream_compressor::encode_gradient(const gradient_to_send& x,
     for (auto [offset, numel] : x.missing)
       values.narrow(0, offset, numel).zero_();
   }
-  auto result = compress_gradient({values, x.weights, x.learning_rate}, stream);
+  auto result = compress_gradient(
+    {values, x.weights, x.learning_rate, {}, x.effect}, stream);
   count(values, result);
   if (x.missing.empty() || !feeds_back_errors())
     return result;

@@ -3,7 +3,7 @@
 #include "messages/base/options.hpp"
 #include "messages/base/random_stream.hpp"
 #include "messages/base/registry.hpp"
-#include "models/compression/compressed_vector.hpp"
+#include "models/compression/compressor.hpp"
 #include "models/kernels/vector_loop.hpp"
 #include "models/tensor/parameter_layout.hpp"
 #include "models/tensor/state.hpp"
@@ -39,16 +39,27 @@ struct compression_stats {
   compression_stats& operator+=(const compression_stats& x);
 };
 
-/// A gradient to be sent.
+/// How an update g relates to its sender's weights w.
+enum class update_effect : uint8_t {
+  /// They will become w - learning_rate g.
+  sgd_step,
+  /// They have been w + learning_rate g, as for a pseudo-gradient.
+  applied,
+  /// For example, g is a gradient for an optimizer with state.
+  unknown,
+};
+
+/// A gradient or another update to be sent.
 struct gradient_to_send {
   const at::Tensor& values;
-  /// The parameters it was computed on.
+  /// The sender's parameters.
   const at::Tensor& weights;
-  /// Learning rate that the receiver will apply.
+  /// The learning rate for a gradient; 1 for other updates.
   double learning_rate = 0;
   /// The tensors without a gradient. The receiver must discard what it decodes
   /// for them; error feedback sends that again with their next gradient.
   std::vector<element_range> missing{};
+  update_effect effect = update_effect::sgd_step;
 };
 
 /// Stateful compressor for a stream of gradients or parameters. Receivers apply
@@ -125,8 +136,12 @@ struct compressor_traits {
   /// Whether the size of a message depends on the shapes of the tensors, which
   /// [target] must then have.
   bool needs_shapes = false;
-  /// Whether it uses `stream_compressor::observe`, which [privacy] rules out.
+  /// Whether it uses `stream_compressor::observe` or
+  /// `gradient_to_send::weights`, which [privacy] rules out.
   bool needs_loss = false;
+  /// Whether it treats `update_effect::unknown` as a step of SGD.
+  bool assumes_sgd = false;
+  compression_strength strength = compression_strength::mild;
 };
 
 inline constexpr compressor_traits no_compression{.compresses = false,
@@ -150,8 +165,8 @@ public:
   /// gradient (EF21).
   virtual bool sums_gradients() const { return false; }
 
-  /// Whether it only omits whole ranges and sends the other values exactly, so
-  /// that a sum of its outputs can be sent in the same way.
+  /// Whether it saves bytes by omitting ranges, which a ring then also omits
+  /// from the sums of its outputs. The sums are not rounded.
   virtual bool only_skips_ranges() const { return false; }
 };
 

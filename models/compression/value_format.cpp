@@ -25,12 +25,21 @@ at::Tensor to_half(const at::Tensor& x) {
 }
 
 void value_format::describe(option_visitor& visitor) {
-  visitor.choice("precision", name_, {"full", "half"},
-                 "precision of transmitted values: full, or half (float16)");
+  visitor.choice(
+    "precision", name_, {"full", "half", "bfloat16"},
+    "precision of transmitted values: full, half (float16) or bfloat16");
+}
+
+wire_precision value_format::precision() const noexcept {
+  if (name_ == "full")
+    return wire_precision::exact;
+  return name_ == "half" ? wire_precision::half : wire_precision::bfloat16;
 }
 
 at::Tensor value_format::encode(const at::Tensor& x) const {
-  return rounds() ? to_half(x) : x;
+  if (precision() == wire_precision::bfloat16)
+    return x.to(at::kBFloat16);
+  return precision() == wire_precision::half ? to_half(x) : x;
 }
 
 } // namespace caps

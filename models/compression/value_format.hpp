@@ -4,7 +4,9 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <cstdint>
 #include <string>
+#include <utility>
 
 namespace caps {
 
@@ -12,14 +14,22 @@ namespace caps {
 /// bits). Returns `x` unchanged if a value overflows the float16 range (65504).
 at::Tensor to_half(const at::Tensor& x);
 
-/// Wire precision of compressed values: full or float16. Error feedback treats
-/// the rounding error like any other compression error.
+/// Precision in which values are transmitted.
+enum class wire_precision : uint8_t { exact, half, bfloat16 };
+
+/// The option that selects a `wire_precision`. Error feedback treats the
+/// rounding error like any other compression error.
 class value_format {
 public:
+  value_format() = default;
+
+  /// @param name the option's default
+  explicit value_format(std::string name) : name_(std::move(name)) {}
+
   /// Option: precision.
   void describe(option_visitor& visitor);
 
-  bool rounds() const noexcept { return name_ == "half"; }
+  wire_precision precision() const noexcept;
 
   /// Converts a host tensor to the wire precision.
   at::Tensor encode(const at::Tensor& x) const;

@@ -2,6 +2,8 @@
 
 #include "models/kernels/rule_values.hpp"
 
+#include <c10/util/BFloat16.h>
+
 #include <algorithm>
 #include <bit>
 #include <cstdint>
@@ -31,6 +33,17 @@ inline double nearest_half(double x) {
 }
 inline whole_tensor nearest_half(const whole_tensor& x) {
   return {x.value.to(at::kHalf).to(x.value.scalar_type())};
+}
+
+/// Rounds `x` to the nearest bfloat16 value (8 significant bits), ties to even.
+inline float nearest_bfloat16(float x) {
+  return static_cast<float>(c10::BFloat16{x});
+}
+inline double nearest_bfloat16(double x) {
+  return nearest_bfloat16(static_cast<float>(x));
+}
+inline whole_tensor nearest_bfloat16(const whole_tensor& x) {
+  return {x.value.to(at::kBFloat16).to(x.value.scalar_type())};
 }
 
 } // namespace caps

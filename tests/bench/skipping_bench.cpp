@@ -42,6 +42,10 @@ struct skipping_fixture {
     buffers = at::zeros({layout.buffer_numel()}, at::kFloat);
     data.input = at::full({batch_size, 1, 28, 28}, 0.5, at::kFloat);
     data.target = at::zeros({batch_size}, at::kLong);
+    options.insert({{"block", int64_t{0}},
+                    {"round_factor", 4.0},
+                    {"unchange_rate", 10.0},
+                    {"precision", std::string{"full"}}});
     sender = test::configured(built_in_stream_compressors(), "caps",
                               std::move(options))
                ->make(layout, stream);

@@ -53,8 +53,7 @@ public:
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     auto options = ring_;
-    options.learning_rate
-      = [&node] { return node.optimizer().learning_rate(); };
+    options.terms = update_kind::gradient;
     return std::make_unique<allreduce_sgd_peer>(node, std::move(options));
   }
 

@@ -48,6 +48,20 @@ stream_compressor& update_codec::compressor_of(node_id to,
   return *result;
 }
 
+void update_codec::set_effect(const std::string& field,
+                              gradient_to_send& update) const {
+  auto kind = kinds_.contains(field) ? kinds_.at(field) : update_kind::other;
+  update.effect = update_effect::unknown;
+  if (kind == update_kind::pseudo_gradient) {
+    update.effect = update_effect::applied;
+  } else if (kind == update_kind::gradient) {
+    const auto& rule = node_.optimizer_settings();
+    update.learning_rate = rule.learning_rate();
+    if (rule.is_plain())
+      update.effect = update_effect::sgd_step;
+  }
+}
+
 named_values update_codec::encode(node_id to, named_values values) {
   auto batch = last_batch_;
   if (values.contains("loss") && values.contains("correct")
@@ -63,11 +77,11 @@ named_values update_codec::encode(node_id to, named_values values) {
       continue;
     auto& compressor = compressor_of(to, name + quantity_, node_.stream());
     compressor.observe(batch.loss, accuracy(batch.correct, batch.samples));
-    values.set_compressed(
-      name, compressor.encode_gradient({value.contiguous(), weights,
-                                        learning_rate_ ? learning_rate_() : 1,
-                                        missing_ranges(to, values)},
-                                       node_.stream()));
+    auto flat = value.contiguous();
+    gradient_to_send update{flat, weights, 1, missing_ranges(to, values)};
+    set_effect(name, update);
+    values.set_compressed(name,
+                          compressor.encode_gradient(update, node_.stream()));
   }
   if (values.compressed_fields().empty())
     throw error("no message field has the shape of the parameters, so there is "

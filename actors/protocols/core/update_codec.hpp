@@ -2,9 +2,9 @@
 
 #include "actors/node/node_context.hpp"
 #include "actors/protocols/core/codec.hpp"
+#include "actors/protocols/core/update_kind.hpp"
 #include "models/compression/stream_compressor.hpp"
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,11 +24,12 @@ namespace caps {
 class update_codec final : public codec {
 public:
   /// @param node, factory must outlive this object
-  /// @param learning_rate returns the factor that turns an update into a change
-  ///   of the parameters; by default 1
-  update_codec(node_context& node, const stream_compressor_factory& factory,
-               std::function<double()> learning_rate = {})
-    : node_(node), factory_(factory), learning_rate_(std::move(learning_rate)) {
+  update_codec(node_context& node, const stream_compressor_factory& factory)
+    : node_(node), factory_(factory) {}
+
+  /// Declares what a field means. The default is `update_kind::other`.
+  void declare(const std::string& field, update_kind kind) {
+    kinds_[field] = kind;
   }
 
   /// Makes compressors that sample elements choose the same ones on all nodes.
@@ -68,12 +69,13 @@ private:
   /// Returns the ranges of `missing_field` within the receiver's parameters.
   std::vector<element_range> missing_ranges(node_id to,
                                             const named_values& values) const;
+  void set_effect(const std::string& field, gradient_to_send& update) const;
   stream_compressor& compressor_of(node_id to, const std::string& field,
                                    random_stream& stream);
 
   node_context& node_;
   const stream_compressor_factory& factory_;
-  std::function<double()> learning_rate_;
+  std::map<std::string, update_kind> kinds_;
   bool shares_samples_ = false;
   std::optional<element_range> part_;
   std::string quantity_;

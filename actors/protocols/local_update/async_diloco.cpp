@@ -25,8 +25,9 @@ class async_diloco_worker final : public role {
 public:
   async_diloco_worker(node_context& node,
                       const parameter_server_options& serving,
-                      int64_t local_steps, double outer_rate)
-    : role(node, "async_diloco"), servers_(*this, serving, outer_rate) {
+                      int64_t local_steps)
+    : role(node, "async_diloco"),
+      servers_(*this, serving, update_kind::pseudo_gradient) {
     on("train", [this, local_steps](const event& reply) {
       auto steps = reply.values.contains("local_steps")
                      ? reply.values.count("local_steps")
@@ -150,12 +151,11 @@ public:
   int64_t local_steps() const override { return options_.local_steps; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
-    auto outer = node.make_outer_optimizer(outer_);
     if (node.role() == node_role::parameter_server)
-      return std::make_unique<async_diloco_server>(node, serving, options_,
-                                                   std::move(outer));
-    return std::make_unique<async_diloco_worker>(
-      node, serving, options_.local_steps, outer->learning_rate());
+      return std::make_unique<async_diloco_server>(
+        node, serving, options_, node.make_outer_optimizer(outer_));
+    return std::make_unique<async_diloco_worker>(node, serving,
+                                                 options_.local_steps);
   }
 
   void check(const node_setting& node) const override {

@@ -31,7 +31,7 @@ public:
                int64_t local_steps, double alpha)
     : role(node, "easgd"), local_steps_(local_steps), alpha_(alpha),
       weighting_(serving.weighting),
-      servers_(*this, serving, {}, push_content::parameters) {
+      servers_(*this, serving, update_kind::other, push_content::parameters) {
     on("train", &easgd_worker::begin_round);
     on("last_step", &easgd_worker::last_step);
     on("push", [this](const event& last) {

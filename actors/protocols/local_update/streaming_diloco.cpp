@@ -45,8 +45,6 @@ public:
           node.parameters().weights().read().options()));
   }
 
-  double learning_rate() const { return rules_.front()->learning_rate(); }
-
   /// Updates one fragment of `parameters`, [P], in place.
   void step(size_t fragment, const at::Tensor& parameters,
             const at::Tensor& gradient) {
@@ -309,7 +307,7 @@ public:
   std::unique_ptr<protocol> make(node_context& node) const override {
     auto ring = on_ring();
     fragment_optimizer outer{node, outer_, ring};
-    ring.learning_rate = [rate = outer.learning_rate()] { return rate; };
+    ring.terms = update_kind::pseudo_gradient;
     return std::make_unique<streaming_peer>(node, options_, std::move(ring),
                                             std::move(outer));
   }

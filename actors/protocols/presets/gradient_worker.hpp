@@ -12,7 +12,8 @@ class gradient_worker final : public role {
 public:
   gradient_worker(node_context& node, std::string_view protocol_name,
                   const parameter_server_options& options)
-    : role(node, protocol_name), servers_(*this, options) {
+    : role(node, protocol_name),
+      servers_(*this, options, update_kind::gradient) {
     on("compute", [this] { gradient("push"); });
     on("push", [this](const event& computed) {
       servers_.push(last_gradient(), computed.batches, "compute");

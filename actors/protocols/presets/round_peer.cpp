@@ -16,8 +16,7 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
   on("end_round", &round_peer::end_round);
   if (auto ring = std::get_if<ring_options>(&group)) {
     averages_updates_ = ring->needs_updates();
-    if (!options.follows_inner_rate)
-      ring->learning_rate = [this] { return outer_rate_; };
+    ring->terms = update_kind::pseudo_gradient;
     group_ = std::make_unique<ring_group>(*this, std::move(*ring));
   } else {
     group_ = std::make_unique<neighbor_group>(

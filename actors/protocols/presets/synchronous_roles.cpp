@@ -17,8 +17,9 @@ class synchronous_worker final : public role {
 public:
   synchronous_worker(node_context& node, std::string_view protocol_name,
                      const parameter_server_options& options,
-                     int64_t local_steps, double outer_rate)
-    : role(node, protocol_name), servers_(*this, options, outer_rate) {
+                     int64_t local_steps)
+    : role(node, protocol_name),
+      servers_(*this, options, update_kind::pseudo_gradient) {
     // A worker that has rejoined ends its rounds at the same steps.
     on("train", [this, local_steps] {
       train(local_steps - step() % local_steps, "push");
@@ -107,8 +108,8 @@ make_synchronous_role(node_context& node, std::string_view protocol_name,
                       const parameter_server_options& options,
                       int64_t local_steps, std::unique_ptr<optimizer> outer) {
   if (node.role() == node_role::worker)
-    return std::make_unique<synchronous_worker>(
-      node, protocol_name, options, local_steps, outer->learning_rate());
+    return std::make_unique<synchronous_worker>(node, protocol_name, options,
+                                                local_steps);
   return make_synchronous_server(
     node, protocol_name, options,
     {std::move(outer),

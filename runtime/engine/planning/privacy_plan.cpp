@@ -234,7 +234,8 @@ void resolve_privacy(scenario& x, const source_map& locations) {
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");
   refuse_if(compression_of(x, locations).needs_loss, "protocol.compressor",
-            "adapts to the training loss, which [privacy] withholds; "
+            "may adapt to the training loss or to local weights, which "
+            "[privacy] withholds; "
             "use another compressor");
   refuse_if(x.stopping.metric.starts_with("train_"), "stopping.metric",
             "[privacy] withholds training metrics; use a test metric");

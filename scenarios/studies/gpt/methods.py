@@ -142,7 +142,8 @@ METHODS = [
         "CaPS, published",  # skips the gradients of whole layers, and drops them
         {"lr": rate(0.008), "digits": digits(4)},
         lambda digits: [
-            'protocol={name="sync_sgd", compressor="caps", error_feedback=false}',
+            'protocol={name="sync_sgd", compressor="caps", error_feedback=false, block=0}',
+            *("protocol.precision=full", "protocol.unchange_rate=10", "protocol.adjust_rate=1"),
             *SHARDS,
             f"protocol.round_factor={digits}",
         ],
@@ -153,6 +154,7 @@ METHODS = [
         {"lr": rate(0.004), "digits": digits(2)},
         lambda digits: [
             'protocol={name="dsgd", compressor="caps", block=64, unchange_rate=50, adjust_rate=0}',
+            "protocol.precision=full",
             f"protocol.round_factor={digits}",
         ],
         adapts_traffic=True,

@@ -46,11 +46,12 @@ std::unique_ptr<caps::stream_compressor> make(std::string_view name,
   return factory->make(layout(), stream);
 }
 
-/// Returns CaPS options with a fixed threshold.
+/// Returns CaPS options for whole layers with a fixed threshold.
 option_values fixed(double digits, double threshold, option_values more = {}) {
   more.insert({{"round_factor", digits},
                {"unchange_rate", threshold},
-               {"adjust_rate", 0.0}});
+               {"block", int64_t{0}},
+               {"precision", std::string{"full"}}});
   return more;
 }
 
@@ -71,6 +72,10 @@ double largest(const at::Tensor& x) {
   return x.abs().max().item().toDouble();
 }
 
+at::Tensor in_bfloat16(const at::Tensor& x) {
+  return x.to(at::kBFloat16).to(x.scalar_type());
+}
+
 } // namespace
 
 TEST_CASE("ranges round-trip through packing", "[stream_compressor]") {
@@ -89,6 +94,63 @@ TEST_CASE("ranges round-trip through packing", "[stream_compressor]") {
   CHECK_THROWS_WITH(caps::unpack_ranges(of({2, 0}), 10), contains("range 0"));
   CHECK_THROWS_WITH(caps::unpack_ranges(of(std::vector<int>(12, 255)), 10),
                     contains("overlong varint"));
+}
+
+TEST_CASE("caps delivers weights exactly in bfloat16", "[stream_compressor]") {
+  auto dtype = GENERATE(at::kFloat, at::kDouble);
+  caps::random_stream stream{8};
+  auto sender = make("caps");
+  auto weights = normal_vector(1, stream).to(dtype);
+  sender->start(weights);
+  auto copy = weights.clone();
+  for (auto scale : {0.0, 0.0, 1e-5, 1e-3, 1e-2, 1.0, 1e6}) {
+    weights += normal_vector(scale, stream).to(dtype);
+    auto changed = in_bfloat16(weights).ne(copy).sum().item().toLong();
+    auto message = sender->encode_parameters(weights, stream);
+    caps::apply_to_replica(message, copy);
+    CHECK(at::equal(copy, in_bfloat16(weights)));
+    CHECK(message.values.numel() == changed);
+    CHECK(caps::size_bytes(message) <= 2 * 1320 * 101 / 100);
+  }
+}
+
+TEST_CASE("caps sends an update once it changes a weight in bfloat16",
+          "[stream_compressor]") {
+  auto is_applied = GENERATE(false, true);
+  auto effect
+    = is_applied ? caps::update_effect::applied : caps::update_effect::sgd_step;
+  caps::random_stream stream{8};
+  auto sender = make("caps");
+  auto weights = normal_vector(1, stream);
+  auto unsent = at::zeros_like(weights);
+  for (int step = 0; step < 10; ++step) {
+    auto update = normal_vector(1e-3, stream);
+    unsent += update;
+    auto other = weights + (is_applied ? 0.5 : -0.5) * unsent;
+    auto expected
+      = in_bfloat16(unsent) * in_bfloat16(other).ne(in_bfloat16(weights));
+    auto message
+      = sender->encode_gradient({update, weights, 0.5, {}, effect}, stream);
+    REQUIRE(at::equal(decompressed(message), expected));
+    CHECK(message.values.numel() > 0);
+    CHECK(message.values.numel() < 1320 / 2);
+    unsent -= expected;
+  }
+}
+
+TEST_CASE("caps skips only zeros if the effect of an update is unknown",
+          "[stream_compressor]") {
+  caps::random_stream stream{8};
+  auto sender = make("caps");
+  auto weights = normal_vector(1, stream);
+  for (int64_t first : {0, 1}) { // alternating elements need the most ranges
+    auto gradient = normal_vector(1e-20, stream);
+    gradient.slice(0, first, 1320, 2).zero_();
+    auto message = sender->encode_gradient(
+      {gradient, weights, 1e-3, {}, caps::update_effect::unknown}, stream);
+    CHECK(at::equal(decompressed(message), in_bfloat16(gradient)));
+    CHECK(caps::size_bytes(message) <= 2 * 1320);
+  }
 }
 
 TEST_CASE("caps skips the gradient regions selected by change detection",
@@ -352,7 +414,8 @@ TEST_CASE("the threshold of caps follows next_threshold",
                                    .scheduling_freq = 3,
                                    .history_length = 2};
   auto metric = GENERATE(as<std::string>{}, "loss", "accuracy");
-  auto sender = make("caps", {{"unchange_rate", 20.0},
+  auto sender = make("caps", {{"block", int64_t{0}},
+                              {"unchange_rate", 20.0},
                               {"adjust_rate", 2.0},
                               {"lower_bound", 17.0},
                               {"max_bound", 23.0},
@@ -440,10 +503,12 @@ TEST_CASE("stream compressors reject conflicting options",
                     contains("error_feedback = false"));
   CHECK_NOTHROW(
     make("random_k", {{"unbiased", true}, {"error_feedback", false}}));
-  CHECK_THROWS_WITH(make("caps", {{"unchange_rate", 90.0}}),
+  CHECK_THROWS_WITH(make("caps", fixed(4, 90, {{"adjust_rate", 1.0}})),
                     contains("max_bound 50"));
   CHECK_THROWS_WITH(make("caps", {{"lower_bound", 60.0}}),
                     contains("above max_bound"));
+  CHECK_THROWS_WITH(make("caps", {{"error_feedback", false}}),
+                    contains("block = 0"));
   CHECK(make("none") == nullptr);
 }
 

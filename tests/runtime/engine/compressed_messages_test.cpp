@@ -94,12 +94,14 @@ recorder execute(const settings_list& settings) {
 
 /// Skips only what did not change at all.
 const settings_list exact{
-  "protocol.compressor=caps", "protocol.round_factor=-1",
+  "protocol.compressor=caps",   "protocol.round_factor=-1",
+  "protocol.block=0",           "protocol.precision=full",
   "protocol.unchange_rate=100", "protocol.adjust_rate=0"};
 
 /// Skips aggressively.
 const settings_list rounded{
-  "protocol.compressor=caps", "protocol.round_factor=2",
+  "protocol.compressor=caps",  "protocol.round_factor=2",
+  "protocol.block=0",          "protocol.precision=full",
   "protocol.unchange_rate=50", "protocol.adjust_rate=0"};
 
 void check_equal(const recorder& x, const recorder& y) {
@@ -193,7 +195,8 @@ TEST_CASE("CaPS reports skipped fractions and its threshold",
   auto protocol = GENERATE(as<std::string>{}, "sync_sgd", "dsgd");
   auto moving
     = settings_list{"protocol.name=" + protocol, "protocol.compressor=caps",
-                    "protocol.round_factor=3",   "protocol.unchange_rate=40",
+                    "protocol.round_factor=3",   "protocol.block=0",
+                    "protocol.precision=full",   "protocol.unchange_rate=40",
                     "protocol.adjust_rate=5",    "protocol.scheduling_freq=3",
                     "protocol.history_length=2"};
   auto result = execute(moving);
@@ -263,7 +266,7 @@ TEST_CASE("invalid compressor settings are rejected", "[compressed_messages]") {
   check_rejected({"protocol.compressor=random_k", "protocol.unbiased=true"},
                  "error_feedback = false");
   check_rejected({"protocol.name=sync_sgd", "protocol.compressor=caps",
-                  "protocol.unchange_rate=70"},
+                  "protocol.block=0", "protocol.adjust_rate=1"},
                  "max_bound");
   check_rejected({"protocol.name=sync_sgd", "protocol.compress_pulls=true"},
                  "needs a compressor");

@@ -578,10 +578,11 @@ TEST_CASE("no compressor silently ignores a key", "[every_key]") {
       // A threshold that moves often, to both of its bounds.
       if (name == "caps")
         more.insert(more.end(),
-                    {"protocol.round_factor=2", "protocol.adjust_rate=4",
-                     "protocol.lower_bound=8", "protocol.max_bound=12",
-                     "protocol.scheduling_freq=2", "protocol.history_length=2",
-                     "training.epochs=6"});
+                    {"protocol.block=0", "protocol.precision=full",
+                     "protocol.unchange_rate=10", "protocol.round_factor=2",
+                     "protocol.adjust_rate=4", "protocol.lower_bound=8",
+                     "protocol.max_bound=12", "protocol.scheduling_freq=2",
+                     "protocol.history_length=2", "training.epochs=6"});
       check_keys({more, {"protocol"}, {}, {"protocol.min_workers"}});
     }
 }

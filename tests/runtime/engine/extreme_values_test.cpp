@@ -401,7 +401,7 @@ TEST_CASE("keys of optional features at their extremes", "[extreme_values]") {
   check_tables({"protocol.aggregation=trimmed_mean"}, {"protocol.trim"});
   check_tables({"protocol.aggregation=centered_clipping", "training.steps=1"},
                {"protocol.clip"});
-  check_tables({"protocol={compressor='caps', detection='random'}"},
+  check_tables({"protocol={compressor='caps', block=0, detection='random'}"},
                {"protocol.sample", "protocol.block"});
   check_tables({"lr_schedule={kind='step', warmup=2}"}, {"lr_schedule."});
 }

@@ -23,6 +23,8 @@ client_model::client_model(role& owner, const federated_options& options)
     return;
   codec_ = std::make_unique<update_codec>(owner.node(),
                                           options.compression.factory());
+  if (options.aggregation.is_mean())
+    codec_->declare("delta", update_kind::pseudo_gradient);
   owner.declare_message(upload_kind(tier_of(owner.node())),
                         {.codec = codec_.get()});
   owner.state("upload_codec", *codec_, {.retained = true});

@@ -58,8 +58,10 @@ ring_group::ring_group(role& owner, ring_options options)
   if (options_.compresses_sums())
     return;
   for (auto fragment : fragments_) {
-    auto& compression = codecs_.emplace_back(
-      owner.node(), options_.compression.factory(), options_.learning_rate);
+    auto& compression
+      = codecs_.emplace_back(owner.node(), options_.compression.factory());
+    if (options_.aggregation.is_mean())
+      compression.declare(ring_term_field, options_.terms);
     compression.restrict_to(fragment);
     // Nodes that sample the same elements tend to skip the same blocks.
     if (options_.sends_sums())

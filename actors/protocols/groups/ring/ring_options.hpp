@@ -1,11 +1,11 @@
 #pragma once
 
 #include "actors/node/protocol.hpp"
+#include "actors/protocols/core/update_kind.hpp"
 #include "models/compression/stream_compressor.hpp"
 #include "models/rules/aggregation.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -57,8 +57,8 @@ struct ring_options {
   compressor_choice compression{};
   /// Clipping starts from the previous result, at first zero.
   aggregation_rule aggregation{};
-  /// For adaptive compressors; see `update_codec`.
-  std::function<double()> learning_rate{};
+  /// What the terms mean, for compressors.
+  update_kind terms = update_kind::other;
   /// Whether each term is weighted by the `gradient_ready::count` of its node's
   /// last gradient. Requires the mean as `aggregation`.
   bool weights_by_count = false;

@@ -23,19 +23,15 @@ at::Tensor slice_of(const at::Tensor& vector, const element_range& part) {
 } // namespace
 
 server_group::server_group(role& owner, const parameter_server_options& options,
-                           std::optional<double> server_rate,
-                           push_content content)
-  : owner_(owner), options_(options),
-    codecs_(owner.node(), options_, content,
-            [&owner, server_rate] {
-              return server_rate.value_or(
-                owner.node().optimizer().learning_rate());
-            }),
+                           update_kind pushes, push_content content)
+  : owner_(owner), options_(options), codecs_(owner.node(), options_, content),
     links_(owner.node().servers().size()) {
   if (owner.node().role() != node_role::worker)
     throw error("only a worker can have a group of servers");
   for (const auto& [server, part] : owner.node().servers())
     shards_.push_back({server, part});
+  if (codecs_.pushed_updates && options_.aggregation.is_mean())
+    codecs_.pushed_updates->declare("gradient", pushes);
   owner.declare_message("gradient", {.codec = codecs_.pushes()});
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
   owner.on("servers.reply", [this](const event& e) { take_reply(e); });

@@ -39,10 +39,9 @@ public:
     bool is_final() const noexcept { return version == final_version; }
   };
 
-  /// @param server_rate the learning rate that the servers apply to a push, for
-  ///   adaptive compressors; by default, that of the scenario's optimizer
+  /// @param pushes what pushed updates mean, for compressors
   server_group(role& owner, const parameter_server_options& options,
-               std::optional<double> server_rate = {},
+               update_kind pushes = update_kind::other,
                push_content content = push_content::updates);
 
   /// By ascending offset.

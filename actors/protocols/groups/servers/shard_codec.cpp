@@ -95,8 +95,7 @@ void parameter_codec::visit_state(state_visitor& visitor) {
 
 shard_codecs::shard_codecs(node_context& node,
                            const parameter_server_options& options,
-                           push_content content,
-                           std::function<double()> learning_rate) {
+                           push_content content) {
   if (options.compression.none())
     return;
   const auto& factory = options.compression.factory();
@@ -104,8 +103,7 @@ shard_codecs::shard_codecs(node_context& node,
     pushed_parameters
       = std::make_unique<parameter_codec>(node, factory, "gradient");
   else
-    pushed_updates
-      = std::make_unique<update_codec>(node, factory, std::move(learning_rate));
+    pushed_updates = std::make_unique<update_codec>(node, factory);
   if (options.compress_pulls)
     pulls = std::make_unique<parameter_codec>(node, factory, "parameters");
   pushes_are_deltas = pushed_parameters != nullptr || factory.sums_gradients();

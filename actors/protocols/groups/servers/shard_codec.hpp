@@ -69,10 +69,8 @@ private:
 /// its messages are not compressed in that way.
 struct shard_codecs {
   /// @param options must outlive this object
-  /// @param learning_rate see `update_codec`
   shard_codecs(node_context& node, const parameter_server_options& options,
-               push_content content,
-               std::function<double()> learning_rate = {});
+               push_content content);
 
   /// The codec of pushes; null without a compressor.
   codec* pushes() const noexcept;

@@ -140,7 +140,11 @@ SERVER = "protocol.name=sync_sgd"
         # The server decodes each worker's message.
         ([SERVER, "protocol.compressor=top_k"], 3, NODES + 3),
         ([SERVER, "protocol.compressor=caps"], 3 + 2, NODES + 3),
-        ([SERVER, "protocol.compressor=caps", "protocol.detection=random"], 3 + 0.1, NODES + 3),
+        (
+            [SERVER, "protocol.compressor=caps", "protocol.block=0", "protocol.detection=random"],
+            3 + 0.1,
+            NODES + 3,
+        ),
     ],
 )
 @pytest.mark.matrix(3)

@@ -29,10 +29,7 @@ STEPS = "training.steps=12"
 COMPRESSORS = "top_k", "random_k", "half", "quantize8", "quantize4", "sign", "powersgd", "caps"
 #: How much `caps` skips depends on the model, so make it independent. Without weight decay, a ring
 #: would still omit the zeros of inactive ReLUs.
-SKIPS_NOTHING = [
-    *("protocol.round_factor=-1", "protocol.unchange_rate=100", "protocol.adjust_rate=0"),
-    *("protocol.max_bound=100", "optimizer.weight_decay=0.1"),
-]
+SKIPS_NOTHING = ["protocol.block=0", "protocol.precision=full", "optimizer.weight_decay=0.1"]
 OWN_SETTINGS = {
     **SETTINGS,
     "choco_sgd": ["protocol.compressor='none'"],

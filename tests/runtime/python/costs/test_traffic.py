@@ -68,7 +68,7 @@ COMPRESSORS = [
     ("sign", "block=64", D / 8 + 4 * D / 64, N - 1),
     ("top_k", "ratio=0.05", 0.05 * D * (4 + 1), N - 1),
     ("random_k", "ratio=0.05", 0.05 * M, N - 1),
-    ("caps", "round_factor=-1 unchange_rate=100 adjust_rate=0", M, ALLREDUCE),
+    ("caps", "block=0 precision='full'", M, ALLREDUCE),
 ]
 
 

@@ -19,7 +19,7 @@ from tasks import replicas
 
 ALLREDUCE = "protocol.name=allreduce_sgd"
 CAPS = ["protocol.compressor=caps", "protocol.block=16", "protocol.round_factor=2"]
-CAPS += ["protocol.unchange_rate=50", "protocol.adjust_rate=0"]
+CAPS += ["protocol.unchange_rate=50", "protocol.precision=full"]
 TOP_K = ["protocol.compressor=top_k", "protocol.ratio=0.1"]
 CLIPPING = ["protocol.aggregation=centered_clipping", "protocol.clip_radius=0.05"]
 # State that must be copied along with the parameters.
@@ -175,7 +175,7 @@ def test_caps_equals_caps_with_a_server_and_sends_less(sandbox, rule):
     [
         TOP_K,
         [*TOP_K, "protocol.ef21=true"],
-        [*CAPS, "protocol.precision=half"],
+        ["protocol.compressor=caps", "protocol.aggregation=median"],
         ["protocol.aggregation=median"],
         [*TOP_K, *CLIPPING],
     ],

@@ -138,7 +138,8 @@ TEST_CASE("a fork can change protocol options", "[fork]") {
                          "protocol.compensation=0.1"},
                std::pair{std::vector<std::string>{
                            "protocol.name=sync_sgd", "protocol.compressor=caps",
-                           "protocol.detection=random", "protocol.sample=0.5"},
+                           "protocol.block=0", "protocol.detection=random",
+                           "protocol.sample=0.5"},
                          "protocol.round_factor=0"});
   INFO(before.front());
   temporary_folder folder;
