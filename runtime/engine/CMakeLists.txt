@@ -4,6 +4,7 @@ caps_sources(engine GROUP planning
   planning/built_in_components.cpp
   planning/client_data.cpp
   planning/communication_setup.cpp
+  planning/compression_checks.cpp
   planning/compute_plan.cpp
   planning/data_loading.cpp
   planning/data_metadata.cpp

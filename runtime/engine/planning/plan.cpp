@@ -12,6 +12,7 @@
 #include "models/training/finite.hpp"
 #include "runtime/engine/planning/client_data.hpp"
 #include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/compression_checks.hpp"
 #include "runtime/engine/planning/compute_plan.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
@@ -757,6 +758,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   if (result.facts.has_model)
     add_data_warnings(result, partitioned);
   add_thread_warnings(result, locations);
+  warn_of_risky_compression(result, locations);
   plan_extrapolation(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);

@@ -58,7 +58,8 @@ caps_pytest_folder(faults
 caps_pytest_folder(generated
   generated)
 caps_pytest_folder(methods
-  allreduce allreduce_variants collectives dsgd feature_table federated
+  allreduce allreduce_variants collectives compressor_defaults dsgd
+  feature_table federated
   low_communication per_tensor primal_dual ringmaster robust)
 caps_pytest_folder(networks
   edge_list network real_network transport)

@@ -1,0 +1,69 @@
+#include "runtime/engine/planning/compression_checks.hpp"
+
+#include "runtime/engine/planning/key_checks.hpp"
+#include "runtime/scenario/toml_file.hpp"
+#include "runtime/scenario/writer.hpp"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+namespace caps {
+
+namespace {
+
+/// Whether nodes send gradients or other updates. Gossiping peers instead keep
+/// their own updates in full, so that compression only slows their consensus.
+bool exchanges_updates(const protocol_factory& method) {
+  return method.servers().servers > 0 || method.forms_ring();
+}
+
+/// Returns the property of the run that does not tolerate `strength`, if any.
+std::string_view compression_hazard(const run_plan& plan,
+                                    compression_strength strength) {
+  if (strength == compression_strength::mild)
+    return {};
+  const auto& method = *plan.training.protocol;
+  auto serving = method.servers();
+  if (strength == compression_strength::extreme && exchanges_updates(method))
+    return "the model learns only from these messages";
+  if (serving.update_per_gradient)
+    return "asynchronous updates are already stale";
+  if (method.has_outer_model() && !serving.rounds)
+    return "the outer momentum amplifies late updates";
+  if (method.uses(plan.training.communication).duals)
+    return "the dual variables accumulate the error";
+  auto tables = parse_toml(to_toml(plan.scenario), "scenario");
+  if (tables["protocol"]["compress_pulls"].value_or(false))
+    return "compress_pulls leaves the workers with outdated weights";
+  return {};
+}
+
+} // namespace
+
+void warn_of_risky_compression(run_plan& plan, const source_map& locations) {
+  const auto& method = *plan.training.protocol;
+  auto traits = method.compression_traits();
+  if (!traits || plan.scenario.target.timing_only)
+    return;
+  auto warn = [&](const std::string& text) {
+    plan.warn_of_scenario(
+      fmt::format("{}: protocol.compressor: {} {}",
+                  locations.location("protocol.compressor"),
+                  protocol_choice(plan.scenario, "compressor"), text));
+  };
+  if (auto hazard = compression_hazard(plan, traits->strength); !hazard.empty())
+    warn(fmt::format(
+      "may lose accuracy: it defers much of each message, and {}; compare with "
+      "an uncompressed run, or set protocol.compressor = \"quantize8\"",
+      hazard));
+  auto sends_gradients = exchanges_updates(method) && method.needs_gradients()
+                         && !method.servers().workers_update;
+  auto is_sgd = plan.optimizers.inner ? plan.optimizers.inner->name == "SGD"
+                                      : plan.scenario.optimizer.name() == "sgd";
+  if (traits->assumes_sgd && sends_gradients && !is_sgd)
+    warn("may lose accuracy: it tests whether w - lr * gradient changes, but "
+         "the optimizer is not SGD; set protocol.round_factor = -1");
+}
+
+} // namespace caps
