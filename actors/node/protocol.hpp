@@ -2,6 +2,7 @@
 
 #include "actors/node/edge_changes.hpp"
 #include "actors/node/node_context.hpp"
+#include "actors/node/objective.hpp"
 #include "messages/base/options.hpp"
 #include "messages/base/registry.hpp"
 #include "models/compression/stream_compressor.hpp"
@@ -372,6 +373,13 @@ public:
   /// @throws input_error if the protocol does not support the node's topology
   ///   or settings
   virtual void check(const node_setting&) const {}
+
+  /// Declares the loss that the protocol minimizes with its options; unset if
+  /// unknown. For the documentation, it is called with the default options and
+  /// an empty setting.
+  virtual std::optional<objective_traits> objective(const node_setting&) const {
+    return {};
+  }
 
   // -- capabilities; a Python class has attributes of the same names ----------
 

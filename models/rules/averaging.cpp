@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -67,28 +66,6 @@ void average_uniformly(const at::Tensor& weights,
   auto share = 1.0 / static_cast<double>(received.size() + 1);
   std::vector<double> shares(received.size(), share);
   average(weights, share, received, shares, next);
-}
-
-void average_fresh(const at::Tensor& weights,
-                   std::span<const at::Tensor> received,
-                   const std::vector<bool>& fresh,
-                   std::span<const double> neighbor_weights,
-                   const at::Tensor& next) {
-  auto shares = select_fresh(neighbor_weights, fresh);
-  auto given = std::accumulate(shares.begin(), shares.end(), 0.);
-  average(weights, 1 - given, select_fresh(received, fresh), shares, next);
-}
-
-void average_masses(const at::Tensor& weights, double mass,
-                    std::span<const at::Tensor> received,
-                    const std::vector<bool>& fresh,
-                    std::span<const double> masses, const at::Tensor& next) {
-  auto fresh_masses = select_fresh(masses, fresh);
-  auto all = std::accumulate(fresh_masses.begin(), fresh_masses.end(), mass);
-  std::vector<double> shares;
-  for (auto x : masses)
-    shares.push_back(x / all);
-  average_fresh(weights, received, fresh, shares, next);
 }
 
 void average_defined(std::span<const at::Tensor> vectors,

@@ -50,25 +50,6 @@ std::vector<T> select_fresh(std::span<const T> all,
   return result;
 }
 
-/// Like `average`, but only over the j marked `fresh`:
-///
-///     next = w + sum_j neighbor_weights[j] (received[j] - w)
-void average_fresh(const at::Tensor& weights,
-                   std::span<const at::Tensor> received,
-                   const std::vector<bool>& fresh,
-                   std::span<const double> neighbor_weights,
-                   const at::Tensor& next);
-
-/// Computes the mass-weighted average of push-sum over the j marked `fresh`:
-///
-///     next = (m w + sum_j masses[j] received[j]) / (m + sum_j masses[j])
-///
-/// @pre `mass` is positive and `masses` are non-negative
-void average_masses(const at::Tensor& weights, double mass,
-                    std::span<const at::Tensor> received,
-                    const std::vector<bool>& fresh,
-                    std::span<const double> masses, const at::Tensor& next);
-
 /// Makes the weighted mean of the defined `vectors` the next version of `mean`,
 /// or leaves `mean` unchanged if none is defined. Equal weights give the same
 /// bits as `average_uniformly`.

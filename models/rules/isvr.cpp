@@ -8,15 +8,20 @@ namespace caps {
 
 namespace {
 
+double isvr_degree(const isvr_options& options, size_t neighbors) {
+  return options.degree > 0 && neighbors > 0 ? options.degree
+                                             : static_cast<double>(neighbors);
+}
+
 void step_with(const isvr_options& options, double learning_rate,
                const dual_step& step) {
   auto neighbors = static_cast<double>(step.edges.size());
   auto eta = isvr_eta(options, learning_rate, step.edges.size());
   auto steps = static_cast<double>(options.steps_per_round);
-  auto gamma
-    = options.use_gcoef
-        ? 1 - learning_rate * eta * neighbors * (steps / options.piw - 1)
-        : 1.0;
+  auto degree = isvr_degree(options, step.edges.size());
+  auto gamma = options.use_gcoef
+                 ? 1 - learning_rate * eta * degree * (steps / options.piw - 1)
+                 : 1.0;
   auto denominator = 1 / learning_rate + neighbors * eta;
   run(step, {0, step.next.numel()},
       {.weights = 1 / learning_rate / denominator,
@@ -38,13 +43,13 @@ double isvr_eta(const isvr_options& options, double learning_rate,
                                   options.steps_per_round));
   auto p = options.piw;
   auto steps = static_cast<double>(options.steps_per_round);
-  auto edges = static_cast<double>(neighbors);
+  auto edges = isvr_degree(options, neighbors);
   auto eta = p / (learning_rate * (steps * edges + steps - p * edges));
   if (!(p > 0) || !(eta > 0) || !std::isfinite(eta))
     throw input_error(fmt::format(
-      "isvr: piw {} with {} steps per round and {} neighbors gives eta {}, "
+      "isvr: piw {} with {} steps per round and {:g} neighbors gives eta {}, "
       "which must be positive; choose piw above 0 and below {}",
-      p, options.steps_per_round, neighbors, eta,
+      p, options.steps_per_round, edges, eta,
       neighbors == 0 ? INFINITY : steps * (edges + 1) / edges));
   return eta;
 }

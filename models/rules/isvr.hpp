@@ -14,9 +14,13 @@ struct isvr_options {
   /// Scales the gradient by gamma = 1 - lr eta E (K/p - 1).
   ///
   /// The fixed point satisfies sum_i (gamma_i/eta_i) g_i = 0. Without this
-  /// option, it minimizes the total loss only on regular graphs; with it,
-  /// gamma_i/eta_i is the same for all nodes of any graph.
+  /// option or `degree`, it minimizes the total loss only on regular graphs;
+  /// with it, gamma_i/eta_i is the same for all nodes of any graph.
   bool use_gcoef = false;
+  /// Replaces the node's number of neighbors E in eta and gamma unless 0. With
+  /// the same value at all nodes, the fixed point minimizes the total loss on
+  /// any graph.
+  double degree = 0;
 };
 
 /// Edge sign a_ij: +1 for j < i, else -1.

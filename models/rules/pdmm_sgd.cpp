@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 namespace caps {
@@ -42,16 +43,17 @@ void step_with(const pdmm_sgd_options& options, double learning_rate,
                             step.next.numel(), layout.numel()));
   auto mu = 1 / learning_rate;
   auto neighbors = static_cast<double>(step.edges.size());
+  auto degree = options.degree > 0 ? options.degree : std::max(neighbors, 1.0);
   auto pull = step.edges.empty() ? 0 : mu * (options.eta / options.mu);
   auto proximity = step.edges.empty() ? 0 : options.rho;
   for_each_fan_in(layout, [&](element_range range, int64_t fan_in) {
     auto scale = std::sqrt(static_cast<double>(fan_in));
-    auto denominator = mu + scale * (pull + proximity);
+    auto denominator = mu + neighbors / degree * scale * (pull + proximity);
     run(step, range,
         {.weights = mu / denominator,
          .gradient = -1 / denominator,
-         .dual = scale * pull / neighbors / denominator,
-         .parameters = scale * proximity / neighbors / denominator});
+         .dual = scale * pull / degree / denominator,
+         .parameters = scale * proximity / degree / denominator});
   });
 }
 

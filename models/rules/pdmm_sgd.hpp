@@ -15,6 +15,10 @@ struct pdmm_sgd_options {
   /// Weight of the proximal term. If 0, neighbors need not send their
   /// parameters.
   double rho = 0.1;
+  /// Replaces the node's number of neighbors E in e/E and rho/E unless 0. With
+  /// the same value at all nodes, the fixed point minimizes the total loss on
+  /// any graph.
+  double degree = 0;
 };
 
 /// Throws `input_error` unless mu and eta are positive and rho is not
@@ -32,7 +36,7 @@ constexpr double pdmm_sgd_sign(int64_t i, int64_t j) {
 ///
 ///     m = 1/lr,  e = m eta/mu,  s = sqrt(fan_in) of each parameter
 ///     w = (m w - g + sum_j (s e/E) a_ij z_ij + sum_j (s rho/E) r_j)
-///         / (m + s (e + rho))
+///         / (m + sum_j s (e + rho)/E)
 ///
 /// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. If rho > 0, the
 /// caller must send w too. Without neighbors, this is an SGD step. Makes one

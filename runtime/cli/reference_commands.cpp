@@ -29,6 +29,8 @@ std::string document_text(const std::string& description,
                           const components& registry) {
   if (description == "scenario")
     return document_scenario(registry);
+  if (description == "objectives")
+    return document_objectives(registry);
   command_line cli;
   const auto& app = cli.parser();
   auto commands = describe_commands(app);
@@ -58,9 +60,10 @@ void declare_list(CLI::App& app, list_arguments& options) {
 void declare_document(CLI::App& app, document_arguments& options) {
   app
     .add_option("what", options.document,
-                "scenario: reference of all keys; man: man page; bash, zsh: "
+                "scenario: reference of all keys; objectives: the loss that "
+                "each protocol minimizes; man: man page; bash, zsh: "
                 "completion script")
-    ->check(CLI::IsMember({"scenario", "man", "bash", "zsh"}));
+    ->check(CLI::IsMember({"scenario", "objectives", "man", "bash", "zsh"}));
 }
 
 } // namespace

@@ -16,6 +16,7 @@ caps_sources(engine GROUP planning
   planning/network_matrix.cpp
   planning/network_plan.cpp
   planning/node_data.cpp
+  planning/objective_bias.cpp
   planning/optimizer_plan.cpp
   planning/paper_traffic.cpp
   planning/plan.cpp

@@ -10,6 +10,7 @@
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/engine/planning/intervals.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
+#include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -321,10 +322,8 @@ recorder_options recording_options(const run_plan& plan) {
 /// On the virtual clock, the scenario itself specifies every straggler.
 void watch_stragglers(const run_plan& plan, status_tracker& status) {
   const auto& x = plan.scenario;
-  auto is_iid = x.partition.name() == "iid" && plan.data.node_sizes.empty()
-                && plan.data.clients.train.empty();
   if (x.clock == "real" && plan.facts.outline.roles.servers > 0
-      && !plan.facts.shares_steps && !is_iid
+      && !plan.facts.shares_steps && !has_iid_shards(plan)
       && !plan.training.times.has_duration())
     status.watch_stragglers(static_cast<node_id>(x.nodes));
 }
@@ -459,12 +458,6 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     if (options.quiet && std::ranges::count(warnings, text) == 0)
       print_diagnostic("warning: {}\n", text); // no file has it
   for (const auto& text : warnings) {
-    log->warn("{}", text);
-    all.warn(text);
-  }
-  if (const auto& reason = plan.mixing_properties.not_doubly_stochastic;
-      !reason.empty() && plan.facts.uses_mixing) {
-    auto text = "the mixing weights are not doubly stochastic: " + reason;
     log->warn("{}", text);
     all.warn(text);
   }

@@ -1,5 +1,6 @@
 #include "runtime/scenario/documentation.hpp"
 
+#include "actors/node/protocol.hpp"
 #include "models/compression/external_compressor.hpp"
 #include "models/nets/net.hpp"
 #include "runtime/scenario/scenario.hpp"
@@ -12,6 +13,7 @@
 #include <functional>
 #include <iterator>
 #include <limits>
+#include <map>
 
 namespace caps {
 
@@ -184,7 +186,42 @@ private:
   }
 };
 
+/// Returns the cells of a protocol's row after its name.
+std::string objective_cells(const protocol_factory& method,
+                            const objective_traits& declared) {
+  auto needs = method.servers();
+  std::string_view nodes = needs.rounds          ? "clients"
+                           : needs.servers > 0   ? "workers"
+                           : method.forms_ring() ? "ring"
+                                                 : "peers";
+  std::vector<std::string> causes;
+  if (declared.parameters != graph_factor::none)
+    causes.emplace_back("mixing weights");
+  if (declared.favors_fast_nodes)
+    causes.emplace_back("asynchrony");
+  if (!declared.non_iid_bias.empty())
+    causes.emplace_back("its own rule");
+  return fmt::format(
+    "{} | {}{} | {}", nodes,
+    declared.weighting == "samples" ? "sample-weighted" : declared.weighting,
+    declared.counts_local_steps ? ", times local steps" : "", join(causes));
+}
+
 } // namespace
+
+std::string document_objectives(const components& registry) {
+  std::map<std::string, std::vector<std::string>> rows;
+  for (const auto& entry : registry.protocols->entries()) {
+    auto method = entry.factory();
+    if (auto declared = method->objective(node_setting{}))
+      rows[objective_cells(*method, *declared)].push_back(entry.name);
+  }
+  std::string out = "| protocol | nodes | objective | can be biased by "
+                    "|\n|---|---|---|---|\n";
+  for (const auto& [cells, names] : rows)
+    out += fmt::format("| `{}` | {} |\n", join(names, "`, `"), cells);
+  return out;
+}
 
 std::string document_scenario(const components& registry) {
   scenario defaults{registry};

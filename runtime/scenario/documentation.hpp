@@ -10,6 +10,10 @@ namespace caps {
 /// and description.
 std::string document_scenario(const components& registry);
 
+/// Generates the Markdown table of the objectives that the protocols declare
+/// for their default options.
+std::string document_objectives(const components& registry);
+
 /// Lists all components of one kind ("protocols", "models", ..., "compressors")
 /// with their options, as plain text.
 /// @throws input_error for an unknown kind

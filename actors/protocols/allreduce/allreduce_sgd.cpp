@@ -64,6 +64,11 @@ public:
     return result;
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.weighting = weighting_};
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

@@ -15,6 +15,11 @@ public:
     return step_correction{};
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return averaging_objective();
+  }
+
   bool data_independent() const override { return true; }
 };
 

@@ -39,6 +39,16 @@ public:
     return step_correction{};
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    objective_traits result{.weighting = common_options().weighting,
+                            .favors_fast_nodes = true};
+    if (exponent_ > 0)
+      result.non_iid_bias = "clients whose uploads are staler count less; set "
+                            "protocol.staleness_exponent = 0";
+    return result;
+  }
+
   bool data_independent() const override { return true; }
 
 private:

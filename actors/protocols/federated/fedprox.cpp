@@ -24,6 +24,11 @@ public:
     return step_correction{.center = client.received()["weights"], .mu = mu_};
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return averaging_objective();
+  }
+
   bool data_independent() const override { return true; }
 
 private:

@@ -141,6 +141,11 @@ public:
     return std::make_unique<hierarchical_server>(node, common_options());
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return averaging_objective();
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 };

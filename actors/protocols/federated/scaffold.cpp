@@ -65,6 +65,13 @@ public:
                         "above 0 in every round");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    auto result = averaging_objective();
+    result.counts_local_steps = false; // the control variates cancel them
+    return result;
+  }
+
   bool data_independent() const override { return true; }
 };
 

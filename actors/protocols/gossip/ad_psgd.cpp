@@ -229,6 +229,11 @@ public:
     check_compression(replicas(), node, "ad_psgd");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.favors_fast_nodes = true};
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

@@ -115,6 +115,11 @@ public:
     require_every_step(node, "choco_sgd");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return mixing_objective();
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

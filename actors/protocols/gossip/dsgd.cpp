@@ -44,6 +44,17 @@ public:
       node.optimizer_step(node.gradient());
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting& node) const override {
+    if (mix_ != "last")
+      return mixing_objective();
+    // Mixing old messages again gives a fixed point that ignores the speeds.
+    return objective_traits{
+      .parameters = graph_factor::self_weight,
+      .buffers = graph_factor::self_weight,
+      .favors_fast_nodes = node.communication->schedule->averages_in_groups()};
+  }
+
   bool data_independent() const override { return true; }
 
 private:

@@ -146,7 +146,13 @@ public:
 
   void check(const node_setting& node) const override {
     require_undirected(node, "gossip_sgd");
+    require_exchange_on_all_edges(node, "gossip_sgd");
     check_compression(compression_.per_edge_options(), node, "gossip_sgd");
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
   }
 
   bool elastic_membership() const override { return true; }

@@ -1,9 +1,9 @@
 #include "actors/protocols/gossip/push_sum.hpp"
 
 #include "actors/protocols/gossip/push_sum_account.hpp"
+#include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "models/rules/averaging.hpp"
 #include "models/rules/push_sum.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -141,12 +141,11 @@ private:
     std::vector<push_sum_mass> received;
     for (const auto& arrival : exchanged.received)
       take_share(arrival, received);
-    // A neighbor's buffers count as much as the mass that arrived with them.
+    // Weighting buffers by their mass would favor the data of nodes with a
+    // large y.
     neighbors_.mix_buffers([&](const auto& own, auto& theirs, auto& next) {
-      std::vector<double> masses;
-      for (const auto& from : node().in_neighbors())
-        masses.push_back(sender_of(from.id).last_weight);
-      average_masses(own, kept_.y, theirs.last, theirs.fresh, masses, next);
+      average_received(node(), step(), own.clone(), theirs.last, theirs.fresh,
+                       next);
     });
     substitute_missing();
     for (auto& [id, from] : senders_)
@@ -372,6 +371,15 @@ public:
   memory_cost memory(const node_setting& node) const override {
     // The numerator, and the part of it that is sent.
     return {4, 5 + static_cast<double>(node.in_neighbors.size())};
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.parameters = options_.step_on == "ratio"
+                                            ? graph_factor::push_sum_weight
+                                            : graph_factor::none,
+                            .buffers = graph_factor::mixing,
+                            .favors_fast_nodes = true};
   }
 
   bool elastic_membership() const override { return true; }

@@ -107,6 +107,11 @@ public:
     check_aggregation(aggregation_, node);
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return mixing_objective();
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

@@ -168,6 +168,12 @@ public:
     return parameter_server_memory(serving, node, optimizer_vectors_of(outer_));
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.weighting = serving.weighting,
+                            .favors_fast_nodes = true};
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

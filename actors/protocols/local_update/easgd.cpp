@@ -149,6 +149,12 @@ public:
                                    static_cast<double>(replicas));
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.weighting = serving.weighting,
+                            .favors_fast_nodes = true};
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

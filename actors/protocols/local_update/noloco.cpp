@@ -164,6 +164,11 @@ public:
     check_compression(options_.compression.per_edge_options(), node, "noloco");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

@@ -348,6 +348,11 @@ public:
     return result;
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
+  }
+
   bool data_independent() const override { return true; }
 
 private:

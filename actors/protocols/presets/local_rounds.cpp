@@ -163,6 +163,13 @@ public:
 
   timing_traits timing() const override { return allreduce_.timing(); }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    if (has_servers())
+      return objective_traits{.weighting = shared_.weighting};
+    return forms_ring() ? objective_traits{} : mixing_objective();
+  }
+
   bool data_independent() const override { return true; }
 
   std::optional<compressor_traits> compression_traits() const override {

@@ -21,10 +21,14 @@ std::vector<state_field> per_neighbor(std::vector<state_field> fields) {
 peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
   : role(context, algorithm.name()), algorithm_(algorithm),
     traits_(algorithm.traits()),
-    group_(*this, {.kind = traits_.uses_duals ? "dual" : "parameters",
-                   .compression = algorithm.compression(),
-                   .mixes_buffers = !traits_.only_averages,
-                   .answer = [this](node_id to) { return message_for(to); }}),
+    group_(*this,
+           {.kind = traits_.uses_duals ? "dual" : "parameters",
+            .compression = algorithm.compression(),
+            .mixes_buffers = !traits_.only_averages,
+            .answer = [this](node_id to) { return message_for(to); },
+            .corrects_buffers
+            = sends_after_update() && algorithm.aggregation().is_mean()
+              && (!traits_.only_averages || traits_.fresh_messages_only)}),
     peer_(context, algorithm.state(), algorithm.aggregation()),
     edges_(context, per_neighbor(algorithm.state())) {
   on("exchange", &peer_role::exchange);

@@ -23,6 +23,14 @@ at::Tensor optimizer_direction(peer_node& node) {
 
 } // namespace
 
+void primal_dual_algorithm::describe_degree(option_visitor& visitor) {
+  visitor.choice(
+    "degree", degree_, {"mean", "own"},
+    "the number of neighbors E from which a node derives the weight of its "
+    "duals; mean: that of the topology, so all nodes count equally; own: as "
+    "published, which weights their losses by degree");
+}
+
 peer_traits primal_dual_algorithm::traits() const {
   return {.order = exchange_order::update_then_exchange,
           .modes = all_communication_modes(),
@@ -69,7 +77,7 @@ dual_edge primal_dual_algorithm::edge_to(const peer_node& node,
   // Replace a dropped neighbor's dual by z = a w, whose multiplier is zero. The
   // dual prepared from it is neutral too, so the edge restarts smoothly.
   // Removing the edge instead would change the node's degree, by which the
-  // rules weight its loss.
+  // published rules weight its loss.
   if (!j.active) {
     j.message.set({"dual", node.weights().mul(a)});
     if (sends_weights())

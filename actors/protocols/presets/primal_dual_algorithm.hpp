@@ -12,6 +12,11 @@ namespace caps {
 /// both directions; a subclass supplies the update rule. The dual of a new edge
 /// starts at zero at both ends.
 ///
+/// If node i weights its duals by eta_i, the fixed point has sum_i g_i/eta_i =
+/// 0. The published rules derive eta_i from the node's own degree, which is
+/// biased on irregular graphs. By default, all nodes use the mean degree
+/// instead.
+///
 /// With a compressor, a received dual moves by the compressed difference to the
 /// sender's, as in C-ECL (Takezawa et al. 2022).
 class primal_dual_algorithm : public peer_algorithm {
@@ -31,6 +36,22 @@ public:
 protected:
   bool is_averaging() const noexcept { return averaging_; }
 
+  /// Declares the key `degree`.
+  void describe_degree(option_visitor& visitor);
+
+  bool uses_own_degree() const noexcept { return degree_ == "own"; }
+
+  /// The degree from which all nodes derive eta; 0 if each uses its own.
+  double common_degree(const exchange_plan& communication) const noexcept {
+    return uses_own_degree() ? 0 : communication.mean_degree;
+  }
+
+  static objective_traits dual_objective(bool depends_on_degree) {
+    return {.parameters
+            = depends_on_degree ? graph_factor::degree : graph_factor::none,
+            .buffers = graph_factor::mixing};
+  }
+
 private:
   /// Returns the edge sign a_ij.
   virtual double sign(node_id own, node_id other) const = 0;
@@ -47,6 +68,7 @@ private:
   dual_edge edge_to(const peer_node& node, peer_neighbor& j) const;
 
   bool averaging_;
+  std::string degree_ = "mean";
 };
 
 } // namespace caps

@@ -49,6 +49,11 @@ public:
 
   void validate(const node_setting&) const override { caps::check(options_); }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
+  }
+
   bool data_independent() const override { return true; }
 
 private:

@@ -19,13 +19,24 @@ public:
                  "weight p of the dual variables; must be below K (E + 1)/E "
                  "for K steps per round and E neighbors");
     visitor.boolean("use_gcoef", options_.use_gcoef,
-                    "scale gradients so that nodes of different degree "
-                    "converge to the minimizer of the total loss");
+                    "scale gradients by K/(K E + K - p E), the published "
+                    "correction for the bias of degree = \"own\"");
+    describe_degree(visitor);
   }
 
   void validate(const node_setting& node) const override {
+    require_exchange_on_all_edges(node, name());
     isvr_eta(options_of(*node.communication), node.learning_rate,
              node.in_neighbors.size());
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting& node) const override {
+    // At K = p, eta does not depend on the degree.
+    return dual_objective(
+      uses_own_degree() && !options_.use_gcoef
+      && options_.piw
+           != static_cast<double>(node.communication->schedule->round()));
   }
 
   bool data_independent() const override { return true; }
@@ -49,6 +60,7 @@ private:
   isvr_options options_of(const exchange_plan& communication) const {
     auto result = options_;
     result.steps_per_round = communication.schedule->round();
+    result.degree = common_degree(communication);
     return result;
   }
 

@@ -20,10 +20,17 @@ public:
     visitor.real("rho", options_.rho, non_negative(),
                  "weight of the proximal term toward the neighbors' "
                  "parameters; 0 disables it and halves the message size");
+    describe_degree(visitor);
   }
 
   void validate(const node_setting& node) const override {
+    require_exchange_on_all_edges(node, name());
     caps::check(options_, node.learning_rate);
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return dual_objective(uses_own_degree());
   }
 
   bool data_independent() const override { return true; }
@@ -38,14 +45,14 @@ private:
   void apply_rule(peer_node& node, const at::Tensor& gradient,
                   std::span<const dual_edge> edges,
                   const at::Tensor& next) const override {
+    auto rule = options_;
+    rule.degree = common_degree(node.context().communication());
     auto rate = node.learning_rate();
     const auto& layout = node.context().parameters().layout();
     if (is_averaging())
-      caps::admm_sgd(options_, rate, layout, node.weights(), gradient, edges,
-                     next);
+      caps::admm_sgd(rule, rate, layout, node.weights(), gradient, edges, next);
     else
-      caps::pdmm_sgd(options_, rate, layout, node.weights(), gradient, edges,
-                     next);
+      caps::pdmm_sgd(rule, rate, layout, node.weights(), gradient, edges, next);
   }
 
   pdmm_sgd_options options_;

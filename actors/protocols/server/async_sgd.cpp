@@ -160,6 +160,15 @@ public:
     return {.unsteady_key = is_bounded ? "protocol.max_staleness" : ""};
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    // A bound on the staleness makes all workers push equally often.
+    return objective_traits{.weighting = serving.weighting,
+                            .favors_fast_nodes
+                            = std::isinf(options_.max_staleness)
+                              || options_.staleness_rate == "inverse"};
+  }
+
   bool data_independent() const override { return true; }
 
 private:

@@ -64,6 +64,17 @@ public:
     caps::check(serving, node, "ringmaster_asgd");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting& node) const override {
+    objective_traits result{.weighting = serving.weighting,
+                            .favors_fast_nodes = true};
+    if (node.nodes - serving.servers > threshold_)
+      result.non_iid_bias
+        = "the server may always discard the same workers; set "
+          "protocol.delay_threshold to at least their number";
+    return result;
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

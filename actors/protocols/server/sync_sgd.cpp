@@ -44,6 +44,15 @@ public:
                               "the server, without backup_workers,");
   }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    objective_traits result{.weighting = serving.weighting};
+    if (backup_workers_ > 0)
+      result.non_iid_bias = "the gradients of the slowest workers are dropped; "
+                            "set protocol.backup_workers = 0";
+    return result;
+  }
+
   bool elastic_membership() const override { return true; }
   bool data_independent() const override { return true; }
 

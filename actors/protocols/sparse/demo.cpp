@@ -52,6 +52,13 @@ public:
 
   timing_traits timing() const override { return {.compressor = "demo"}; }
 
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{
+      .non_iid_bias = "each coordinate is averaged only over the nodes that "
+                      "sent it; for the exact mean, use allreduce_sgd"};
+  }
+
   bool data_independent() const override { return true; }
 };
 

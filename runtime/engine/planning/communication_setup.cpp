@@ -163,6 +163,9 @@ exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
       result.timeout = parse_duration(scenario.exchange_timeout);
     });
   result.missed_max = scenario.max_missed;
+  for (const auto& receivers : topology.out)
+    result.mean_degree += static_cast<double>(receivers.size());
+  result.mean_degree /= static_cast<double>(topology.nodes());
   return result;
 }
 

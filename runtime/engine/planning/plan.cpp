@@ -22,6 +22,7 @@
 #include "runtime/engine/planning/membership_plan.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
+#include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/optimizer_plan.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/program_plan.hpp"
@@ -746,6 +747,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   assign_devices(result, locations);
   plan_membership(result, locations);
   result.training.communication.loses_messages = loses_messages(result);
+  if (result.training.averages_buffers)
+    result.training.communication.has_equal_self_weights
+      = has_equal_self_weights(result);
   if (result.facts.has_model)
     check_batch_size(result, locations);
   check_protocol(result, locations);
@@ -759,6 +763,7 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     add_data_warnings(result, partitioned);
   add_thread_warnings(result, locations);
   warn_of_risky_compression(result, locations);
+  warn_of_biased_objective(result);
   plan_extrapolation(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
   x.dtype = std::move(requested_dtype);

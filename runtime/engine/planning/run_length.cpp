@@ -199,6 +199,10 @@ void plan_times(run_plan& plan, const source_map& locations) {
   }
 }
 
+double unhindered_seconds(const run_plan& plan, const node_config& node) {
+  return 1 / unhindered_rate(plan, node);
+}
+
 int64_t estimated_steps(const run_plan& plan) {
   const auto& times = plan.training.times;
   if (!times.has_duration() || !plan.facts.step_rate)

@@ -16,6 +16,9 @@ namespace caps {
 ///   too many evaluations
 void plan_times(run_plan& plan, const source_map& locations);
 
+/// Returns the mean compute time of a node's step, or of a client's round.
+double unhindered_seconds(const run_plan& plan, const node_config& node);
+
 /// Returns the length of the run; with a duration, its mean over the nodes if
 /// none of them waits. The real clock does not follow the compute models, so
 /// there, that mean may size memory but must not be reported.

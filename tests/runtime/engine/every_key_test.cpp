@@ -125,6 +125,7 @@ const std::map<std::string, words> prerequisites{
   {"protocol.unchange_rate",
    {"protocol.lower_bound=0", "protocol.max_bound=100"}},
   {"protocol.outer_decay_weights_only", {"protocol.outer_weight_decay=0.5"}},
+  {"protocol.degree", {"communication.kind=round", "communication.steps=3"}},
   {"protocol.use_gcoef", {"communication.kind=round", "communication.steps=3"}},
   {"lr_schedule.length", {"lr_schedule.unit=step", "lr_schedule.length=4"}},
   {"lr_schedule.end", {"lr_schedule.unit=step", "lr_schedule.length=4"}},

@@ -133,13 +133,15 @@ std::string options_of(const reference& x, const std::string& protocol) {
   if (protocol == "async_diloco")
     return fmt::format("local_steps = {}\n{}", h.local_steps, outer_of(h));
   if (protocol == "pdmm_sgd" || protocol == "admm_sgd")
-    return fmt::format("mu = {}\neta = {}\nrho = {}\n", h.mu, h.eta, h.rho);
+    return fmt::format("degree = \"own\"\nmu = {}\neta = {}\nrho = {}\n", h.mu,
+                       h.eta, h.rho);
   if (protocol == "c_admm")
     return fmt::format("mu = {}\nrho = {}\n", h.mu, h.rho);
   if (protocol == "choco_sgd")
     return fmt::format("step_size = {}\nratio = {}\n", h.step_size, h.share);
   if (protocol == "pdmm_isvr" || protocol == "admm_isvr")
-    return fmt::format("piw = {}\nuse_gcoef = {}\n", h.piw, h.use_gcoef);
+    return fmt::format("degree = \"own\"\npiw = {}\nuse_gcoef = {}\n", h.piw,
+                       h.use_gcoef);
   return "";
 }
 

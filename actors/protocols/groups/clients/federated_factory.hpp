@@ -46,6 +46,14 @@ protected:
   /// Lets a constructor change the defaults of the common options.
   federated_options& defaults() noexcept { return common_; }
 
+  /// The objective of a server that averages the models of a synchronous round.
+  /// A client moves further with more steps (Wang et al. 2020, FedNova).
+  objective_traits averaging_objective() const {
+    return {.weighting = common_.weighting,
+            .counts_local_steps = true,
+            .favors_fast_nodes = common_.deadline.count() > 0};
+  }
+
   /// Vectors of shape [P] that the server keeps, and that a client keeps once
   /// it has trained, for memory estimates.
   virtual double server_vectors() const { return 0; }

@@ -394,7 +394,37 @@ void neighbor_group::mix_buffers(const buffer_mixer& mix) {
   if (!node_.averages_buffers())
     return;
   auto& own = node_.parameters().buffers();
-  own.renew([&](const at::Tensor& next) { mix(own.read(), buffers_, next); });
+  if (needs_buffer_correction())
+    own.adopt(corrected_buffers(mix));
+  else
+    own.renew([&](const at::Tensor& next) { mix(own.read(), buffers_, next); });
+  if (options_.corrects_buffers)
+    sent_buffers_ = own.read();
+}
+
+bool neighbor_group::needs_buffer_correction() const {
+  return options_.corrects_buffers
+         && (!node_.communication().has_equal_self_weights
+             || node_.view().value_or(0) > 0)
+         && std::ranges::count(buffers_.fresh, true) > 0;
+}
+
+/// Mixes the buffers as they were sent, which preserves the mean of the nodes,
+/// and then adds this node's whole change. The result is clamped to the range
+/// of the inputs, so that a variance cannot become negative.
+at::Tensor neighbor_group::corrected_buffers(const buffer_mixer& mix) const {
+  const auto& own = node_.parameters().buffers().read();
+  auto low = own;
+  auto high = own;
+  for (const auto& theirs :
+       select_fresh<at::Tensor>(buffers_.last, buffers_.fresh)) {
+    low = low.minimum(theirs);
+    high = high.maximum(theirs);
+  }
+  auto mixed = at::empty_like(own);
+  mix(sent_buffers_, buffers_, mixed);
+  // fmax also replaces the NaN change of an infinite element.
+  return mixed.add_(own.sub(sent_buffers_)).fmax(low).fmin(high);
 }
 
 // -- members and state --------------------------------------------------------
@@ -408,8 +438,12 @@ size_t neighbor_group::index_of(node_id id) const {
 }
 
 void neighbor_group::start() {
-  if (node_.averages_buffers())
-    buffers_.last.assign(edges_.size(), node_.parameters().buffers().read());
+  if (!node_.averages_buffers())
+    return;
+  const auto& own = node_.parameters().buffers().read();
+  buffers_.last.assign(edges_.size(), own);
+  if (options_.corrects_buffers)
+    sent_buffers_ = own;
 }
 
 int64_t neighbor_group::steps_between_starts() const {
@@ -460,6 +494,7 @@ void neighbor_group::visit_state(state_visitor& visitor) {
   if (node_.averages_buffers()) {
     visit_value(visitor, "buffers", buffers_.last);
     visit_value(visitor, "fresh_buffers", buffers_.fresh);
+    visit_value(visitor, "sent_buffers", sent_buffers_);
   }
   if (codec_)
     visit_nested(visitor, "compression", *codec_);

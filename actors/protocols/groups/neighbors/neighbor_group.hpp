@@ -42,6 +42,11 @@ struct neighbor_options {
   /// Required in `async` mode: the node's current values, for a neighbor that
   /// initiates an exchange. It is called at any time, any number of times.
   values_for_neighbor answer{};
+  /// Whether a gradient changes the buffers between `send` and `collect`, and
+  /// `mix_buffers` takes a weighted mean of the fresh ones. That mean scales
+  /// the change by the self weight, which is corrected where self weights
+  /// differ.
+  bool corrects_buffers = false;
 };
 
 /// A peer's neighbors in [topology]. Its operations send along the edges that
@@ -182,6 +187,8 @@ private:
   void detect_silence(size_t index);
   at::Tensor mean_of(const at::Tensor& own,
                      const std::vector<message>& received) const;
+  bool needs_buffer_correction() const;
+  at::Tensor corrected_buffers(const buffer_mixer& mix) const;
   void visit_state(state_visitor& visitor);
 
   role& owner_;
@@ -193,6 +200,8 @@ private:
   std::optional<replica_codec> codec_;
   std::vector<edge> edges_;
   received_buffers buffers_;
+  /// With `corrects_buffers`, the buffers before the latest gradient.
+  at::Tensor sent_buffers_;
   /// The step of the last `send`.
   int64_t sent_step_ = -1;
   /// The pending operation.

@@ -68,6 +68,25 @@ void require_every_step(const node_setting& node, std::string_view protocol) {
                   protocol));
 }
 
+void require_exchange_on_all_edges(const node_setting& node,
+                                   std::string_view protocol) {
+  const auto& schedule = *node.communication->schedule;
+  // Only a fixed sequence of groups leaves edges out.
+  if (!schedule.averages_in_groups() || schedule.round() == 1)
+    return;
+  for (auto to : node.out_neighbors) {
+    int64_t step = 0;
+    while (step < schedule.round() && !schedule.due(step, node.id, to))
+      ++step;
+    if (step == schedule.round())
+      throw input_error(
+        fmt::format("{} requires an exchange on every edge, but node {} never "
+                    "sends to node {}; set communication.kind = "
+                    "\"every_step\", or use the topology of this schedule",
+                    protocol, node.id, to));
+  }
+}
+
 void require_undirected(const node_setting& node, std::string_view protocol) {
   if (node.directed)
     throw input_error(fmt::format(

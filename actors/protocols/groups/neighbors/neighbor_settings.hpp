@@ -39,6 +39,11 @@ round_cost exchange_cost(const node_setting& node, double vectors);
 /// Throws `input_error` unless every edge exchanges in every step.
 void require_every_step(const node_setting& node, std::string_view protocol);
 
+/// Throws `input_error` if the schedule never uses one of the node's edges. A
+/// protocol that reuses the last message would keep that edge's initial one.
+void require_exchange_on_all_edges(const node_setting& node,
+                                   std::string_view protocol);
+
 /// Throws `input_error` if the topology is directed.
 void require_undirected(const node_setting& node, std::string_view protocol);
 
