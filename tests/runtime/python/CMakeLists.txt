@@ -60,7 +60,7 @@ caps_pytest_folder(generated
 caps_pytest_folder(methods
   allreduce allreduce_variants collectives compressor_defaults dsgd
   feature_table federated
-  low_communication per_tensor primal_dual ringmaster robust)
+  low_communication objective per_tensor primal_dual ringmaster robust)
 caps_pytest_folder(networks
   edge_list network real_network transport)
 caps_pytest_folder(recordings
@@ -79,6 +79,7 @@ caps_pytest_folder(training
 caps_pytest_folder(workers
   data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
   task_failures worker)
+caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)
 caps_pytest(large_payloads ${python} ${here}/networks/test_large_payloads.py

@@ -1,0 +1,277 @@
+"""Every protocol reaches the objective that it declares, or the run warns of a bias, or is refused.
+
+Protocols, their enumerated options and their objectives come from the registry. Node i has the
+least-squares loss |b - e_i|^2 of a vector b, where e_i is the i-th unit vector. The minimizer of
+sum_i p_i |b - e_i|^2 is p, so the trained b shows the weight that each node really had. The node's
+features are e_i too, so the running mean of a batch normalization shows the same for buffers.
+"""
+
+import json
+import os
+import random
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import numpy as np
+import pytest
+from safetensors.numpy import load_file
+
+RULES = Path(__file__).parents[4] / "actors/protocols/rules.md"
+WARNING = "biased objective"
+SHARDS = np.array([4, 12, 8, 4, 16])
+NODES = len(SHARDS)
+#: Of a node's weight, which is 0.2 on average. The two objectives differ by 0.16.
+TOLERANCE = 0.02
+
+SCENARIO = f"""
+nodes.count = {NODES}
+data = {{ name = "csv", path = "units", client_id = "client", mean = [0], std = [1] }}
+training = {{ batch_size = 0, loss = "mse" }}
+recording.level = "off"
+[model]
+name = "mlp"
+hidden = [8]
+batch_norm = true
+dtype = "float64"
+tensors = {{ "*.weight" = "frozen", "*1.bias" = "frozen" }}
+"""
+
+#: Settings without which a protocol is refused, or too slow for 160 steps on five parameters.
+SETTINGS = {
+    "admm_isvr": {"protocol.piw": 0.5, "optimizer.lr": 0.3},
+    "pdmm_isvr": {"protocol.piw": 0.5, "optimizer.lr": 0.3},
+    "admm_sgd": {"protocol.mu": 10, "optimizer.lr": 0.3},
+    "pdmm_sgd": {"protocol.mu": 10, "optimizer.lr": 0.3},
+    "c_admm": {"protocol.mu": 5, "protocol.rho": 0.5, "optimizer.lr": None},
+    "choco_sgd": {"protocol.ratio": 0.5},
+    "d_squared": {"topology.lazy": True},
+    "fedbuff": {"protocol.buffer_size": NODES},
+    "gossip_sgd": {"optimizer.lr": 0.3},
+    "noloco": {"communication.kind": "random_matching"},
+    "sparta": {"protocol.ratio": 0.5},
+}
+
+
+def program(*arguments):
+    return subprocess.check_output([os.environ["CAPS_RUNTIME"], *arguments], text=True)
+
+
+def registry(kind):
+    listed = json.loads(program("list", kind, "--json"))["components"]
+    return {entry["name"]: {x["key"]: x for x in entry["options"]} for entry in listed}
+
+
+#: Those with the key `script` run a user's program.
+PROTOCOLS = {name: keys for name, keys in registry("protocols").items() if "script" not in keys}
+SCHEDULES = registry("communication")
+TABLE = program("document", "objectives")
+#: The cells "nodes" and "objective" of each protocol.
+DECLARED = {
+    name: row.split(" | ")[1:3]
+    for row in TABLE.splitlines()
+    for name in re.findall(r"`(\w+)`", row.split(" | ")[0])
+}
+
+
+def random_graph(seed, directed=False):
+    """A tree with a hub, or a directed cycle with chords from one node."""
+    stream = random.Random(seed)
+    hub, *others = order = stream.sample(range(NODES), NODES)
+    if directed:
+        edges = [*zip(order, [*others, hub]), *((hub, x) for x in stream.sample(others[1:], 2))]
+    else:
+        edges = [*((hub, x) for x in others[:-1]), (stream.choice(order[:-1]), others[-1])]
+        edges += [others[:2]] * stream.randrange(2)
+    ends = [node for edge in edges for node in edge]
+    return {"topology.kind": "edges", "topology.edges": ends, "topology.directed": directed}
+
+
+def option_values(protocol):
+    """Yields each other value of each enumerated option. Compressors have their own test."""
+    for key, option in PROTOCOLS[protocol].items():
+        values = [False, True] if option["type"] == "boolean" else []
+        if option["type"].startswith("one of ") and key != "compressor":
+            values = option["type"].removeprefix("one of ").split(", ")
+        for value in values:
+            if value != json.loads(option["default"]):
+                yield {f"protocol.{key}": value}
+
+
+STRAGGLER = {"node": [{"id": 1, "slowdown": 3}]}
+CRASH = {"fault": [{"node": 1, "at": "45ms"}]}
+ELASTIC = {"membership.elastic": True}
+RING = {"topology.kind": "ring"}
+
+
+def conditions(protocol):
+    """Yields the settings outside of [protocol] that may change the weights of the nodes."""
+    yield STRAGGLER
+    if DECLARED[protocol][0] != "peers":
+        yield CRASH | ELASTIC
+        yield {"training.batch_size": 8}
+        return
+    yield {"topology.mixing": "uniform"}
+    yield {"topology.mixing": "fastest"}
+    yield {"topology.directed": True}
+    yield {"topology.directed": True, "topology.mixing": "uniform"}
+    yield RING
+    yield RING | CRASH | ELASTIC
+    yield RING | CRASH | {"communication.timeout": "50ms"}
+    yield RING | {"fault": [{"node": 1, "at": "45ms", "kind": "join"}]}
+    for mode in "async", "overlap":
+        yield {"communication.mode": mode}
+        yield {"communication.mode": mode} | STRAGGLER
+    graphs = {"one_peer_exponential": "exponential", "moshpit": "full", "base_k": "base_k"}
+    for kind, keys in SCHEDULES.items():
+        if kind != "every_step":
+            steps = {"communication.steps": 2} if "steps" in keys else {}
+            graph = {"topology.kind": graphs[kind]} if kind in graphs else {}
+            yield {"communication.kind": kind} | steps | graph
+
+
+def cases():
+    """Options that peers do not share with other families are tried under all conditions."""
+    shared = {f"protocol.{key}" for name in ("diloco", "choco_sgd") for key in PROTOCOLS[name]}
+    for protocol, (nodes, _) in DECLARED.items():
+        found = list(conditions(protocol))
+        for option in option_values(protocol):
+            found.append(option)
+            if nodes == "peers" and not option.keys() & shared:
+                found += [option | condition for condition in conditions(protocol)]
+        if nodes == "peers" and "servers" in PROTOCOLS[protocol]:
+            found += [
+                {"protocol.servers": 1, "protocol.weighting": x} for x in ("samples", "uniform")
+            ]
+        yield from ((protocol, case) for case in found)
+
+
+def to_toml(value):
+    return json.dumps(value, separators=(",", "="))
+
+
+def complete(protocol, case):
+    """Returns all settings of a case."""
+    nodes = DECLARED[protocol][0]
+    result = {"protocol.name": protocol, "optimizer.lr": 0.15}
+    if nodes == "clients":
+        result |= {"training.rounds": 100, "evaluation.every": 100}
+    else:
+        result |= {"training.steps": 160, "evaluation.every_steps": 160}
+        if "local_steps" in PROTOCOLS[protocol]:
+            result["protocol.local_steps"] = 2
+    if nodes == "workers":  # at a constant rate, the latest gradient counts the most
+        result |= {"lr_schedule.kind": "cosine", "lr_schedule.length": 160}
+    if nodes == "peers" and not case.keys() & {
+        "topology.kind",
+        "protocol.collective",
+        "protocol.servers",
+    }:
+        result |= random_graph(f"{protocol} {case}", "topology.directed" in case)
+    if case.get("protocol.outer") in ("adam", "adamw"):
+        result |= {
+            "protocol.outer_lr": 0.02,
+            "protocol.outer_eps": 0.01,
+            "protocol.outer_beta1": 0.5,
+        }
+    if case.get("protocol.outer") == "lars":
+        result |= {"protocol.outer_lr": 5}
+    result |= SETTINGS.get(protocol, {}) | case
+    return {key: value for key, value in result.items() if value is not None}
+
+
+def declared_weights(protocol, case):
+    objective = DECLARED[protocol][1]
+    weighting = case.get("protocol.weighting", objective)
+    weights = np.ones(NODES) if weighting.startswith("uniform") else SHARDS.astype(float)
+    if "local steps" in objective and "training.batch_size" in case:
+        weights *= np.ceil(SHARDS / case["training.batch_size"])
+    if case.get("fault") == CRASH["fault"]:
+        weights[1] = 0
+    return weights / weights.sum()
+
+
+class Trial:
+    """Runs a case, and measures the largest error of a node's weight in the mean model."""
+
+    def __init__(self, sandbox, protocol, case):
+        (sandbox.path / "units").mkdir(exist_ok=True)
+        shutil.rmtree(sandbox.path / "out", ignore_errors=True)
+        rows = [",".join(["client", *(f"x{i}" for i in range(NODES)), "label"])]
+        for i, unit in enumerate(np.eye(NODES)):
+            rows += [",".join(map(str, [i, *unit, i]))] * SHARDS[i]
+        for split in "train", "test":
+            (sandbox.path / f"units/{split}.csv").write_text("\n".join(rows))
+        (sandbox.path / "units.toml").write_text(SCENARIO)
+        settings = [f"--set={key}={to_toml(x)}" for key, x in complete(protocol, case).items()]
+        code, self.output = sandbox.execute(
+            "--scenario=units.toml", "--out=out", "--threads=1", *settings
+        )
+        self.is_refused, self.warns = code == 2, WARNING in self.output
+        if self.is_refused:
+            return
+        assert code == 0, self.output
+        models = [load_file(file) for file in sandbox.path.glob("out/[0-9]*.safetensors")]
+        mean = {key: np.mean([model[key] for model in models], axis=0) for key in models[0]}
+        features = np.linalg.pinv(mean["fc1.weight"]) @ (
+            mean["bn1.running_mean"] - mean["fc1.bias"]
+        )
+        expected = declared_weights(protocol, case)
+        self.error = abs(mean["fc2.bias"] - expected).max()
+        self.buffer_error = abs(features - expected).max()
+        self.spread = max(abs(model["fc2.bias"] - mean["fc2.bias"]).max() for model in models)
+
+
+def check(sandbox, protocol, case):
+    trial = Trial(sandbox, protocol, case)
+    if trial.is_refused:
+        assert case, trial.output
+    elif trial.warns:
+        assert max(trial.error, trial.buffer_error) > TOLERANCE / 10, trial.output
+        if f"{WARNING} of the averaged buffers" in trial.output:
+            assert trial.error < TOLERANCE
+    else:
+        assert trial.error < TOLERANCE
+        assert trial.buffer_error < TOLERANCE
+        assert trial.spread < 0.6  # without communication, it is 0.8
+
+
+def test_every_protocol_is_in_the_published_table():
+    assert DECLARED.keys() == PROTOCOLS.keys()
+    assert f"<!-- caps_runtime document objectives -->\n{TABLE}<!-- end -->" in RULES.read_text()
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_defaults(sandbox, protocol):
+    check(sandbox, protocol, {})
+
+
+@pytest.mark.matrix(29)
+@pytest.mark.parametrize(("protocol", "case"), list(cases()), ids=to_toml)
+def test_options_and_conditions(sandbox, protocol, case):
+    check(sandbox, protocol, case)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "case", "remedy"),
+    [
+        (
+            "pdmm_sgd",
+            {"protocol.degree": "own"} | RING | CRASH | ELASTIC,
+            {"protocol.degree": "mean"},
+        ),
+        ("admm_isvr", {"protocol.degree": "own"}, {"protocol.use_gcoef": True}),
+        ("dsgd", {"protocol.mix": "last"}, {"topology.mixing": "uniform"}),
+        ("push_sum", {"protocol.step_on": "ratio"}, RING),
+        ("fedbuff", {}, {"protocol.staleness_exponent": 0}),
+    ],
+    ids=to_toml,
+)
+def test_a_remedy_removes_the_bias_and_the_warning(sandbox, protocol, case, remedy):
+    biased = Trial(sandbox, protocol, case)
+    assert biased.warns
+    assert biased.error > TOLERANCE
+    repaired = Trial(sandbox, protocol, case | remedy)
+    assert not repaired.warns
+    assert max(repaired.error, repaired.buffer_error) < TOLERANCE
