@@ -128,7 +128,7 @@ TEST_CASE("verify detects and locates every modification", "[verify]") {
         == "corrupt: the header has application id 0x7, expected 0x43615053");
   CHECK(
     problem("PRAGMA user_version = 1")
-    == "corrupt: the header has schema version 1, but the meta table has 5");
+    == "corrupt: the header has schema version 1, but the meta table has 6");
 }
 
 TEST_CASE("a recording with a modified schema is rejected", "[verify]") {
