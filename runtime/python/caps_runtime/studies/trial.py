@@ -140,8 +140,11 @@ class TrialFiles:
             trial.is_partial = not os.path.lexists(trial.folder / "summary.json")
         elif not outcome.is_final:
             trial.is_partial = outcome.exit_code == INTERRUPTED
-        # Pruning needs all values.
-        elif outcome.diverged or trial.position >= (outcome.ended_at or trial.length):
+        elif (
+            outcome.diverged
+            or not self.logs_values(trial)
+            or trial.position >= (outcome.ended_at or trial.length)  # pruning needs all values
+        ):
             trial.outcome = outcome
 
     def read_outcome(self, trial: Trial) -> Outcome | None:

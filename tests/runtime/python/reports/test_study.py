@@ -170,6 +170,21 @@ def test_completed_runs_are_reused_unless_corrupt_or_of_another_scenario(finishe
     assert "| small | 16.0 (10.5) * | - (NC) |\n| broken | - (NC) | - |" in results.markdown
 
 
+def test_a_run_that_stopped_at_its_target_is_reused(finished):
+    command = (
+        *COMMAND,
+        "--seeds=1",
+        "--only=small/2",
+        "--set=stopping={metric='test_loss', target=99}",
+    )
+    run = "small/2-epochs/seed-3"
+    finished.command(*command)
+    first = summary(run)
+    assert first["stopping"]["reason"] == "target"
+    finished.command(*command)
+    assert summary(run) == first  # including its wall time
+
+
 def test_untrusted_text_breaks_neither_the_terminal_nor_the_table(finished):
     run = "small/1-epoch/seed-3"
     hostile = summary(run) | {"warnings": ["\x1b]0;title\a"]}
