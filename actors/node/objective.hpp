@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -35,6 +36,8 @@ struct objective_traits {
   /// Whether a node that takes more steps per second counts more. For peers,
   /// this applies only outside of the mode `sync`.
   bool favors_fast_nodes = false;
+  /// Speed has no influence if all nodes finish a round within this time.
+  std::chrono::nanoseconds deadline{};
   /// Why these options miss the objective on non-IID data, followed by the
   /// remedy; empty if they do not.
   std::string non_iid_bias{};

@@ -273,7 +273,7 @@ double model_round_trip_seconds(const run_plan& plan, const node_config& node) {
   return 2 * longest;
 }
 
-std::string speed_bias(const run_plan& plan) {
+std::string speed_bias(const run_plan& plan, const objective_traits& declared) {
   constexpr double harmless_ratio = 1.05;
   const auto& factory = *plan.training.protocol;
   const auto& communication = plan.training.communication;
@@ -288,6 +288,9 @@ std::string speed_bias(const run_plan& plan) {
   for (const auto& node : plan.nodes) {
     if (!node.duties.has_data)
       continue;
+    if (awaits_replies && node.crash_at)
+      return "the neighbors of a crashed node wait for it and fall behind; set "
+             "membership.elastic = true";
     auto computing = static_cast<double>(factory.local_steps())
                      * unhindered_seconds(plan, node);
     auto round_trip = model_round_trip_seconds(plan, node);
@@ -297,7 +300,9 @@ std::string speed_bias(const run_plan& plan) {
              "count more; use a synchronous protocol";
     periods.push_back(computing + (has_servers ? round_trip : 0));
   }
-  if (std::ranges::max(periods) <= harmless_ratio * std::ranges::min(periods))
+  auto longest = std::ranges::max(periods);
+  if (longest <= harmless_ratio * std::ranges::min(periods)
+      || longest < to_seconds(declared.deadline))
     return {};
   return "the nodes differ in speed, so they do not contribute equally at all "
          "times; use a protocol and mode that wait for all nodes";
@@ -306,12 +311,18 @@ std::string speed_bias(const run_plan& plan) {
 // -- options ------------------------------------------------------------------
 
 std::string option_bias(const run_plan& plan) {
-  if (auto rule = protocol_choice(plan.scenario, "aggregation");
-      !rule.empty() && rule != "mean")
-    return fmt::format(
-      "{} also discounts honest nodes whose data differ; unless "
-      "nodes attack, set protocol.aggregation = \"mean\"",
-      rule);
+  auto rule = protocol_choice(plan.scenario, "aggregation");
+  // Both ends of an edge clip the same difference, which preserves their mean.
+  auto clips_edges = rule == "centered_clipping"
+                     && plan.training.servers.empty() && !plan.facts.is_ring;
+  if (!rule.empty() && rule != "mean" && !clips_edges)
+    return fmt::format("{} can discount honest nodes whose data differ; unless "
+                       "nodes attack, set protocol.aggregation = \"mean\"",
+                       rule);
+  if (plan.training.protocol->servers().update_per_gradient
+      && protocol_choice(plan.scenario, "outer") == "lars")
+    return "LARS normalizes each worker's update, which cancels its weight; "
+           "choose another protocol.outer";
   if (plan.facts.rounds && plan.facts.rounds->sites > 1 && !plan.training.shared
       && std::ranges::any_of(permanently_lost_nodes(plan), [&](node_id id) {
            return id < plan.scenario.nodes;
@@ -319,6 +330,24 @@ std::string option_bias(const run_plan& plan) {
     return "the other clients of a site inherit the weight of a lost one; set "
            "membership.data = \"redistribute\"";
   return {};
+}
+
+/// Neighbors that clip take the median of their buffers. That of two is the
+/// mean.
+std::string buffer_median_bias(const run_plan& plan) {
+  if (protocol_choice(plan.scenario, "aggregation") != "centered_clipping")
+    return {};
+  auto are_pairs = true;
+  for_each_exchange(
+    plan, graph_of_all_nodes(plan), [&](const std::vector<mixing_edge>& due) {
+      std::set<node_id> receivers;
+      for (const auto& each : due)
+        are_pairs = receivers.insert(each.to).second && are_pairs;
+    });
+  if (are_pairs)
+    return {};
+  return "centered_clipping takes their median; unless nodes attack, set "
+         "protocol.aggregation = \"mean\"";
 }
 
 /// Buffers move once per batch, whatever the batch's weight in the objective.
@@ -376,14 +405,16 @@ void warn_of_biased_objective(run_plan& plan) {
     return;
   for (const auto& bias :
        {declared->non_iid_bias, option_bias(plan),
-        declared->favors_fast_nodes ? speed_bias(plan) : std::string{}})
+        declared->favors_fast_nodes ? speed_bias(plan, *declared)
+                                    : std::string{}})
     is_biased = warn(" on non-IID data", bias) || is_biased;
   if (is_biased || plan.training.layout().averaged_numel() == 0)
     return;
   auto are_mixed = declared->buffers == graph_factor::mixing;
   for (const auto& bias :
        {graph_bias(plan, declared->buffers), batch_bias(plan, *declared),
-        are_mixed ? speed_bias(plan) : std::string{}})
+        buffer_median_bias(plan),
+        are_mixed ? speed_bias(plan, *declared) : std::string{}})
     warn(" of the averaged buffers", bias);
 }
 

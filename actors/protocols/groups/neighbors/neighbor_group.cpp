@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 // A message is a best-effort post whose round is the step in which it is
@@ -112,6 +113,8 @@ void neighbor_group::send(int64_t schedule_step,
                             "{}; count a step first, with a new batch or "
                             "finish_step, or use a second group",
                             options_.kind, sent_step_));
+  if (options_.corrects_buffers && node_.averages_buffers())
+    sent_buffers_ = node_.parameters().buffers().read();
   if (owner_.is_catching_up())
     return;
   const auto& plan = node_.communication();
@@ -398,12 +401,11 @@ void neighbor_group::mix_buffers(const buffer_mixer& mix) {
     own.adopt(corrected_buffers(mix));
   else
     own.renew([&](const at::Tensor& next) { mix(own.read(), buffers_, next); });
-  if (options_.corrects_buffers)
-    sent_buffers_ = own.read();
 }
 
 bool neighbor_group::needs_buffer_correction() const {
-  return options_.corrects_buffers
+  // A fork may have turned the correction on since the last exchange.
+  return options_.corrects_buffers && sent_buffers_.defined()
          && (!node_.communication().has_equal_self_weights
              || node_.view().value_or(0) > 0)
          && std::ranges::count(buffers_.fresh, true) > 0;
@@ -423,8 +425,14 @@ at::Tensor neighbor_group::corrected_buffers(const buffer_mixer& mix) const {
   }
   auto mixed = at::empty_like(own);
   mix(sent_buffers_, buffers_, mixed);
+  mixed.add_(own.sub(sent_buffers_));
   // fmax also replaces the NaN change of an infinite element.
-  return mixed.add_(own.sub(sent_buffers_)).fmax(low).fmin(high);
+  if (!node_.communication().schedule->averages_in_groups())
+    return mixed.fmax(low).fmin(high);
+  // With changing partners, a correct result is often outside of that range, so
+  // only keep positive elements positive.
+  return mixed.fmax(low.mul(0.5).masked_fill(
+    low.lt(0.0), -std::numeric_limits<double>::infinity()));
 }
 
 // -- members and state --------------------------------------------------------

@@ -131,3 +131,19 @@ def test_a_directed_graph_needs_one_compressed_message_for_all(sandbox, train):
     assert "same_message_to_all" in sandbox.train("quadratic", *settings, out="refused", code=2)
     (sandbox.path / "by_hand.py").write_text(BY_HAND + "\n    same_message_to_all = True\n")
     assert_allclose(train(*settings).mean(0), MEAN, atol=1e-12)
+
+
+def test_a_fork_can_change_the_mixing_of_buffers_on_an_irregular_graph(sandbox):
+    (sandbox.path / "s.toml").write_text("""
+nodes.count = 4
+topology.kind = "star"
+data = { name = "synthetic", height = 4, width = 4, train = 800, test = 100 }
+model = { name = "mlp", hidden = [8], batch_norm = true }
+training = { steps = 100, batch_size = 10 }
+protocol = { name = "dsgd", mix = "last" }
+""")
+    sandbox.train("s")
+    sandbox.command(
+        "fork", "out/run.caps", "--at=500", "--set=protocol.mix=before_step", "--out=fork"
+    )
+    assert all(x.isfinite().all() for x in sandbox.weights("fork").values())

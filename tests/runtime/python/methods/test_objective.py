@@ -155,14 +155,19 @@ def complete(protocol, case):
     """Returns all settings of a case."""
     nodes = DECLARED[protocol][0]
     result = {"protocol.name": protocol, "optimizer.lr": 0.15}
+    # Old messages and large groups damp each step.
+    is_damped = "communication.kind" in case and (
+        protocol == "gossip_sgd" or "moshpit" in case.values()
+    )
+    steps = 480 if is_damped else 160
     if nodes == "clients":
         result |= {"training.rounds": 100, "evaluation.every": 100}
     else:
-        result |= {"training.steps": 160, "evaluation.every_steps": 160}
+        result |= {"training.steps": steps, "evaluation.every_steps": steps}
         if "local_steps" in PROTOCOLS[protocol]:
             result["protocol.local_steps"] = 2
     if nodes == "workers":  # at a constant rate, the latest gradient counts the most
-        result |= {"lr_schedule.kind": "cosine", "lr_schedule.length": 160}
+        result |= {"lr_schedule.kind": "cosine", "lr_schedule.length": steps}
     if nodes == "peers" and not case.keys() & {
         "topology.kind",
         "protocol.collective",
@@ -175,6 +180,10 @@ def complete(protocol, case):
             "protocol.outer_eps": 0.01,
             "protocol.outer_beta1": 0.5,
         }
+    if case.get("protocol.outer") == "delayed_nesterov":
+        result |= {"protocol.outer_momentum": 0.5}
+    if protocol == "async_diloco" and case.get("protocol.outer", "sgd") == "sgd":
+        result |= {"protocol.outer_momentum": 0.2}  # stale updates make 0.9 oscillate
     if case.get("protocol.outer") == "lars":
         result |= {"protocol.outer_lr": 5}
     result |= SETTINGS.get(protocol, {}) | case
@@ -210,6 +219,9 @@ class Trial:
         )
         self.is_refused, self.warns = code == 2, WARNING in self.output
         if self.is_refused:
+            return
+        if "diverged" in self.output:
+            self.error = self.buffer_error = np.inf
             return
         assert code == 0, self.output
         models = [load_file(file) for file in sandbox.path.glob("out/[0-9]*.safetensors")]
