@@ -108,6 +108,9 @@ struct exchange_plan {
   /// Whether all nodes give their neighbors the same total mixing weight in a
   /// round, until the view changes. Planned only if buffers are averaged.
   bool has_equal_self_weights = true;
+  /// Whether a compressor may keep the parts of a pseudo-gradient that are too
+  /// small to change the sender's weights for a later round.
+  bool may_defer_small_updates = true;
 };
 
 } // namespace caps

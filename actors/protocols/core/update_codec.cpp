@@ -53,7 +53,8 @@ void update_codec::set_effect(const std::string& field,
   auto kind = kinds_.contains(field) ? kinds_.at(field) : update_kind::other;
   update.effect = update_effect::unknown;
   if (kind == update_kind::pseudo_gradient) {
-    update.effect = update_effect::applied;
+    if (node_.communication().may_defer_small_updates)
+      update.effect = update_effect::applied;
   } else if (kind == update_kind::gradient) {
     const auto& rule = node_.optimizer_settings();
     update.learning_rate = rule.learning_rate();

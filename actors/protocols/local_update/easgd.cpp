@@ -31,6 +31,9 @@ public:
                int64_t local_steps, double alpha)
     : role(node, "easgd"), local_steps_(local_steps), alpha_(alpha),
       weighting_(serving.weighting),
+      rounds_pushes_(!serving.compression.none()
+                     && serving.compression.traits().strength
+                          == compression_strength::mild),
       servers_(*this, serving, update_kind::other, push_content::parameters) {
     on("train", &easgd_worker::begin_round);
     on("last_step", &easgd_worker::last_step);
@@ -66,8 +69,13 @@ private:
     auto scale
       = center_scale(aggregation_weights(node(), weighting_), node().id());
     auto rate = alpha_ / (1 + alpha_ * (1 - scale));
+    // The center has moved toward the rounded weights. Pulling on the rounding
+    // error too would erase the progress that has not been sent yet.
+    auto target = center["parameters"];
+    if (rounds_pushes_)
+      target = servers_.unsent_parameters().add_(target);
     node().parameters().weights().renew([&](const at::Tensor& next) {
-      elastic_pull(weights(), center["parameters"], rate, next);
+      elastic_pull(weights(), target, rate, next);
     });
     optimizer_step(last_gradient());
   }
@@ -75,6 +83,8 @@ private:
   int64_t local_steps_;
   double alpha_;
   std::string weighting_;
+  /// Whether the center sees nearly, but not exactly, this worker's weights.
+  bool rounds_pushes_;
   server_group servers_;
   /// Of the current round.
   batch_totals batches_;

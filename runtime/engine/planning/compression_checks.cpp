@@ -41,6 +41,19 @@ std::string_view compression_hazard(const run_plan& plan,
 
 } // namespace
 
+bool may_defer_small_updates(const run_plan& plan) {
+  const auto& rounds = plan.facts.rounds;
+  auto clients = plan.scenario.nodes;
+  if (plan.optimizers.outer
+      || (rounds && rounds->concurrency_of(clients) < clients))
+    return false;
+  auto tables = parse_toml(to_toml(plan.scenario), "scenario");
+  auto options = tables["protocol"];
+  auto outer = options["outer"].value_or(std::string{"sgd"});
+  return (outer == "sgd" || outer == "delayed_nesterov")
+         && options["outer_lr"].value_or(options["slow_lr"].value_or(1.0)) <= 1;
+}
+
 void warn_of_risky_compression(run_plan& plan, const source_map& locations) {
   const auto& method = *plan.training.protocol;
   auto traits = method.compression_traits();

@@ -747,6 +747,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   assign_devices(result, locations);
   plan_membership(result, locations);
   result.training.communication.loses_messages = loses_messages(result);
+  result.training.communication.may_defer_small_updates
+    = may_defer_small_updates(result);
   if (result.training.averages_buffers)
     result.training.communication.has_equal_self_weights
       = has_equal_self_weights(result);

@@ -229,6 +229,17 @@ void server_group::observe(const gradient_ready& batch) {
   count_ = batch.count;
 }
 
+at::Tensor server_group::unsent_parameters() const {
+  auto result = owner_.weights().new_zeros(owner_.weights().sizes());
+  for (size_t i = 0; i < shards_.size(); ++i)
+    if (const auto& to = shards_[i];
+        codecs_.pushed_parameters && links_[i].has_stream && !to.is_final())
+      difference(slice_of(owner_.weights(), to.part),
+                 codecs_.pushed_parameters->replica_at(to.server),
+                 slice_of(result, to.part));
+  return result;
+}
+
 const at::Tensor& server_group::pseudo_gradient() {
   auto& result = owner_.node().parameters().gradient();
   result.renew([this](const at::Tensor& next) {

@@ -66,6 +66,10 @@ public:
   /// `role::last_gradient`.
   const at::Tensor& pseudo_gradient();
 
+  /// With `push_content::parameters`, returns the node's parameters minus those
+  /// that the servers have decoded from its last push, [P].
+  at::Tensor unsent_parameters() const;
+
   /// Limits a round of `steps` local steps to the rest of the run, and with
   /// `shared_steps` to this worker's share of it.
   int64_t round_length(int64_t steps) const;

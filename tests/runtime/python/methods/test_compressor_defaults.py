@@ -10,6 +10,7 @@ import json
 import re
 
 import numpy as np
+import pandas as pd
 import pytest
 
 from fashion_files import official_files
@@ -42,6 +43,13 @@ VARIANTS = {
     "servers": ({"servers", "consensus_step_size"}, "protocol.servers=1"),
     "pulls": ({"compress_pulls"}, "protocol.servers=1"),
 }
+#: Without these, even the uncompressed run stays below 60 %, or varies by more than the tolerance.
+TUNED = {
+    ("async_sgd", "momentum"): ["optimizer.lr=0.005"],
+    ("ringmaster_asgd", "momentum"): ["optimizer.lr=0.005"],
+    ("admm_sgd", "adam"): ["optimizer.lr=0.03"],
+    **{("async_diloco", x): ["protocol.outer_lr=0.2"] for x in OPTIMIZERS},
+}
 CAPS = "protocol.compressor=caps"
 
 
@@ -61,6 +69,7 @@ def settings_of(protocol, optimizer, compressing):
     """Returns the settings of 300 steps per node."""
     name, _, variant = protocol.partition(",")
     result = [f"protocol.name={name}", *SETTINGS.get(name, ()), OPTIMIZERS[optimizer]]
+    result += TUNED.get((name, optimizer), [])
     if name in FEDERATED:
         result += ["training.rounds=30", "protocol.local_steps=10"]
     else:
@@ -140,3 +149,29 @@ def test_caps_warns_if_it_would_test_an_sgd_step_under_adam(box):
     assert not remedy(box, "dsgd", "adam", *rounded)
     assert remedy(box, "allreduce_sgd", "adam", *rounded)
     assert_works(box, "sync_sgd", "adam", CAPS, remedy(box, "sync_sgd", "adam", *rounded))
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        [
+            "protocol={name='fedavg', local_steps=2, outer='adam', outer_lr=0.01}",
+            "training.rounds=20",
+        ],
+        [
+            "protocol={name='fedavg', local_steps=2, clients_per_round=4}",
+            "nodes.count=200",
+            "training.rounds=50",
+        ],
+        ["protocol.name=easgd", "training.steps=2000"],
+    ],
+    ids=["outer Adam", "sampled clients", "elastic pull"],
+)
+def test_caps_loses_no_updates_that_are_below_its_precision(box, settings):
+    def progress(*more):
+        small = "model.name=logistic", "optimizer.lr=2e-6", "evaluation.at_start=true"
+        box.train("s", *small, *settings, *more, flags=["--force"])
+        losses = pd.read_csv(box.path / "out/metrics.csv").test_loss.dropna()
+        return losses.iloc[0] - losses.iloc[-1]
+
+    assert progress(CAPS) > 0.7 * progress() > 0
