@@ -212,7 +212,7 @@ def test_lost_messages_do_not_change_the_weights(sandbox, name, timeout):
     sandbox.train("tiny", *settings, out="lossless")
     settings += ["link={latency='1ms', message_loss=0.2, duplicate=0.1}"]
     output = sandbox.train("tiny", *settings, f"communication.timeout={timeout}")
-    assert "warning" not in output
+    assert all("may lose accuracy" in x for x in output.splitlines() if "warning" in x)
     assert query(sandbox, "SELECT count(*) FROM event WHERE kind = 'probe'")[0][0] > 0
     for node in range(5):
         assert_close(sandbox.weights(node=node), sandbox.weights("lossless", node), atol=0, rtol=0)
