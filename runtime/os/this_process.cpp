@@ -1,8 +1,8 @@
 #include "runtime/os/this_process.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <csignal>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <limits>
@@ -11,6 +11,7 @@
 
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace caps {
@@ -21,12 +22,21 @@ namespace fs = std::filesystem;
 
 constexpr auto no_memory_limit = std::numeric_limits<uint64_t>::max();
 
-std::chrono::steady_clock::time_point program_start;
+/// Makes the system call itself: in glibc 2.28, `clock_gettime` crashes until
+/// the C library is initialized.
+double monotonic_seconds() {
+  timespec now{};
+  ::syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &now);
+  return static_cast<double>(now.tv_sec)
+         + 1e-9 * static_cast<double>(now.tv_nsec);
+}
+
+double program_start = 0;
 
 /// The loader calls this before it initializes any library. The kernel's start
 /// time of the process would include whatever a script did before its `exec`.
 [[gnu::used, gnu::section(".preinit_array")]] void (*note_program_start)()
-  = [] { program_start = std::chrono::steady_clock::now(); };
+  = [] { program_start = monotonic_seconds(); };
 
 /// Returns the lowest limit of a cgroup and its ancestors.
 uint64_t limit_of_cgroup(const fs::path& root, fs::path group,
@@ -87,9 +97,7 @@ void use_batch_scheduling() {
 }
 
 double program_age_seconds() {
-  return std::chrono::duration<double>{std::chrono::steady_clock::now()
-                                       - program_start}
-    .count();
+  return monotonic_seconds() - program_start;
 }
 
 } // namespace caps
