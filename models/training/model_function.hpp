@@ -9,7 +9,7 @@ namespace caps {
 
 /// A call of a Python protocol's method in a worker of the task.
 struct model_function {
-  /// Tells the worker where the method is; see _worker/functions.py.
+  /// Tells the worker where the method is; see _worker/tasks/functions.py.
   std::string locator;
   std::vector<named_tensor> arguments{};
 };

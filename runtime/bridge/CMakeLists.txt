@@ -37,33 +37,9 @@ caps_sources(engine GROUP tasks
 set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
-set(worker_files
-  __init__.py accumulator.py adapters.py arena.py checkpoint.py compression.py
-  data.py declarations.py devices.py errors.py evaluation_trial.py
-  fork_request.py fork_server.py functions.py generators.py handlers.py
-  hidden_state.py inventory.py linux.py loader.py loading.py loans.py
-  loss_scaling.py
-  node_link.py objective.py optimizer_state.py optimizer_trial.py optimizers.py
-  overlap.py per_sample.py prefetch.py protocol_worker.py reproducibility.py
-  request_loop.py roles.py samplers.py schedulers.py shard_checks.py slots.py
-  sources.py streams.py tensors.py training.py vectors.py whole_set.py wire.py
-  worker.py)
-list(TRANSFORM worker_files PREPEND _worker/)
-set(patch_files
-  __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py
-  compiler.py cuda.py cuda_random.py cuda_tensors.py distributed.py entropy.py
-  failures.py files.py flower_messages.py flower_results.py flower_server.py
-  flower_simulation.py futures.py hooks.py operators.py processes.py seeds.py
-  threads.py training.py)
-list(TRANSFORM patch_files PREPEND patches/)
-set(launch_files ${patch_files}
-  __init__.py callers.py file_use.py flops.py flower.py flower_app.py
-  flower_client.py flower_grid.py flower_rounds.py generators.py link.py
-  locations.py node.py
-  placement.py process_group.py rank.py scheduler.py schedules.py script.py
-  settings.py sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
-list(TRANSFORM launch_files PREPEND _launch/)
-list(APPEND worker_files ${launch_files}
+file(GLOB_RECURSE worker_files CONFIGURE_DEPENDS RELATIVE ${package}
+  ${package}/_launch/*.py ${package}/_worker/*.py)
+list(APPEND worker_files
   _ddp_hook.py compressor.py ddp.py groups.py local_model.py logged.py
   messages.py nodes.py protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)

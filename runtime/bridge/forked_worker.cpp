@@ -33,7 +33,7 @@ constexpr auto fork_server_bootstrap
     "import os; os.environ.pop('PYTHONSAFEPATH', None); "
     "package = sys.modules['_caps_runtime'] = type(sys)('_caps_runtime'); "
     "package.__path__ = ['{}/' + sys.argv[1]]; "
-    "from _caps_runtime._worker.fork_server import main; "
+    "from _caps_runtime._worker.process.fork_server import main; "
     "main(*map(int, sys.argv[1:]))";
 
 constexpr std::chrono::seconds termination_grace{2};
@@ -57,7 +57,7 @@ std::vector<std::string> fork_server_environment() {
 }
 
 /// Tells a server how it must have been started to serve this process; see
-/// `Launch` in _worker/fork_request.py.
+/// `Launch` in _worker/process/fork_request.py.
 unique_fd make_launch_file() {
   std::error_code unknown;
   auto content = std::filesystem::current_path(unknown).string() + '\0';

@@ -23,7 +23,7 @@ std::optional<at::ScalarType> parse_dtype(const nlohmann::json& name);
 
 /// One call of a Python protocol's method. It serves the method's requests for
 /// the values and functions of its node; the other end is `NodeLink` in
-/// _worker/node_link.py.
+/// _worker/protocols/node_link.py.
 ///
 /// Python gets a copy of a value when it first reads it, so it cannot corrupt a
 /// tensor that other nodes share. A change of that copy is assigned to the node
@@ -56,7 +56,8 @@ public:
 
   const std::string& method() const noexcept { return method_; }
 
-  /// Appends an argument. See `_ARGUMENTS` in _worker/protocol_worker.py.
+  /// Appends an argument. See `_ARGUMENTS` in
+  /// _worker/protocols/protocol_worker.py.
   void add_argument(std::string_view kind, nlohmann::json fields);
 
   /// Offers a value, which is read-only without `set`.

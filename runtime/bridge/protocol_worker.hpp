@@ -27,7 +27,7 @@ public:
                   duration timeout);
   ~protocol_worker();
 
-  /// The reply to "load"; see _worker/protocol_worker.py.
+  /// The reply to "load"; see _worker/protocols/protocol_worker.py.
   const nlohmann::json& description() const noexcept { return description_; }
 
   /// Calls `job` with exclusive use of a running process, under

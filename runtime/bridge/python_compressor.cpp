@@ -14,7 +14,7 @@ namespace caps {
 
 namespace {
 
-/// Calls a method of `Codec` in _worker/compression.py.
+/// Calls a method of `Codec` in _worker/protocols/compression.py.
 at::Tensor call_codec(const protocol_class& code, const char* method,
                       const at::Tensor& input, int64_t numel,
                       at::ScalarType type, uint64_t seed) {

@@ -9,7 +9,8 @@
 #include <string>
 
 // A task's torch.optim optimizers, which step in its workers. Their state stays
-// in this process and is lent with each request; see _worker/optimizers.py.
+// in this process and is lent with each request; see
+// _worker/optimization/optimizers.py.
 
 namespace caps {
 

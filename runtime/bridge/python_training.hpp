@@ -3,7 +3,8 @@
 #include "models/training/task.hpp"
 #include "runtime/bridge/worker_pool.hpp"
 
-// The training requests of a Python task; the other end is _worker/training.py.
+// The training requests of a Python task; the other end is
+// _worker/tasks/training.py.
 
 namespace caps {
 

@@ -17,7 +17,7 @@ namespace caps {
 
 /// Launch settings shared by all workers of a task.
 struct python_worker_config {
-  /// The fields of `Settings` in _worker/loading.py.
+  /// The fields of `Settings` in _worker/user_code/loading.py.
   nlohmann::json settings;
   std::shared_ptr<source_files> sources;
   /// Time limit of one request; zero for none.

@@ -12,7 +12,8 @@
 
 // A run keeps copies of the user's Python files in its directory. Commands that
 // execute the run again load the copies under the original paths, so `__file__`
-// still leads to the user's data. See _worker/sources.py for the other side.
+// still leads to the user's data. See _worker/user_code/sources.py for the
+// other side.
 
 namespace caps {
 

@@ -19,8 +19,10 @@ from safetensors.torch import load_file
 from torch.testing import assert_close
 
 from caps_runtime import Task, _fork_server
-from caps_runtime._worker import inventory, objective, optimizers, per_sample
 from caps_runtime._worker.errors import TaskError
+from caps_runtime._worker.model import inventory, objective
+from caps_runtime._worker.optimization import optimizers
+from caps_runtime._worker.tasks import per_sample
 
 HERE = Path(__file__).resolve().parent
 IS_EMULATED = not os.environ.get("CAPS_TEST_DEVICE", "").startswith("cuda")

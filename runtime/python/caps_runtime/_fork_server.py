@@ -1,4 +1,4 @@
-"""Keeps PyTorch imported between the runs of this process; see _worker/fork_server.py."""
+"""Keeps PyTorch imported between the runs of this process; see _worker/process/fork_server.py."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ._worker import linux
 #: Imports `_worker` without its parent package. The arguments are its directory and the socket.
 _STANDBY = (
     "import sys; sys.path.append(sys.argv[1]); "
-    "from _worker.fork_request import become_server; become_server(int(sys.argv[2]))"
+    "from _worker.process.fork_request import become_server; become_server(int(sys.argv[2]))"
 )
 
 

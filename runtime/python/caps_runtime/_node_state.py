@@ -9,9 +9,9 @@ from typing import Any
 
 import torch
 
-from ._worker.checkpoint import join_state_dict
-from ._worker.optimizer_state import state_by_name
-from ._worker.tensors import Tensors, decode
+from ._worker.model.checkpoint import join_state_dict
+from ._worker.optimization.optimizer_state import state_by_name
+from ._worker.transport.tensors import Tensors, decode
 
 #: The shapes of the parameters in a flat vector, in order.
 Layout = Mapping[str, list[int]]

@@ -11,7 +11,7 @@ from .nodes import Message
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.node_link import NodeLink
+    from ._worker.protocols.node_link import NodeLink
 
 _F = TypeVar("_F", bound=Callable[..., None])
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Union
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.node_link import NodeLink
+    from ._worker.protocols.node_link import NodeLink
 
 #: A field of a message or of the state.
 Value = Union["torch.Tensor", float]

@@ -18,8 +18,8 @@ from .nodes import Node, StateTable, Value
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.handlers import Handlers
-    from ._worker.node_link import NodeLink
+    from ._worker.protocols.handlers import Handlers
+    from ._worker.protocols.node_link import NodeLink
 
 
 class OuterOptimizer:

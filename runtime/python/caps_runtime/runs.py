@@ -119,8 +119,8 @@ class Run:
         Raises:
             RunError: The weights are missing or do not match `model`.
         """
-        from ._worker.checkpoint import SavedModel
         from ._worker.errors import TaskError
+        from ._worker.model.checkpoint import SavedModel
 
         saved = SavedModel(*self._read_weights(node))
         try:

@@ -20,8 +20,8 @@ from flwr.common.constant import SUPERLINK_NODE_ID
 from flwr.proto import message_pb2, recorddict_pb2
 
 from .._worker.errors import TaskError
-from .._worker.sources import SOURCES
-from .._worker.tensors import raw_bytes
+from .._worker.transport.tensors import raw_bytes
+from .._worker.user_code.sources import SOURCES
 from .settings import Settings
 
 RUN_ID = 1

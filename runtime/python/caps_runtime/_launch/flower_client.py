@@ -13,8 +13,8 @@ from flwr.app import Context, Error, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
 from .._worker.errors import TaskError
-from .._worker.sources import SOURCES
-from .._worker.tensors import Reply, Tensors
+from .._worker.transport.tensors import Reply, Tensors
+from .._worker.user_code.sources import SOURCES
 from . import patches
 from .file_use import FileUse
 from .flower_app import (

@@ -11,7 +11,7 @@ from typing import Any
 import torch
 import torch.distributed as dist
 
-from .._worker.tensors import DTYPE_NAMES
+from .._worker.transport.tensors import DTYPE_NAMES
 from . import schedules
 from .callers import source_line
 from .link import Result

@@ -18,7 +18,7 @@ from types import ModuleType
 import torch
 
 from .._worker.errors import TaskError, format_error
-from .._worker.sources import SOURCES
+from .._worker.user_code.sources import SOURCES
 from .settings import Settings
 
 #: These communicate outside the simulation. The program finds them not installed.

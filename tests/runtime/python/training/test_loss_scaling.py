@@ -12,8 +12,8 @@ from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
 
 from caps_runtime import Task
-from caps_runtime._worker import worker
 from caps_runtime._worker.errors import TaskError
+from caps_runtime._worker.tasks import worker
 from conftest import one_batch
 from tasks import half_precision
 

@@ -16,8 +16,9 @@ from torch.utils import data
 from torch.utils.data import DataLoader, IterableDataset
 
 from caps_runtime import Task
-from caps_runtime._worker import prefetch, samplers, streams, worker
+from caps_runtime._worker.data import prefetch, samplers, streams
 from caps_runtime._worker.errors import TaskError
+from caps_runtime._worker.tasks import worker
 from conftest import one_batch
 
 SHARED_GENERATOR = torch.Generator()

@@ -16,8 +16,9 @@ from torch.optim import lr_scheduler
 from torch.testing import assert_close
 
 from caps_runtime import Task
-from caps_runtime._worker import loading, worker
 from caps_runtime._worker.errors import TaskError
+from caps_runtime._worker.tasks import worker
+from caps_runtime._worker.user_code import loading
 from conftest import one_batch
 
 STEPS = 8

@@ -20,8 +20,11 @@ from torch.testing import assert_close
 from torch.utils.data import ConcatDataset, Subset, TensorDataset, default_collate
 
 from caps_runtime import Task
-from caps_runtime._worker import checkpoint, data, loading, overlap, worker
+from caps_runtime._worker.data import datasets, overlap
 from caps_runtime._worker.errors import TaskError
+from caps_runtime._worker.model import checkpoint
+from caps_runtime._worker.tasks import worker
+from caps_runtime._worker.user_code import loading
 from conftest import one_batch
 
 GLOBAL_GENERATOR = np.random.default_rng()
@@ -541,10 +544,10 @@ def test_only_task_functions_are_called(tmp_path, monkeypatch):
 @pytest.mark.parametrize("permutation", [(0, 1, 2, 3), (0, 3, 1, 2)])
 def test_rows_of_tensors_are_read_as_a_data_loader_would(permutation):
     parts = [TensorDataset(torch.rand(5, 4, 4, 1).permute(permutation), torch.arange(5))] * 2
-    split, task = data.Split("train", parts, per_node=True, nodes=2), Task(nn.Identity(), [])
+    split, task = datasets.Split("train", parts, per_node=True, nodes=2), Task(nn.Identity(), [])
     for indices in ([3, 0, 3], [9, 5], [4, 6]):
         expected = default_collate([ConcatDataset(parts)[i] for i in indices])
-        assert_close(data.read_batch(task, split, indices), expected, check_stride=True)
+        assert_close(datasets.read_batch(task, split, indices), expected, check_stride=True)
 
 
 ROWS = torch.arange(80.0).view(40, 2)

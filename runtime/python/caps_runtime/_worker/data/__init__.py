@@ -1,0 +1,1 @@
+"""Reads and checks a task's datasets, and draws batches from them."""

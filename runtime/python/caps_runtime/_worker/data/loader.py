@@ -1,0 +1,123 @@
+"""Draws and reads the nodes' training batches, in the role of a DataLoader."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+
+from ...task import Task
+from ..errors import TaskError
+from ..user_code.generators import Generators
+from ..user_code.loading import Settings
+from .datasets import PrivateSplit, Split, collate, read_batch
+from .prefetch import Prefetcher, Request
+from .samplers import Epoch, Samplers
+from .streams import StreamSplit
+
+#: Batches that each prefetching process reads ahead for a node, as in a DataLoader.
+_PREFETCH_FACTOR = 2
+_MAX_PROCESSES = 64
+_SAMPLED_STREAM = "Task.train is a stream, which cannot have a sampler; shuffle in the stream"
+
+
+class Loader:
+    """The training data of all nodes. What it caches never changes a result."""
+
+    def __init__(
+        self, task: Task, split: Split | PrivateSplit | StreamSplit, settings: Settings
+    ) -> None:
+        _check_fields(task, isinstance(split, StreamSplit))
+        self._task, self._split = task, split
+        self._lookahead = _PREFETCH_FACTOR * task.prefetch
+        self._samplers = self._prefetcher = None
+        if task.sampler is not None or task.batch_sampler is not None:
+            self._samplers = Samplers(task, settings, kept_epochs=self._lookahead + 1)
+
+    def describe(self) -> dict[str, Any]:
+        """Returns the program's `loading_options`."""
+        return {
+            "has_sampler": self._samplers is not None,
+            "has_batch_sampler": self._task.batch_sampler is not None,
+            "stream_sizes": getattr(self._split, "stream_sizes", []),
+            "lookahead": self._lookahead,
+            "shares_stream": isinstance(self._split, StreamSplit) and len(self._split.parts) == 1,
+        }
+
+    def trial_samples(self, index: int) -> list[int] | None:
+        """Returns trial batch 0 or 1 if `collate` may accept only those of a batch sampler."""
+        if self._task.batch_sampler is None or not isinstance(self._split, Split):
+            return None
+        epoch = self.epoch(0, np.arange(len(self._split.parts[0])), 0)
+        return np.split(epoch.samples, epoch.ends[:-1])[index % len(epoch.ends)].tolist()
+
+    def epoch(self, node: int, shard: np.ndarray, number: int) -> Epoch:
+        """Returns a node's batches in one epoch. That of a stream is its position."""
+        if reader := self._split.reader(node):
+            if self._samplers is not None:
+                raise TaskError(_SAMPLED_STREAM)
+            if len(shard) != self._split.node_sizes[node]:
+                raise TaskError(
+                    f"Task.train({node}) is a stream, whose samples have no indices; remove "
+                    "data.samples_per_node and evaluation.client_holdout"
+                )
+            positions = reader.positions(number)
+            return Epoch(np.array(positions), np.arange(len(positions)) + 1)
+        shard = np.sort(shard)
+        dataset, start = self._split.dataset_of(shard)
+        epoch = self._samplers.epoch(node, dataset, shard - start, number)
+        return Epoch(shard[epoch.samples], epoch.ends)
+
+    def read(
+        self, request: Request, upcoming: Sequence[Any], generators: Generators
+    ) -> tuple[Any, int]:
+        """Returns a batch and its size, and leaves the generators as reading it here would.
+
+        `upcoming` has the samples and the seed of the node's next batches.
+        """
+        if not self._task.prefetch:
+            return self._read(request, generators)
+        is_stream = self._split.reader(request.node) is not None
+        if self._prefetcher is None:
+            self._prefetcher = Prefetcher(
+                lambda x: (self._read(x, generators), generators.state()), self._task.prefetch
+            )
+        later = [Request(request.node, tuple(samples), seed) for samples, seed in upcoming]
+        result, state = self._prefetcher.read(request, later, is_stream)
+        generators.seed(request.seed)  # those of the device are not in the state
+        generators.restore(state)
+        return result
+
+    def _read(self, request: Request, generators: Generators) -> tuple[Any, int]:
+        if reader := self._split.reader(request.node):
+            samples = reader.read(request.samples[0])
+            generators.seed(request.seed)
+            return collate(self._task, samples), len(samples)
+        if isinstance(self._split, PrivateSplit):
+            self._split.prepare(request.samples, request.seed)
+        generators.seed(request.seed)
+        return read_batch(self._task, self._split, request.samples), len(request.samples)
+
+
+def _check_fields(task: Task, is_stream: bool) -> None:
+    if type(task.prefetch) is not int or not 0 <= task.prefetch <= _MAX_PROCESSES:
+        raise TaskError(
+            f"Task.prefetch is {task.prefetch!r}, expected a number of processes from 0 to "
+            f"{_MAX_PROCESSES}"
+        )
+    samplers = {x: getattr(task, x) for x in ("sampler", "batch_sampler")}
+    samplers = {name: x for name, x in samplers.items() if x is not None}
+    for name, value in samplers.items():
+        if not callable(value):
+            raise TaskError(
+                f"Task.{name} is {type(value).__name__}, expected a function that builds one for "
+                "a node's samples, such as lambda dataset: "
+                "WeightedRandomSampler(weights[dataset.indices], len(dataset))"
+            )
+    if len(samplers) > 1:
+        raise TaskError("Task.sampler and Task.batch_sampler exclude each other; remove one")
+    if is_stream and samplers:
+        raise TaskError(_SAMPLED_STREAM)
+    if is_stream and task.labels is not None:
+        raise TaskError("Task.labels is not used, because a stream is not partitioned; remove it")

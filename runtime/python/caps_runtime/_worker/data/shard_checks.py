@@ -1,0 +1,181 @@
+"""Warns if the datasets from ``Task.train(node)`` or ``Task.test(node)`` are no partition.
+
+Only a part of a large dataset is read, so the absence of a warning is no proof.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import numpy as np
+import torch
+from torch.utils.data import Subset, TensorDataset
+
+from ..transport.tensors import is_storable
+from ..user_code.generators import Generators
+from ..user_code.reproducibility import MAX_READ_BYTES, MAX_READ_SAMPLES, content_size, digest
+from .streams import Stream
+
+_CPU = torch.device("cpu")
+_MAX_NODES = 32
+#: Equal samples in different datasets are an overlap if there are this many times more than chance.
+_CHANCE_MARGIN = 3
+_ADVICE = (
+    "shuffle with a new generator that has the same seed on all nodes, such as "
+    "torch.Generator().manual_seed(0)"
+)
+#: No probe can tell generated samples from augmented or shuffled ones.
+_SYNTHETIC_ADVICE = (
+    "If the samples are synthetic, draw them from a new generator whose seed depends on the node"
+)
+
+
+def overlap_warnings(parts: Sequence[Any]) -> list[str]:
+    """Compares the nodes' training samples. Each part is a map-style dataset or a `Stream`."""
+    if len(parts := parts[:_MAX_NODES]) < 2:
+        return []
+    if not _share_samples([_probe(x, len(parts)) for x in parts]):
+        return []
+    return [
+        "the datasets of Task.train(node) overlap: given the same random numbers, several nodes "
+        f"read the same samples. To divide one dataset, pass it as Task.train, or {_ADVICE}. "
+        f"{_SYNTHETIC_ADVICE}"
+    ]
+
+
+class NodeDataset:
+    """A node's dataset, which the task's function may have chosen at random."""
+
+    def __init__(self, name: str, build: Callable[[], Any]) -> None:
+        """Calls `build`, with the generators as they are."""
+        self._name, self._build = name, build
+        self._generators = Generators([build], _CPU)
+        before = digest(self._generators.state())
+        self.value = build()
+        self.is_random = digest(self._generators.state()) != before
+
+    def warnings(
+        self,
+        stream: Stream | None = None,
+        others: Sequence[Any] = (),
+        other_sizes: Sequence[int] = (),
+    ) -> list[str]:
+        """Warns if other random numbers select other samples from the same source.
+
+        `stream` reads `value` if that is iterable. `others` are the other nodes' datasets, if
+        known. They, or else their sizes, may show that the source belongs to this node alone.
+        """
+        is_selected = False
+        # The task's function need not allow a second call.
+        with self._generators.preserved(), contextlib.suppress(Exception):
+            self._generators.seed(digest("another seed"))
+            if stream is not None:
+                is_selected = self._stream_selects(stream, others)
+            elif self.is_random and _are_selections(self.value, second := self._build()):
+                is_selected = not (
+                    _is_own_source(self.value, second, others)
+                    or _fills_source(self.value, second, other_sizes)
+                )
+        warning = (
+            f"Task.{self._name}(node) gives other samples for other random numbers, which differ "
+            "in each call. If it selects from a dataset that another node or split also uses, the "
+            f"parts overlap and miss samples; {_ADVICE}. {_SYNTHETIC_ADVICE}"
+        )
+        return [warning] if is_selected else []
+
+    def _stream_selects(self, stream: Stream, others: Sequence[Stream]) -> bool:
+        own = stream.prefix()
+        if not (self.is_random or own.draws_at_start or own.draws_later):
+            return False
+        second = Stream(stream.name, self._build() if self.is_random else self.value, 0)
+        other = second.prefix()
+        if set(own.digests) == set(other.digests) or _is_own_source(stream, second, others):
+            return False
+        # Two shuffles of a long stream may begin without a common sample. Unlike a stream of
+        # synthetic samples, they draw their random numbers in advance.
+        is_shuffled = not own.is_complete and not own.draws_later
+        return is_shuffled or _share_samples([own.digests, other.digests])
+
+
+def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
+    """Whether two selections of a node have one source, which `others` have no samples of."""
+    if not (others := others[:_MAX_NODES]):
+        return False
+    foreign = {x for other in others for x in _probe(other, len(others))}
+    probes = _probe(first), _probe(second)
+    if not all(map(foreign.isdisjoint, probes)):
+        return False
+    # Small selections may have no sample in common.
+    return _share_samples(probes) or (
+        _have_one_source(first, second) and foreign.isdisjoint(_probe(first.dataset))
+    )
+
+
+def _fills_source(first: Any, second: Any, other_sizes: Sequence[int]) -> bool:
+    """Whether a node's selections leave too little of their source for any other node's part."""
+    if not other_sizes or not _have_one_source(first, second):
+        return False
+    return len(first.dataset) - len(first) < min(other_sizes)
+
+
+def _have_one_source(first: Any, second: Any) -> bool:
+    return type(first) is type(second) is Subset and _probe(first.dataset) == _probe(second.dataset)
+
+
+def _are_selections(first: Any, second: Any) -> bool:
+    """Whether two map-style datasets are different parts of one source."""
+    if type(first) is type(second) is Subset:
+        indices = [np.sort(_source_indices(x)) for x in (first, second)]
+        if not np.array_equal(*indices):
+            return True
+    probes = _probe(first), _probe(second)
+    own, other = map(set, probes)
+    if len(probes[1]) < len(second) and isinstance(_canonical_order(second), range):
+        # The probes of two permutations have this many samples in common. Those of two parts of
+        # a larger source have at most half as many.
+        permuted = len(own) * len(probes[1]) / len(second)
+        if len(own & other) > 0.75 * permuted:
+            return False
+    return own != other and _share_samples(probes)
+
+
+def _share_samples(probes: Sequence[list[int]]) -> bool:
+    """Whether datasets have more samples in common than the duplicates within each explain."""
+    repeated = {x for probe in probes for x, count in Counter(probe).items() if count > 1}
+    others = [x for probe in probes for x in probe if x not in repeated]
+    by_chance = (len(probes) - 1) * (len(repeated) + 1)
+    return len(others) - len(set(others)) > _CHANCE_MARGIN * by_chance
+
+
+def _probe(dataset: Any, parts: int = 1) -> list[int]:
+    """Returns the digests of samples, up to one of `parts` shares of the limits for startup."""
+    if isinstance(dataset, Stream):
+        return dataset.prefix(parts).digests
+    result, size = [], 0
+    generators = Generators([dataset], _CPU)
+    # The step that needs a sample reports its error.
+    with generators.preserved(), contextlib.suppress(Exception):
+        for index in _canonical_order(dataset)[: MAX_READ_SAMPLES // parts]:
+            generators.seed(0)  # copies of a sample get the same augmentation
+            result.append(digest(sample := dataset[int(index)]))
+            if (size := size + content_size(sample)) * parts > MAX_READ_BYTES:
+                break
+    return result
+
+
+def _canonical_order(dataset: Any) -> Sequence[int]:
+    """Returns indices that undo a shuffle, if possible, so that short probes find an overlap."""
+    if type(dataset) is Subset:
+        return np.unique(_source_indices(dataset), return_index=True)[1]
+    rows = dataset.tensors[0] if type(dataset) is TensorDataset else dataset
+    if is_storable(rows) and rows.is_floating_point():
+        return rows.unsqueeze(-1).sum(tuple(range(1, rows.dim() + 1))).argsort()
+    return range(len(dataset))
+
+
+def _source_indices(subset: Subset) -> np.ndarray:
+    indices = np.asarray(subset.indices, np.int64)
+    return _source_indices(subset.dataset)[indices] if type(subset.dataset) is Subset else indices

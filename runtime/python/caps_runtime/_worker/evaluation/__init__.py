@@ -1,0 +1,1 @@
+"""Computes and checks a task's metrics."""

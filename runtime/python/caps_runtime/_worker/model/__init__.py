@@ -1,0 +1,1 @@
+"""A task's model: its values, its forward pass and its checkpoints."""

@@ -1,0 +1,100 @@
+"""Loads and completes the ``adapter_model.safetensors`` that PEFT saves."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import torch
+
+from ..errors import TaskError, format_error, list_names
+
+#: Settings that change what an adapter computes, but not its tensors.
+_SCALING_SETTINGS = ("lora_alpha", "alpha_pattern", "use_rslora", "alpha")
+
+
+@dataclass(frozen=True)
+class Adapter:
+    """The active PEFT adapter of `model`, which is the module `root` or contains it."""
+
+    model: torch.nn.Module
+    root: torch.nn.Module
+    name: str
+
+    @property
+    def config(self) -> Any:
+        return self.root.peft_config[self.name]
+
+    def owns(self, key: str) -> bool:
+        """Whether a key of the model's state dictionary belongs to the adapter."""
+        return self.name in key.split(".")
+
+    def has_peft_keys(self, given: Mapping[str, Any]) -> bool:
+        """PEFT removes the adapter's name from the keys that it saves."""
+        return not any(map(self.owns, given))
+
+    def load(self, given: Mapping[str, Any], path: str) -> list[str]:
+        """Loads PEFT's file, which must set all trained parameters. Returns warnings."""
+        import peft
+
+        trained = {name: x for name, x in self.model.named_parameters() if x.requires_grad}
+        for x in trained.values():
+            x.data.fill_(math.nan)  # reveals what PEFT does not load
+        try:
+            result = peft.set_peft_model_state_dict(self.root, dict(given), self.name)
+            known = peft.get_peft_model_state_dict(
+                self.root, adapter_name=self.name, save_embedding_layers=False
+            )
+        except Exception as error:
+            reason = " ".join(format_error(error).split())
+            raise TaskError(f"{path} does not match the model's adapter: {reason}") from None
+        problems = []
+        if missing := [name for name, x in trained.items() if x.isnan().any()]:
+            problems.append(f"it has no values for {list_names(missing)}")
+        if unknown := [x for x in result.unexpected_keys if x not in known]:
+            problems.append(f"it has the unexpected tensors {list_names(unknown)}")
+        if problems:
+            raise TaskError(f"{path} does not match the model's adapter: {'; '.join(problems)}")
+        return self._compare_config(Path(path).with_name("adapter_config.json"))
+
+    def complete(self, folder: Path, names: list[str]) -> list[str]:
+        """Adds tensors of the base model to the adapter saved in `folder`. Returns warnings."""
+        import peft
+        from safetensors.torch import load, save_file
+
+        file = folder / ("" if self.name == "default" else self.name) / "adapter_model.safetensors"
+        if not (isinstance(self.model, peft.PeftModel) and file.is_file()):
+            return [
+                f"{folder} may lack {list_names(names)}, which training changes outside the "
+                "adapter; use Run.state_dict to reproduce the run's scores"
+            ]
+        own = self.model.state_dict()
+        added = {name: own[name].cpu().contiguous().clone() for name in names}
+        save_file(added | load(file.read_bytes()), file, {"format": "pt"})
+        return []
+
+    def _compare_config(self, file: Path) -> list[str]:
+        try:
+            saved = dict(json.loads(file.read_text())) if file.is_file() else {}
+        except (OSError, ValueError, TypeError) as error:
+            return [f"cannot compare the task's adapter with {file}: {error}"]
+        return [
+            f"{file} has another {key} than the task's adapter, whose value {own!r} applies"
+            for key in _SCALING_SETTINGS
+            if (own := getattr(self.config, key, None)) is not None and saved.get(key, own) != own
+        ]
+
+
+def find_adapter(model: torch.nn.Module) -> Adapter | None:
+    """Returns the adapter of the outermost PEFT model, without importing PEFT."""
+    for root in model.modules():
+        # Wrappers, such as that of torch.compile, forward attributes.
+        is_own = "peft_config" in vars(root) or hasattr(type(root), "peft_config")
+        if is_own and isinstance(root.peft_config, dict) and (names := list(root.peft_config)):
+            active = getattr(root, "active_adapter", None)
+            return Adapter(model, root, active if active in names else names[0])
+    return None

@@ -1,0 +1,217 @@
+"""Conversion between a model and its state dictionary."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import json
+from collections.abc import Collection, Mapping
+from pathlib import Path
+from typing import Any
+
+import torch
+
+from ..errors import TaskError, list_names
+from ..transport.tensors import Tensors, decode, have_same_bits, is_storable
+from ..user_code.reproducibility import digest
+from .adapters import find_adapter
+from .slots import Slot
+
+#: Metadata of a file that omits frozen tensors: their digest.
+_FROZEN_TENSORS = "frozen_tensors"
+#: Metadata of a file that also omits what ``model.tensors`` froze; see policy_task.cpp.
+_FROZEN_PARAMETERS = "frozen_parameters"
+#: Metadata that makes policy_task.cpp keep all parameters, which form an adapter.
+_PEFT_TYPE = "peft_type"
+#: Metadata of a model with an adapter: the other tensors that training changes, as a JSON list.
+_OUTSIDE_ADAPTER = "trained_outside_adapter"
+
+
+def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
+    """Copies the entries that are Python literals."""
+    result = {}
+    for name, value in state_dict.items():
+        if not torch.is_tensor(value):
+            with contextlib.suppress(ValueError, SyntaxError):
+                result[name] = ast.literal_eval(repr(value))
+    return result
+
+
+def split_state_dict(state_dict: Mapping[str, Any], extra: set[str]) -> tuple[dict, Tensors]:
+    """Returns safetensors metadata, which holds the entries named in `extra`, and tensors."""
+    metadata = {"format": "pt"}
+    if literals := {name: x for name, x in extra_state(state_dict).items() if name in extra}:
+        metadata["extra_state"] = repr(literals)
+    return metadata, {name: x for name, x in state_dict.items() if is_storable(x)}
+
+
+def join_state_dict(metadata: Mapping[str, str], tensors: Tensors) -> dict[str, Any]:
+    """The inverse of `split_state_dict`."""
+    try:
+        return tensors | ast.literal_eval(metadata.get("extra_state", "{}"))
+    except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+        raise TaskError("the weight file's 'extra_state' is not a dictionary of literals") from None
+
+
+def read_state_dict(path: str) -> tuple[dict[str, str], Mapping[str, Any]]:
+    """Returns the metadata and content of a safetensors or ``torch.save`` file. Runs no code."""
+    content = Path(path).read_bytes()
+    if not content.startswith(b"PK\3\4"):
+        metadata, tensors = decode(bytearray(content))
+        return metadata, join_state_dict(metadata, tensors)
+    try:
+        result = torch.load(path, map_location="cpu", weights_only=True)
+    except Exception:
+        result = None
+    if not isinstance(result, Mapping):
+        raise TaskError(f"{path}: expected the result of torch.save(model.state_dict(), ...)")
+    return {}, result
+
+
+class FrozenTensors:
+    """The entries of a state dictionary that all nodes share, and that a file may thus omit."""
+
+    def __init__(self, model: torch.nn.Module, constants: list[Slot]) -> None:
+        shared = {_identity(x.value) for x in constants if torch.is_tensor(x.value)}
+        own = model.state_dict(keep_vars=True)
+        self._model, self._adapter = model, find_adapter(model)
+        self.names = {name for name, x in own.items() if is_storable(x) and _identity(x) in shared}
+        self._digest = ""
+
+    def describe(self, tensors: Tensors) -> dict[str, str]:
+        """Returns the metadata that `SavedModel.complete_adapter` needs."""
+        if not self._adapter:
+            return {}
+        names = [x for x in tensors if x not in self.names and not self._adapter.owns(x)]
+        return {_OUTSIDE_ADAPTER: json.dumps(names)}
+
+    def omit(self, metadata: dict[str, str], tensors: Tensors) -> tuple[dict[str, str], Tensors]:
+        """Replaces them by their digest. A PEFT adapter stays whole."""
+        adapter = self._adapter
+        kept = {
+            name: x
+            for name, x in tensors.items()
+            if name not in self.names or (adapter and adapter.owns(name))
+        }
+        self._digest = self._digest or _digest_of(_omitted(self._model, kept))
+        metadata = {**metadata, _FROZEN_TENSORS: self._digest}
+        if adapter:
+            metadata[_PEFT_TYPE] = adapter.config.peft_type
+        return metadata, kept
+
+
+class SavedModel:
+    """The content of a weight file, which may omit frozen tensors."""
+
+    def __init__(self, metadata: Mapping[str, str], given: Mapping[str, Any], origin: str) -> None:
+        self._metadata, self._given, self._origin = metadata, given, origin
+        self._omitted: Tensors = {}
+
+    def load(self, model: torch.nn.Module) -> None:
+        """Loads the file into `model`, which keeps its values of omitted, untrained tensors."""
+        omitted = _omitted(model, self._given)
+        if _FROZEN_PARAMETERS in self._metadata:  # the program checks what this file omits
+            load_state_dict(model, omitted | dict(self._given), self._origin)
+            return
+        self._omitted = {name: x for name, x in omitted.items() if not x.requires_grad}
+        load_state_dict(model, self._omitted | dict(self._given), self._origin)
+        saved = self._metadata.get(_FROZEN_TENSORS)
+        if saved is not None and self._omitted and saved != _digest_of(self._omitted):
+            raise TaskError(
+                f"{self._origin} omits frozen tensors, and was trained with other values of them "
+                "than this model has; build the model as in that run, with its seed and "
+                "model.init_from, or merge the file into that run's initial weights"
+            )
+
+    def load_initial(self, model: torch.nn.Module) -> list[str]:
+        """Like `load`, but also accepts PEFT's own files. Returns warnings."""
+        adapter = find_adapter(model)
+        if adapter and adapter.has_peft_keys(self._given):
+            return adapter.load(self._given, self._origin)
+        self.load(model)
+        return []
+
+    def complete_adapter(self, model: torch.nn.Module, folder: Path) -> list[str]:
+        """Adds what PEFT left out when it saved the loaded `model`. Returns warnings."""
+        names = json.loads(self._metadata.get(_OUTSIDE_ADAPTER, "[]"))
+        adapter = find_adapter(model)
+        return adapter.complete(folder, names) if adapter and names else []
+
+    def check_omitted(self, frozen: Collection[str]) -> None:
+        """Call after loading. A file from elsewhere must have all `frozen` tensors or none."""
+        is_partial = _FROZEN_TENSORS in self._metadata or not any(x in self._given for x in frozen)
+        if missing := [x for x in self._omitted if not (is_partial and x in frozen)]:
+            raise TaskError(
+                f"{self._origin} does not match the model: it is missing {list_names(missing)}; "
+                "a file may omit only the frozen tensors, and then all of them"
+            )
+
+
+def _omitted(model: torch.nn.Module, given: Mapping[str, Any]) -> Tensors:
+    """Returns the model's tensors that are not in `given` under any of their names."""
+    own = {name: x for name, x in model.state_dict(keep_vars=True).items() if is_storable(x)}
+    present = {_identity(x) for name, x in own.items() if name in given}
+    return {
+        name: x
+        for name, x in own.items()
+        if _identity(x) not in present and not name.endswith("num_batches_tracked")
+    }
+
+
+def _digest_of(tensors: Tensors) -> str:
+    return f"{digest(tensors):016x}"
+
+
+def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: str) -> None:
+    """Loads strictly, except for entries that safetensors files commonly lack."""
+    own = model.state_dict(keep_vars=True)
+    source = {}  # for each tensor of the model, its first name in the file
+    for name in (x for x in own if is_storable(own[x]) and torch.is_tensor(given.get(x))):
+        first = source.setdefault(_identity(own[name]), name)
+        if first != name and not have_same_bits(*(given[x].to(own[x]) for x in (first, name))):
+            raise TaskError(
+                f"{origin} has different values for '{first}' and '{name}', which the model ties; "
+                "remove one of them, or untie them in the model"
+            )
+    for name, value in list(own.items()):
+        if not is_storable(value) or name.endswith("num_batches_tracked"):
+            continue
+        if _identity(value) in source:
+            own[name] = given[source[_identity(value)]]
+        else:
+            del own[name]
+    own.update(given)
+    try:
+        model.load_state_dict(own, strict=True)
+    except RuntimeError as error:
+        raise TaskError(
+            f"{origin} does not match the model: {' '.join(str(error).split())}"
+        ) from None
+
+
+def _identity(tensor: torch.Tensor) -> tuple:
+    """Is equal for tied tensors, including those that only share their ``data``."""
+    return tensor.data_ptr() or id(tensor), tensor.shape, tensor.stride()
+
+
+def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str) -> None:
+    """Refuses a state dictionary that differs in values that all nodes share."""
+    for slot in constants:
+        own = slot.tensor()
+        if slot.name in given and not have_same_bits(given[slot.name].to(own), own):
+            raise TaskError(
+                f"{origin}: the frozen tensor '{slot.name}' differs from the task's; "
+                "set model.init_from to this file"
+            )
+
+
+def checkpoint_warnings(model: torch.nn.Module, extra: set[str]) -> list[str]:
+    omitted = [
+        name for name, x in model.state_dict().items() if not (is_storable(x) or name in extra)
+    ]
+    if not omitted:
+        return []
+    return [
+        f"checkpoints omit {', '.join(omitted)}, because they store only dense real tensors and "
+        "Python literals of a node's own state; load them with strict=False"
+    ]

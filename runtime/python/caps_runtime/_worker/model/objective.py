@@ -1,0 +1,242 @@
+"""Forward passes in training and evaluation mode."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import warnings
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+import torch
+from torch.nn import functional
+
+from ...task import Task
+from ..devices import make_current
+from ..errors import TaskError
+
+_RESERVED_METRICS = ("", "loss", "perplexity", "samples")
+
+
+@dataclass
+class Scores:
+    """The mean loss and metrics of a batch."""
+
+    loss: torch.Tensor
+    metrics: dict[str, float] = field(default_factory=dict)
+
+    def values(self, count: float) -> list[float]:
+        """Returns the loss and the metrics. A mean of no terms is 0 instead of NaN."""
+        return [x if count else 0 for x in (self.loss.item(), *self.metrics.values())]
+
+
+class Objective:
+    """Computes a task's loss and metrics. Between calls, the model is in training mode."""
+
+    def __init__(self, task: Task, autocast: str) -> None:
+        self.task = task
+        self.model = task.model if task.device is None else task.model.to(task.device)
+        self.device = next(self.model.parameters(), torch.empty(0)).device
+        make_current(self.device)
+        #: `Task.metrics` if it is a function of one batch; see `WholeSetMetrics` for the others.
+        self.batch_metrics = (
+            task.metrics if callable(task.metrics) and not is_accumulator(task.metrics) else None
+        )
+        self._autocast = autocast
+        self._takes_number = task.step and "step" in inspect.signature(task.step).parameters
+        #: A trial also sets this if the task turns out to use autocast itself.
+        self.is_half_precision = autocast != "none" or any(
+            x.dtype in (torch.bfloat16, torch.float16) for x in self.model.parameters()
+        )
+        if autocast == "float16":
+            _require_float16_autocast(self.device)
+        self._in_eval = _kept_in_eval(self.model)
+        self.model.train()
+        # A module that overrides train() to stay in eval mode leaves no doubt.
+        self._doubtful = [
+            name
+            for name, x in self.model.named_modules()
+            if x in self._in_eval and x.training and _may_be_in_eval_by_accident(x)
+        ]
+        self._train()
+
+    def warnings(self) -> list[str]:
+        return [
+            f"'{name}' is in eval mode and stays in it, so its dropout, batch statistics and "
+            "gradient checkpointing are off; call model.train() before returning the task, or "
+            "override train() if that is intended"
+            for name in self._doubtful[:1]
+        ]
+
+    def count(self, batch: Any, samples: int) -> float:
+        """Returns the denominator of the means over a batch."""
+        if self.task.count is not None:
+            return _checked_count(self.task.count(batch))
+        is_default = self.task.loss is None and self.task.step is None
+        return _count_labels(batch[1]) if is_default else samples
+
+    def tolerance(self) -> float:
+        """Returns a relative error that rounding in a gradient stays well below."""
+        return 0.05 if self.is_half_precision else 1e-3
+
+    def training_scores(self, batch: Any) -> Scores:
+        with torch.enable_grad(), self._precision():
+            return self._scores(batch)
+
+    def loss(self, batch: Any) -> torch.Tensor:
+        with self._precision():
+            return self._scores(batch).loss
+
+    def step_scores(self, batch: Any, optimizers: Any, number: int = 0) -> Scores:
+        """Takes the task's own training step, after `number` earlier ones."""
+        keywords = {"step": number} if self._takes_number else {}
+        with torch.enable_grad():
+            result = self.task.step(self.model, batch, optimizers, **keywords)
+        loss, metrics = result if isinstance(result, tuple) and len(result) == 2 else (result, {})
+        if not isinstance(loss, (int, float)) and not (torch.is_tensor(loss) and loss.numel() == 1):
+            raise TaskError(
+                f"Task.step returned {describe_value(loss)}, expected the loss, or a pair of it "
+                "and a dictionary of metrics"
+            )
+        loss = loss if torch.is_tensor(loss) else torch.tensor(loss, dtype=torch.float64)
+        return Scores(loss.detach(), checked_metrics(metrics))
+
+    def evaluation_scores(self, batch: Any) -> Scores:
+        with self.evaluating():
+            scores = self._scores(batch)
+            if self.batch_metrics is not None:
+                scores.metrics.update(checked_metrics(self.batch_metrics(self.model, batch)))
+            return scores
+
+    @contextlib.contextmanager
+    def evaluating(self) -> Iterator[None]:
+        self.model.eval()
+        try:
+            with torch.no_grad(), self._precision():
+                yield
+        finally:
+            self._train()
+
+    @contextlib.contextmanager
+    def preserved_modes(self) -> Iterator[None]:
+        """Undoes calls of ``eval`` and ``train``."""
+        modes = [(x, x.training) for x in self.model.modules()]
+        try:
+            yield
+        finally:
+            if not self.model.training:
+                self.model.train()  # an override may have modified weights
+            for module, is_training in modes:
+                module.training = is_training
+
+    def _train(self) -> None:
+        self.model.train()
+        for module in self._in_eval:
+            module.training = False
+
+    def _precision(self) -> contextlib.AbstractContextManager:
+        if self._autocast == "none":
+            return contextlib.nullcontext()
+        return torch.autocast(self.device.type, getattr(torch, self._autocast))
+
+    def _scores(self, batch: Any) -> Scores:
+        result = (self.task.loss or _classification_loss)(self.model, batch)
+        loss, metrics = result if isinstance(result, tuple) and len(result) == 2 else (result, {})
+        if not torch.is_tensor(loss) or loss.numel() != 1:
+            raise TaskError(f"Task.loss returned {describe_value(loss)}, expected a scalar tensor")
+        return Scores(loss, checked_metrics(metrics))
+
+
+def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.Tensor]:
+    """Returns the parameters in an autograd graph that are outside the model."""
+    leaves = (getattr(x, "variable", None) for x in nodes)
+    return {x for x in leaves if isinstance(x, torch.nn.Parameter)} - set(model.parameters())
+
+
+def describe_value(value: Any) -> str:
+    if torch.is_tensor(value):
+        return f"a tensor of shape {list(value.shape)}"
+    return type(value).__name__
+
+
+def _require_float16_autocast(device: torch.device) -> None:
+    """Where it is unsupported, some versions of PyTorch only warn and compute in float32."""
+    x = torch.ones(1, 1, dtype=torch.float32, device=device)
+    is_supported = False
+    with warnings.catch_warnings(), contextlib.suppress(RuntimeError):
+        warnings.simplefilter("ignore")
+        with torch.autocast(device.type, torch.float16):
+            is_supported = (x @ x).dtype == torch.float16
+    if not is_supported:
+        raise TaskError(
+            f"task.autocast: PyTorch {torch.__version__} has no float16 autocast for the device "
+            f'"{device.type}"; use "bfloat16" or a newer PyTorch'
+        )
+
+
+def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
+    """Returns the modules in eval mode, except those that ``from_pretrained`` has left in it."""
+    loaded = [model]
+    for x in model.modules():
+        if hasattr(x, "save_pretrained") and _is_trainable(x):
+            # With prompt tuning, the base of a PEFT model has no trainable parameter.
+            loaded += [x, x.get_base_model()] if hasattr(type(x), "get_base_model") else [x]
+    released = {x for root in loaded if not root.training for x in root.modules()}
+    return {x for x in model.modules() if not x.training} - released
+
+
+def _may_be_in_eval_by_accident(module: torch.nn.Module) -> bool:
+    """Single layers and frozen networks are commonly put in eval mode on purpose."""
+    is_network = next(module.children(), None) is not None
+    return hasattr(module, "save_pretrained") or (is_network and _is_trainable(module))
+
+
+def _is_trainable(module: torch.nn.Module) -> bool:
+    return any(x.requires_grad for x in module.parameters())
+
+
+def _checked_count(count: Any) -> float:
+    try:
+        result = float(count.detach() if torch.is_tensor(count) else count)
+    except (TypeError, ValueError, RuntimeError):
+        raise TaskError(f"Task.count returned {describe_value(count)}, expected a number") from None
+    if not 0 <= result <= 2**40:  # sums of counts are 64-bit integers
+        raise TaskError(f"Task.count returned {result:g}, expected a number from 0 to 2^40")
+    return result
+
+
+def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tensor, dict]:
+    if not isinstance(batch, (list, tuple)) or len(batch) != 2:
+        raise TaskError("the default loss needs samples of the form (input, target); set Task.loss")
+    logits, target = model(batch[0]), batch[1]
+    if not torch.is_tensor(logits) or not torch.is_tensor(target) or target.is_floating_point():
+        raise TaskError("the default loss needs logits and integer class labels; set Task.loss")
+    loss = functional.cross_entropy(logits, target.long())
+    counted = max(1, _count_labels(target))
+    return loss, {"accuracy": int((logits.argmax(1) == target).sum()) / counted}
+
+
+def _count_labels(target: torch.Tensor) -> int:
+    return int((target >= 0).sum())  # cross_entropy ignores the label -100
+
+
+def is_accumulator(metric: Any) -> bool:
+    """Whether `metric` has the interface of a torchmetrics object."""
+    return all(callable(getattr(metric, name, None)) for name in ("reset", "update", "compute"))
+
+
+def checked_metrics(metrics: Any, expected: str = "its mean over the batch") -> dict[str, float]:
+    if not isinstance(metrics, Mapping):
+        raise TaskError(f"the task's metrics are {describe_value(metrics)}, expected a dictionary")
+    result = {}
+    for name, value in metrics.items():
+        if not isinstance(name, str) or name in _RESERVED_METRICS:
+            raise TaskError(f"the metric name {name!r} is reserved or not a string; rename it")
+        try:
+            result[name] = float(value.detach() if torch.is_tensor(value) else value)
+        except (TypeError, ValueError, RuntimeError):
+            raise TaskError(
+                f"the metric '{name}' is {describe_value(value)}, expected {expected}"
+            ) from None
+    return result

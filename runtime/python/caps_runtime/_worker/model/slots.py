@@ -1,0 +1,175 @@
+"""Uniform access to the parameters, buffers and attributes of a model."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import torch
+
+from ..transport.tensors import as_array, is_storable
+
+_FINGERPRINT_ELEMENTS = 64
+#: Larger lists and dictionaries are taken for constant tables.
+_MAX_ENTRIES = 16
+
+
+class Slot:
+    """A named tensor or number in a module. The module may modify or replace it."""
+
+    def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str) -> None:
+        self.name = f"{prefix}.{key}" if prefix else key
+        #: Other names of a tied parameter.
+        self.aliases: list[str] = []
+        self.module = module
+        self.key = key
+        self._table = table
+        self.is_parameter = table is module._parameters
+        self.shape = self.tensor().shape
+        self._original = self.value
+        self._address = self.tensor().data_ptr()
+
+    @property
+    def value(self) -> Any:
+        return self._table[self.key]
+
+    def tensor(self) -> torch.Tensor:
+        value = self.value
+        if torch.is_tensor(value):
+            return value.data
+        return torch.tensor(value, dtype=torch.float64 if isinstance(value, float) else None)
+
+    def is_averageable(self) -> bool:
+        """Whether the mean of several nodes' values is a valid value."""
+        value = self.value
+        # An average would never lose an initial infinity, such as that of a running minimum.
+        return bool(torch.is_tensor(value) and value.is_floating_point() and value.isfinite().all())
+
+    def has_original_shape(self) -> bool:
+        return _is_numeric(self.value) and getattr(self.value, "shape", ()) == self.shape
+
+    def assign(self, source: torch.Tensor) -> None:
+        """Sets the value, keeping its type."""
+        current = self.tensor()
+        is_writable = 0 not in current.stride()  # not the result of `expand`
+        if not torch.is_tensor(self.value):
+            self._table[self.key] = type(self.value)(source.item())
+        elif self.value is self._original and current.data_ptr() == self._address and is_writable:
+            current.copy_(source)
+        elif self.is_parameter:  # a replacement may alias any other tensor
+            self.value.data = torch.empty_like(current).copy_(source)
+        else:
+            self._table[self.key] = source.to(current, copy=True)
+
+    def fingerprint(self) -> Any:
+        """Returns a cheap summary that changes when the value is written."""
+        value = self.value
+        if not torch.is_tensor(value):
+            return repr(value)
+        version = 0 if value.is_inference() else value._version
+        summary = (version, value.data_ptr(), value.requires_grad)
+        if not value.is_cpu:
+            return summary
+        # Writes through `.data` do not advance the version.
+        stride = value.numel() // _FINGERPRINT_ELEMENTS | 1
+        return summary, as_array(value).flat[::stride].tobytes()
+
+    def addresses(self) -> range:
+        """The memory of a dense tensor."""
+        first = self.value.data_ptr()
+        return range(first, first + self.value.numel() * self.value.element_size())
+
+    def layer_type(self) -> str:
+        """The class name of the module, also if it is scripted."""
+        return getattr(self.module, "original_name", type(self.module).__name__)
+
+
+def parameter_slots(model: torch.nn.Module) -> list[Slot]:
+    """Lists parameters in the order of ``named_parameters``; tied ones appear once."""
+    unique: dict[torch.Tensor, Slot] = {}
+    for slot in _slots(model, "_parameters"):
+        if (first := unique.setdefault(slot.value, slot)) is not slot:
+            first.aliases.append(slot.name)
+    return list(unique.values())
+
+
+def buffer_slots(model: torch.nn.Module) -> list[Slot]:
+    return list(_slots(model, "_buffers"))
+
+
+def attribute_slots(model: torch.nn.Module) -> list[Slot]:
+    """Lists the numbers and tensors in plain attributes and in short lists and dictionaries."""
+    inherited = vars(torch.nn.Module())
+    result = [x for x in _slots(model, "__dict__") if x.key not in inherited]
+    for prefix, module in model.named_modules():
+        for name, table in vars(module).items():
+            if name in inherited or type(table) not in (list, dict) or len(table) > _MAX_ENTRIES:
+                continue
+            result += [
+                Slot(f"{prefix}.{name}".lstrip("."), module, _Entries(module, name), key)
+                for key, x in (table.items() if isinstance(table, dict) else enumerate(table))
+                if _is_numeric(x) and not isinstance(x, torch.nn.Parameter)
+            ]
+    return result
+
+
+def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
+    """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
+    modules = {x for root in roots for x in root.modules()}
+    modes = [
+        Slot(name, x, _Properties(x), "training")
+        for name, x in model.named_modules()
+        if x in modules
+    ]
+    return modes + [
+        Slot(x.name, x.module, _Properties(x.value), "requires_grad")
+        for x in parameter_slots(model)
+        if x.module in modules and x.value.requires_grad
+    ]
+
+
+def total_numel(slots: list[Slot]) -> int:
+    return sum(x.shape.numel() for x in slots)
+
+
+class _Properties:
+    """The attributes of an object as the table of a slot."""
+
+    def __init__(self, owner: Any) -> None:
+        self._owner = owner
+
+    def __getitem__(self, key: str) -> Any:
+        return getattr(self._owner, key)
+
+    def __setitem__(self, key: str, value: Any) -> None:
+        setattr(self._owner, key, value)
+
+
+class _Entries:
+    """A module's list or dictionary, which it may replace or clear, as the table of a slot."""
+
+    def __init__(self, module: torch.nn.Module, name: str) -> None:
+        self._module, self._name = module, name
+
+    def __getitem__(self, key: Any) -> Any:
+        try:
+            return vars(self._module)[self._name][key]
+        except (LookupError, TypeError):
+            return None
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        vars(self._module)[self._name][key] = value
+
+
+def _slots(model: torch.nn.Module, table_name: str) -> Iterator[Slot]:
+    for prefix, module in model.named_modules():
+        table = getattr(module, table_name)
+        for key, value in table.items():
+            if _is_numeric(value):
+                yield Slot(prefix, module, table, key)
+
+
+def _is_numeric(value: Any) -> bool:
+    if type(value) is int:
+        return abs(value) < 2**63
+    return isinstance(value, (bool, float)) or (is_storable(value) and value.numel() > 0)

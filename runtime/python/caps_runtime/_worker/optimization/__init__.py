@@ -1,0 +1,1 @@
+"""Runs a task's optimizers and schedulers with the state of a node."""

@@ -1,0 +1,178 @@
+"""A task's torch.optim optimizers. loans.py steps them with the state of a node."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+import torch
+
+from ...task import Task
+from ..errors import TaskError
+from .optimizer_state import OptimizerState, nested_optimizers, parameter_groups
+from .schedulers import plain_value, required_arguments, tabulate
+
+#: The fields of `Task` that create optimizers.
+OPTIMIZER_FIELDS = ("optimizer", "outer_optimizer")
+
+
+class OptimizerSet:
+    """One result of ``Task.optimizer``: an optimizer, or a list, tuple or dictionary of them."""
+
+    def __init__(
+        self,
+        value: Any,
+        parameters: Mapping[str, torch.Tensor],
+        classes: dict[str, type],
+        keeps_gradients: bool,
+    ) -> None:
+        self.value = value
+        if isinstance(value, Mapping):
+            value = list(value.values())
+        self.members = list(value) if isinstance(value, (list, tuple)) else [value]
+        #: The members and the optimizers that they wrap.
+        self.nested = nested_optimizers(self.members)
+        self.groups = parameter_groups(self.nested)
+        self.state = OptimizerState(self.nested, parameters, classes, keeps_gradients)
+
+    def parameters(self) -> list[torch.Tensor]:
+        return [x for group in self.groups for x in group["params"]]
+
+    def is_stock(self) -> bool:
+        """Whether a step runs only PyTorch's own code, without hooks or replaced methods."""
+        module = sys.modules[torch.optim.Optimizer.__module__]
+        hooks = [getattr(module, f"_global_optimizer_{x}_hooks", ()) for x in ("pre", "post")]
+        return not any(hooks) and all(
+            type(x).__module__.startswith("torch.optim")
+            and "step" not in vars(x)
+            and not getattr(x, "_optimizer_step_pre_hooks", ())
+            and not getattr(x, "_optimizer_step_post_hooks", ())
+            for x in self.nested
+        )
+
+    def step(self) -> None:
+        """Applies all optimizers to the dense gradients in ``grad``."""
+        sparse = [x for x in self.nested if isinstance(x, torch.optim.SparseAdam)]
+        for group in parameter_groups(sparse):
+            for x in group["params"]:
+                if x.grad is not None:
+                    x.grad = x.grad.to_sparse(1)  # the rows that were looked up
+        for optimizer in self.members:
+            optimizer.step()
+
+
+class TaskOptimizer:
+    """``Task.optimizer`` or ``Task.outer_optimizer``, with its scheduler."""
+
+    def __init__(self, task: Task, field: str, model: torch.nn.Module) -> None:
+        self.field = field
+        self.parameters = dict(model.named_parameters())
+        self.trainable = [x for x in self.parameters.values() if x.requires_grad]
+        self._model = model
+        self._make = getattr(task, field)
+        self._scheduler_field = field.replace("optimizer", "scheduler")
+        self._make_scheduler = getattr(task, self._scheduler_field)
+        self._interval = task.scheduler_interval
+        if field != "optimizer" and self._interval == "epoch":
+            self._interval = "step"
+        #: Whether ``Task.step`` calls the optimizers.
+        self.has_custom_step = field == "optimizer" and task.step is not None
+        self._classes: dict[str, type] = {}
+        self._unused = self.create()
+        self._check(self._unused)
+        self.is_stock = self._unused.is_stock()
+        #: The group whose rate protocols and logs see.
+        self.reference_group = self._reference(self._unused)[0]
+
+    def create(self) -> OptimizerSet:
+        """Returns new optimizers for the model's current weights."""
+        # The last step may have frozen parameters, which the task would then leave out.
+        paused = [x.requires_grad_() for x in self.trainable if not x.requires_grad]
+        result = OptimizerSet(
+            self._make(self._model), self.parameters, self._classes, self.has_custom_step
+        )
+        for x in paused:
+            x.requires_grad_(False)
+        return result
+
+    def describe(self) -> dict[str, Any]:
+        return {
+            "name": " and ".join(type(x).__name__ for x in self._unused.members),
+            "rate": self._reference(self._unused)[1],
+            "is_plain": self._is_plain(self._unused),
+            "interval": self._interval if self._make_scheduler else None,
+        }
+
+    def warnings(self) -> list[str]:
+        held = set(self._unused.parameters())
+        return [
+            f"'{name}' requires a gradient, but is in no parameter group of Task.{self.field}, "
+            "so it is not trained; add it, or freeze it with requires_grad_(False)"
+            for name, x in self.parameters.items()
+            if x.requires_grad and x not in held
+        ][:1]
+
+    def schedule(self, steps: int) -> dict[str, Any]:
+        """Returns each step's hyperparameters and its factor on the rate in `describe`."""
+        optimizers = self.create()
+        index, base_rate = self._reference(optimizers)
+        unchanged = plain_value(optimizers.groups[index].get("lr"))
+        is_plain = self._is_plain(optimizers)
+        rows = tabulate(self._make_scheduler, optimizers.value, steps, self._scheduler_field)
+        rates = [next((x[2] for x in row if x[:2] == (index, "lr")), unchanged) for row in rows]
+        factors = [1.0 if x is None else x / base_rate for x in rates]
+        for step, x in enumerate(factors):
+            if not abs(x) < float("inf"):
+                raise TaskError(f"Task.{self._scheduler_field} sets the rate {x} in step {step}")
+        return {
+            "factors": factors,
+            "hyperparameters": [json.dumps(row) for row in rows],
+            "is_plain": is_plain and all(key == "lr" for row in rows for _, key, _ in row),
+        }
+
+    def _reference(self, optimizers: OptimizerSet) -> tuple[int, float]:
+        """Returns the group whose rate protocols and logs see, and that rate; 1 if it has none."""
+        rates = [plain_value(x.get("lr")) for x in optimizers.groups]
+        default = 0.0 if rates[0] == 0 and not self._make_scheduler else 1.0
+        return next(((i, float(x)) for i, x in enumerate(rates) if x), (0, default))
+
+    def _is_plain(self, optimizers: OptimizerSet) -> bool:
+        """Whether a step is exactly w - lr g."""
+        group, *others = optimizers.groups
+        return (
+            type(optimizers.members[0]) is torch.optim.SGD
+            and optimizers.is_stock()
+            and not (others or self.has_custom_step or self.warnings())
+            and not any(group.get(x) for x in ("momentum", "weight_decay", "maximize"))
+        )
+
+    def _check(self, optimizers: OptimizerSet) -> None:
+        field = f"Task.{self.field}"
+        for x in optimizers.members or [optimizers.value]:
+            name = type(x).__name__
+            if not isinstance(x, torch.optim.Optimizer):
+                raise TaskError(f"{field} returned {name}, expected a torch.optim.Optimizer")
+            if (arguments := required_arguments(x.step)) and not self.has_custom_step:
+                raise TaskError(
+                    f"{field}: {name}.step needs the argument '{arguments[0]}', but a protocol "
+                    "passes only a gradient; use another optimizer, or call it in Task.step"
+                )
+            if callable(getattr(x, "eval", None)):
+                raise TaskError(
+                    f"{field}: {name} changes the weights for evaluation in its eval(), which is "
+                    "not supported; use another optimizer"
+                )
+        if not set(optimizers.parameters()) <= set(self.parameters.values()):
+            raise TaskError(
+                f"{field} has a parameter outside Task.model, of which nodes cannot have their "
+                "own copies; add it to the model"
+            )
+        if len(devices := sorted({str(x.device) for x in self.trainable})) > 1:
+            raise TaskError(
+                f"{field} needs all trained parameters on one device, but they are on "
+                f"{' and '.join(devices)}; set Task.device, or use [optimizer]"
+            )
+        if set(self.create().nested) & set(optimizers.nested):
+            raise TaskError(f"{field} must create a new optimizer each time it is called")

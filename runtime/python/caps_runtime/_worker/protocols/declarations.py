@@ -1,0 +1,345 @@
+"""Reads and checks what a protocol class declares: options, traits and state."""
+
+from __future__ import annotations
+
+import dataclasses
+import difflib
+import glob
+import inspect
+import math
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ... import compressor, protocol
+from ..errors import TaskError
+from ..transport.tensors import DTYPE_NAMES
+from ..user_code.loading import check_version, import_source, source_code
+from ..user_code.sources import SOURCES
+from .handlers import CALLBACKS, describe_handlers, is_name
+
+#: The program's own base classes. A protocol may derive from those of the installed package.
+_BASES = {
+    x._kind: x
+    for x in (
+        protocol.PeerProtocol,
+        protocol.FederatedProtocol,
+        protocol.Protocol,
+        compressor.Compressor,
+    )
+}
+#: By `kind_of`.
+_REQUIRED_METHODS = {
+    "peer": ("message", "update"),
+    "compressor": ("compress", "decompress"),
+    "neighbors": ("start",),
+    "ring": ("start",),
+    "servers": ("start", "receive_push"),
+    "clients": ("start_server",),
+}
+#: The members of a `Protocol` that only some groups use.
+_GROUPS_OF = {
+    **{name: groups for name, groups in CALLBACKS.items() if groups},
+    "server_state": ("servers", "clients"),
+    "site_state": ("clients",),
+    "steps_per_round": ("neighbors", "ring", "servers"),
+    "uses_mixing": ("neighbors",),
+    "workers_update": ("servers",),
+    "hierarchical": ("clients",),
+    "sites": ("clients",),
+    "modes": ("neighbors",),
+    "tolerates_drops": ("neighbors",),
+    "needs_whole_tensors": ("servers",),
+}
+_INITIAL_VALUES = ("zeros", "weights", "buffers", "empty")
+_CHOICES = {
+    "group": ("neighbors", "ring", "servers", "clients"),
+    "order": ("exchange_within_update", "update_then_exchange"),
+    "modes": ("sync", "async", "overlap"),
+}
+
+
+def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
+    """Returns the class and the source code of its own modules."""
+    source, _, name = entry_point.rpartition(":")
+    if source.endswith(".py") and SOURCES.content(source) is None:
+        raise TaskError(f"{source}: is not a regular file, expected a Python file")
+    module, root = import_source(source)
+    cls = getattr(module, name, None)
+    if not inspect.isclass(cls):
+        raise TaskError(f"{source} has no class '{name}'")
+    if not hasattr(cls, "protocol_version") or not hasattr(cls, "_kind"):
+        bases = " or ".join(f"caps_runtime.{x.__name__}" for x in _BASES.values())
+        raise TaskError(f"{name} must derive from {bases}")
+    check_version(cls.protocol_version, protocol.PeerProtocol.protocol_version)
+    for method in _REQUIRED_METHODS.get(kind_of(cls), ()):
+        if method not in own_attributes(cls):
+            raise TaskError(f"{name} must define the method '{method}'")
+    _check_spelling(cls)
+    if cls._kind == "compressor" and "error_feedback" in own_attributes(cls):
+        raise TaskError(f"{name}.error_feedback has no effect; it is a key of [protocol]")
+    if cls._kind == "protocol":
+        for member in own_attributes(cls):
+            if cls.group not in _GROUPS_OF.get(member, (cls.group,)):
+                raise TaskError(f'{name}.{member} has no effect with group = "{cls.group}"')
+            if cls.group == "servers" and member in ("pull", "gradient", "recover", "finished"):
+                raise TaskError(f"{name}.{member} has the name of a built-in message; rename it")
+    return cls, source_code(module, root)
+
+
+def kind_of(cls: type) -> str:
+    """Returns "peer", "federated", "compressor", or the group of a `Protocol`."""
+    return _trait("group", cls.group, "") if cls._kind == "protocol" else cls._kind
+
+
+def handlers_of(cls: type) -> list[dict[str, Any]]:
+    return describe_handlers(own_classes(cls)) if cls._kind == "protocol" else []
+
+
+def own_classes(cls: type) -> list[type]:
+    """Returns the class and its bases, except for those of this package."""
+    base = next(x for x in reversed(cls.__mro__) if "_kind" in vars(x))
+    return [x for x in cls.__mro__ if x not in base.__mro__]
+
+
+def own_attributes(cls: type) -> dict[str, Any]:
+    return {name: x for base in reversed(own_classes(cls)) for name, x in vars(base).items()}
+
+
+def describe_options(cls: type) -> list[dict[str, Any]]:
+    result = []
+    for name, x in own_attributes(cls).items():
+        if _is_option(x):
+            _check_option(name, x)
+            result.append({"name": name, **dataclasses.asdict(x)})
+    return result
+
+
+def describe_instance(instance: Any) -> dict[str, Any]:
+    """Returns the traits and the state, which may depend on the options."""
+    base = _BASES[instance._kind]
+    values = {name: getattr(instance, name) for name in _traits_of(base)}
+    sizes = _field_sizes(values.pop("field_sizes"))
+    result = _describe_protocol(type(instance), values) if base is protocol.Protocol else {}
+    for name, value in values.items():
+        is_state = name.endswith("state")
+        result[name] = _state(name, value) if is_state else _trait(name, value, getattr(base, name))
+    sizes += _implied_sizes(instance)
+    result["field_sizes"] = [{"name": name, "size": size} for name, size in sizes]
+    if not 0 < (fraction := result.get("retained_fraction", 1)) <= 1:
+        raise TaskError(f"'retained_fraction' must be above 0 and at most 1, not {fraction}")
+    return result
+
+
+def _traits_of(base: type) -> list[str]:
+    return [name for x in reversed(base.__mro__[:-1]) for name in x.__annotations__]
+
+
+def _field_sizes(sizes: Any) -> list[tuple[str, str]]:
+    if not isinstance(sizes, Mapping) or not all(
+        isinstance(name, str) and (callable(size) or size in ("fixed", "proportional"))
+        for name, size in sizes.items()
+    ):
+        raise TaskError(
+            '\'field_sizes\' must map names to "fixed", "proportional" or a function of the '
+            f"shapes, but is {sizes!r}"
+        )
+    return [(name, "function" if callable(size) else size) for name, size in sizes.items()]
+
+
+def _implied_sizes(instance: Any) -> Iterator[tuple[str, str]]:
+    """Yields the sizes that follow from the declarations of messages and state, once checked."""
+    known = _traits_of(_BASES[instance._kind])
+    for kind, fields in instance.messages.items() if "messages" in known else ():
+        for name, field in (fields or {}).items():
+            if "P" not in field.shape:
+                yield glob.escape(f"{kind}/{name}"), "fixed"
+    for name, state in instance.state.items() if "state" in known else ():
+        path = glob.escape(f"state/{name}")
+        if type(state).__name__ == "Optimizer":
+            yield f"{path}.*", "proportional"
+        elif state.initial != "empty":
+            yield path, "proportional" if state.initial in ("zeros", "weights") else "fixed"
+
+
+def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
+    """Describes what only a `Protocol` declares, and leaves the rest in `values`."""
+    optimizers = []
+    for attribute in ("state", "server_state", "site_state"):
+        if not isinstance(fields := values[attribute], Mapping):
+            continue  # `_state` reports it
+        own = {name: x for name, x in fields.items() if type(x).__name__ == "Optimizer"}
+        optimizers += [_optimizer(attribute, *x) for x in own.items()]
+        values[attribute] = {k: x for k, x in fields.items() if k not in own}
+    _assign_keys(optimizers, [x["name"] for x in describe_options(cls)])
+    if "async" in _trait("modes", values["modes"], ()) and "answer_neighbor" not in own_attributes(
+        cls
+    ):
+        raise TaskError(
+            'the mode "async" needs the values for a neighbor that asks; add '
+            '`def answer_neighbor(self, node): return {"weights": node.weights}`'
+        )
+    for key in ("reported_weights", "reported_buffers"):
+        if (name := values[key]) != "" and not any(
+            x["name"] == name and not x["per_neighbor"] for x in _state("state", values["state"])
+        ):
+            raise TaskError(f"'{key}' must name a per-node entry of 'state': {name!r}")
+    reported = values["reported_weights"]
+    if reported == "" and values["reported_buffers"] != "":
+        raise TaskError("'reported_buffers' belongs to a second model; also set 'reported_weights'")
+    if reported != "" and values["group"] == "servers":
+        raise TaskError(
+            "'reported_weights' has no effect in the group \"servers\", whose result is the "
+            'servers\' parameters; remove it, or use the group "clients"'
+        )
+    messages = _messages(values.pop("messages"))
+    compressed = values.pop("compressed_messages")
+    kinds = [*messages, *(x["name"] for x in handlers_of(cls) if x["is_remote"])]
+    if not isinstance(compressed, (list, tuple)) or any(x not in kinds for x in compressed):
+        raise TaskError(f"'compressed_messages' must list some of {kinds}, not {compressed!r}")
+    return {"optimizers": optimizers, "messages": messages, "compressed_messages": compressed}
+
+
+def _optimizer(attribute: str, name: Any, x: Any) -> dict[str, Any]:
+    if not (is_name(name) and _is_finite(x.lr) and _is_finite(x.momentum)):
+        raise TaskError(f"optimizer {name!r} needs a plain name and finite numbers, but is {x!r}")
+    return {"attribute": attribute, "name": name, **vars(x), "nesterov": bool(x.nesterov)}
+
+
+def _assign_keys(optimizers: list[dict[str, Any]], options: list[str]) -> None:
+    """Gives each optimizer its key of [protocol], which is also the prefix of its options."""
+    if len(optimizers) == 1:
+        optimizers[0]["key"] = "outer"
+        return
+    for optimizer in optimizers:
+        key = optimizer["key"] = optimizer["name"]
+        for other in [*options, *(x["name"] for x in optimizers if x is not optimizer)]:
+            if f"{other}_".startswith(f"{key}_"):
+                raise TaskError(
+                    f"the optimizer '{key}' of '{optimizer['attribute']}' has the keys "
+                    f"protocol.{key} and {key}_*, but another optimizer or an option is named "
+                    f"'{other}'; rename one"
+                )
+
+
+def _messages(messages: Any) -> dict[str, list[dict[str, Any]] | None]:
+    if not isinstance(messages, Mapping):
+        raise TaskError(f"'messages' must map kinds of messages to fields, but is {messages!r}")
+    result = {"post": None, "reply": None}
+    for kind, fields in messages.items():
+        is_valid = isinstance(fields, Mapping) and all(
+            isinstance(name, str) and type(x).__name__ == "Field" for name, x in fields.items()
+        )
+        if not is_name(kind) or not (fields is None or is_valid):
+            raise TaskError(
+                f"messages[{kind!r}] needs a name of letters, digits and underscores, and None or "
+                f'fields as in {{"delta": caps_runtime.Field()}}, but is {fields!r}'
+            )
+        result[kind] = fields if fields is None else [_field(kind, *x) for x in fields.items()]
+    return result
+
+
+def _field(kind: str, name: str, x: Any) -> dict[str, Any]:
+    layout = _layout(f"field '{name}' of message '{kind}'", x, "P")
+    return {"name": name, "bounded": bool(x.bounded), "optional": bool(x.optional), **layout}
+
+
+def _layout(what: str, x: Any, *symbols: str) -> dict[str, Any]:
+    """Checks and returns the shape and dtype of a declaration."""
+    if not isinstance(x.shape, (list, tuple)) or not all(
+        extent in symbols or (type(extent) is int and 0 <= extent < 2**48) for extent in x.shape
+    ):
+        raise TaskError(f"{what}: the shape must be a tuple of extents, not {x.shape!r}")
+    if x.dtype is not None and x.dtype not in list(DTYPE_NAMES):
+        raise TaskError(f"{what}: the dtype must be a real torch.dtype, not {x.dtype!r}")
+    return {"shape": x.shape, "dtype": DTYPE_NAMES.get(x.dtype)}
+
+
+def _is_option(value: Any) -> bool:
+    return type(value).__name__ == "_Option"
+
+
+def _is_finite(value: Any) -> bool:
+    return type(value) in (int, float) and math.isfinite(value)
+
+
+def _check_spelling(cls: type) -> None:
+    """A misspelled trait would be ignored."""
+    known = _traits_of(_BASES[cls._kind])
+    for name, value in own_attributes(cls).items():
+        if name in known or name.startswith("_") or callable(value) or _is_option(value):
+            continue
+        if close := difflib.get_close_matches(name, known, 1, 0.85):
+            raise TaskError(f"{cls.__name__}.{name} has no effect; did you mean '{close[0]}'?")
+
+
+def _check_option(name: str, x: Any) -> None:
+    is_number = _is_finite(x.default)
+    bounds = [y for y in (x.min, x.max) if y is not None]
+    if not (name.isascii() and isinstance(x.doc, str)):
+        problem = "its name must be ASCII and its description a string"
+    elif not is_number and type(x.default) not in (bool, str):
+        problem = f"the default must be a bool, finite number or string, not {x.default!r}"
+    elif bounds and not (is_number and all(map(_is_finite, bounds))):
+        problem = "min and max must be finite numbers, and apply only to numbers"
+    elif type(x.default) is int and any(type(y) is not int for y in bounds):
+        problem = f"an integer needs integer bounds; for a real number, write {x.default}.0"
+    elif x.choices and (x.default not in x.choices or {*map(type, x.choices)} != {str}):
+        problem = "choices must be strings that include the default"
+    elif x.path and (x.default != "" or x.choices):
+        problem = 'a path must have the default "" and no choices'
+    elif (x.min is not None and x.default < x.min) or (x.max is not None and x.default > x.max):
+        problem = "the default is out of range"
+    else:
+        return
+    raise TaskError(f"option '{name}': {problem}")
+
+
+def _trait(name: str, value: Any, default: Any) -> Any:
+    choices = _CHOICES.get(name)
+    if isinstance(default, tuple):
+        expected = f"a list of one or more of {choices}"
+        is_valid = isinstance(value, (list, tuple)) and value and all(x in choices for x in value)
+    elif choices:
+        expected, is_valid = f"one of {choices}", value in choices
+    elif default is None:
+        expected, is_valid = "a bool", value is None or type(value) is bool
+    elif name == "sites":
+        expected = "an integer from 0 to 10000"
+        is_valid = type(value) is int and 0 <= value <= 10_000
+    elif type(default) is int:
+        expected, is_valid = "a positive integer", type(value) is int and 0 < value <= 10**9
+    elif isinstance(default, float):
+        expected, is_valid = "a number", _is_finite(value)
+    else:
+        expected, is_valid = f"a {type(default).__name__}", type(value) is type(default)
+    if not is_valid:
+        raise TaskError(f"the trait '{name}' must be {expected}, not {value!r}")
+    return value
+
+
+def _state(attribute: str, fields: Any) -> list[dict[str, Any]]:
+    if not hasattr(fields, "items") or not all(
+        isinstance(name, str) and type(x).__name__ == "State" for name, x in fields.items()
+    ):
+        raise TaskError(
+            f"'{attribute}' must map names to declarations, as in "
+            f'{{"momentum": caps_runtime.State("zeros")}}, but is {fields!r}'
+        )
+    result = []
+    for name, x in fields.items():
+        is_named = isinstance(x.initial, str) and x.initial in _INITIAL_VALUES
+        if not is_named and not _is_finite(x.initial):
+            raise TaskError(
+                f'state \'{name}\' must start as "zeros", "weights", "buffers", "empty" or a '
+                f"finite number, not {x.initial!r}"
+            )
+        layout = _layout(f"state '{name}'", x)
+        if is_named and x.shape:
+            raise TaskError(f"state '{name}' has a shape, so it must start as a number, such as 0")
+        if not is_named and x.dtype and not x.shape:
+            raise TaskError(f"state '{name}' is a scalar, which is a float; give it a shape")
+        flags = {key: bool(y) for key, y in vars(x).items() if key != "initial"}
+        if x.copied_on_join is None:  # the group decides
+            flags["copied_on_join"] = None
+        result.append({"name": name, "initial": x.initial, **flags, **layout})
+    return result

@@ -1,0 +1,1 @@
+"""The worker of a task: its requests, gradients and local steps."""

@@ -1,0 +1,158 @@
+"""Finds values that user code changes in places where nodes cannot have their own copy."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import itertools
+import logging
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from types import FunctionType, MethodType, ModuleType
+from typing import Any
+
+import numpy as np
+import torch
+
+from ..transport.tensors import as_array, is_storable
+from .generators import GENERATOR_TYPES, global_names
+from .sources import is_library_file
+
+#: Bounds on the search, which may reach a dataset.
+_MAX_ITEMS = 64
+_MAX_OBJECTS = 20_000
+_MAX_WATCHED = 1000
+_SAMPLED_ELEMENTS = 64
+
+_SCALARS = (int, float, str, bytes, np.number, type(None))
+
+
+def reachable_values(roots: Iterable[tuple[str, Any]]) -> dict[str, Any]:
+    """Summarizes the numbers and arrays that are reachable from named `roots`, by path."""
+    result, queue, seen = {}, collections.deque(roots), {}
+    while queue and len(seen) < _MAX_OBJECTS:
+        path, value = queue.popleft()
+        if issubclass(type(value), (int, float, np.number)):
+            result[path] = repr(value)
+        elif id(value) not in seen:
+            seen[id(value)] = value
+            if (array := _as_numeric_array(value)) is not None:
+                result[path] = _sample(array)
+            else:
+                queue.extend((f"{path}.{name}", x) for name, x in _members(value))
+    return result
+
+
+def changed_paths(before: Mapping[str, Any], after: Mapping[str, Any]) -> set[str]:
+    return {path for path, value in before.items() if after.get(path, value) != value}
+
+
+class ChangeWatch:
+    """Detects any change of the objects that are reachable from named `roots`.
+
+    Attributes:
+        generators: The random generators among them, which are not watched.
+    """
+
+    def __init__(self, roots: Iterable[tuple[str, Any]]) -> None:
+        self.generators: list[Any] = []
+        self._watched: list[tuple[str, Any, dict[Any, Any]]] = []
+        queue, seen = collections.deque(roots), {}
+        while queue and len(self._watched) < _MAX_WATCHED:
+            path, value = queue.popleft()
+            if isinstance(value, _SCALARS) or id(value) in seen:
+                continue
+            seen[id(value)] = value
+            if isinstance(value, GENERATOR_TYPES):
+                self.generators.append(value)
+                continue
+            contents = _contents(value)
+            if type(value) is not tuple:
+                self._watched.append((path, value, contents))
+            own = ((name, x) for name, x in contents.items() if not _is_foreign(x))
+            queue.extend((_path(path, value, name), x) for name, x in own)
+
+    def changed_path(self) -> str | None:
+        """Names a value that has changed since construction, if there is one."""
+        for path, value, before in self._watched:
+            now = _contents(value)
+            for name in now if len(now) >= len(before) else before:
+                old, new = before.get(name, before), now.get(name, now)
+                if old is not new and not (isinstance(old, _SCALARS) and repr(old) == repr(new)):
+                    return _path(path, value, name)
+        return None
+
+
+def _path(parent: str, owner: Any, name: Any) -> str:
+    if name is None:
+        return parent
+    if type(owner) is FunctionType and name in owner.__globals__:
+        return name
+    return f"{parent}[{name!r}]" if isinstance(owner, (dict, list, tuple)) else f"{parent}.{name}"
+
+
+def _is_foreign(value: Any) -> bool:
+    """Whether a value is part of a library or of this package, or only writes a log."""
+    is_definition = isinstance(value, (type, FunctionType))
+    name = (value if is_definition else type(value)).__module__
+    module = value if isinstance(value, ModuleType) else sys.modules.get(name)
+    if getattr(module, "__name__", "").lstrip("_").partition(".")[0] == "caps_runtime":
+        return True
+    if isinstance(value, (type, ModuleType)):
+        file = getattr(module, "__file__", None)
+        return file is None or is_library_file(file)
+    return isinstance(value, logging.Logger)
+
+
+def _contents(value: Any) -> dict[Any, Any]:
+    """Returns the members of an object by name. The name None summarizes the whole."""
+    if type(value) is FunctionType:
+        defaults = {"__defaults__": value.__defaults__, "__kwdefaults__": value.__kwdefaults__}
+        return dict(_members(value), **vars(value), **defaults)
+    if isinstance(value, (type, ModuleType)):
+        return {k: x for k, x in vars(value).items() if k[:2] != "__" or type(x) is FunctionType}
+    if isinstance(value, property):
+        return {"fget": value.fget}
+    if isinstance(value, (staticmethod, classmethod)):
+        return {"__func__": value.__func__}
+    if isinstance(value, (set, collections.deque)):
+        return {None: str([*map(id, itertools.islice(value, _MAX_ITEMS)), len(value)])}
+    if isinstance(value, (dict, list)):
+        return {**dict(_members(value)), None: len(value)}
+    if isinstance(value, itertools.count):
+        return {None: repr(value)}
+    if (array := _as_numeric_array(value)) is not None:
+        return {None: b"%d %b" % (getattr(value, "_version", 0), _sample(array))}
+    return dict(_members(value))
+
+
+def _sample(array: np.ndarray) -> bytes:
+    return array.flat[:: array.size // _SAMPLED_ELEMENTS | 1].tobytes()
+
+
+def _as_numeric_array(value: Any) -> np.ndarray | None:
+    if type(value) in (torch.Tensor, torch.nn.Parameter) and is_storable(value) and value.is_cpu:
+        with contextlib.suppress(RuntimeError):  # no storage, as within torch.func
+            return as_array(value)
+    return value if type(value) is np.ndarray and value.dtype.kind in "biufc" else None
+
+
+def _members(value: Any) -> Iterator[tuple[Any, Any]]:
+    kind = type(value)
+    if kind is FunctionType:
+        for name, cell in zip(value.__code__.co_freevars, value.__closure__ or ()):
+            with contextlib.suppress(ValueError):  # not yet assigned
+                yield name, cell.cell_contents
+        yield from ((name, value.__globals__.get(name)) for name in global_names(value))
+    elif kind is MethodType:
+        yield "self", value.__self__
+    elif issubclass(kind, dict):
+        yield from itertools.islice(dict.items(value), _MAX_ITEMS)
+    elif kind in (list, tuple):
+        yield from enumerate(value[:_MAX_ITEMS])
+    elif kind.__dictoffset__ and not issubclass(kind, (type, ModuleType)):
+        for name, member in getattr(value, "__dict__", {}).items():
+            if name in ("_modules", "_buffers", "_parameters") and hasattr(member, "items"):
+                yield from member.items()
+            else:
+                yield name, member
