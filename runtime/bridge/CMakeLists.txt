@@ -37,9 +37,43 @@ caps_sources(engine GROUP tasks
 set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
 set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
-file(GLOB_RECURSE worker_files CONFIGURE_DEPENDS RELATIVE ${package}
-  ${package}/_launch/*.py ${package}/_worker/*.py)
-list(APPEND worker_files
+set(worker_files
+  __init__.py devices.py errors.py linux.py
+  data/__init__.py data/datasets.py data/loader.py data/overlap.py
+  data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
+  evaluation/__init__.py evaluation/accumulator.py
+  evaluation/evaluation_trial.py evaluation/whole_set.py
+  model/__init__.py model/adapters.py model/checkpoint.py model/inventory.py
+  model/objective.py model/roles.py model/slots.py model/vectors.py
+  optimization/__init__.py optimization/loans.py
+  optimization/optimizer_state.py optimization/optimizer_trial.py
+  optimization/optimizers.py optimization/schedulers.py
+  process/__init__.py process/fork_request.py process/fork_server.py
+  process/request_loop.py
+  protocols/__init__.py protocols/compression.py protocols/declarations.py
+  protocols/handlers.py protocols/node_link.py protocols/protocol_worker.py
+  tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
+  tasks/per_sample.py tasks/training.py tasks/worker.py
+  transport/__init__.py transport/arena.py transport/tensors.py
+  transport/wire.py
+  user_code/__init__.py user_code/generators.py user_code/hidden_state.py
+  user_code/loading.py user_code/reproducibility.py user_code/sources.py)
+list(TRANSFORM worker_files PREPEND _worker/)
+set(patch_files
+  __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py
+  compiler.py cuda.py cuda_random.py cuda_tensors.py distributed.py entropy.py
+  failures.py files.py flower_messages.py flower_results.py flower_server.py
+  flower_simulation.py futures.py hooks.py operators.py processes.py seeds.py
+  threads.py training.py)
+list(TRANSFORM patch_files PREPEND patches/)
+set(launch_files ${patch_files}
+  __init__.py callers.py file_use.py flops.py flower.py flower_app.py
+  flower_client.py flower_grid.py flower_rounds.py generators.py link.py
+  locations.py node.py
+  placement.py process_group.py rank.py scheduler.py schedules.py script.py
+  settings.py sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
+list(TRANSFORM launch_files PREPEND _launch/)
+list(APPEND worker_files ${launch_files}
   _ddp_hook.py compressor.py ddp.py groups.py local_model.py logged.py
   messages.py nodes.py protocol.py role_node.py task.py)
 list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
