@@ -48,7 +48,7 @@ class Accountant:
             return 0.0
         if not all(noise >= _MIN_NOISE for noise, _ in steps):
             return math.inf
-        rdp = sum(count * _rdp_of_step(*key).rdp for key, count in steps.items())
+        rdp = np.asarray(sum(count * _rdp_of_step(*key).rdp for key, count in steps.items()))
         rdp[np.isnan(rdp)] = math.inf
         orders = _rdp_of_step(*next(iter(steps))).orders
         bound = float(dp_accounting.rdp.compute_epsilon(orders, rdp, self.delta)[0])

@@ -10,6 +10,7 @@ A command is a module with `main(arguments) -> int | None`. It reports a failure
 from __future__ import annotations
 
 import argparse
+import io
 import logging
 import os
 import sys
@@ -72,8 +73,10 @@ def main(arguments: Sequence[str]) -> int:
 
 def _run(command: str, arguments: list[str]) -> int | None:
     if command == "check-libraries":  # the program chooses an interpreter with it
-        return _check_libraries(*arguments)
-    sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
+        _check_libraries(*arguments)
+        return None
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
     module, libraries = _COMMANDS[command]
     if "matplotlib" in libraries:
         _import_matplotlib()

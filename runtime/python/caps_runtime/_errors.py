@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from .runs import Run
+from typing import Any
 
 
 class RunError(RuntimeError):
@@ -14,10 +11,10 @@ class RunError(RuntimeError):
 
     Attributes:
         exit_code: The exit code of `caps_runtime`; negative for a signal.
-        run: The results up to the failure, or None if there are none.
+        run: The `Run` with the results up to the failure, or None if there are none.
     """
 
-    def __init__(self, message: str, exit_code: int = 1, run: Run | None = None) -> None:
+    def __init__(self, message: str, exit_code: int = 1, run: Any = None) -> None:
         super().__init__(message)
         self.exit_code = exit_code
         self.run = run

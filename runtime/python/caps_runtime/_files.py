@@ -82,7 +82,7 @@ def read_json(file: Path) -> Any:
         raise DataError(f"{file}: not valid JSON: {error}") from None
 
 
-def write(file: Path, content: str | bytes) -> None:
+def write(file: Path, content: str | bytes | memoryview) -> None:
     """Write a file atomically. A link at the destination is replaced, not followed.
 
     Raises:

@@ -180,7 +180,7 @@ def _pickle_module() -> ModuleType:
 
     class Pickler(cloudpickle.Pickler):
         def reducer_override(self, value: Any) -> Any:
-            kind = type(value)
+            kind: Any = type(value)
             if kind.__reduce_ex__ is torch.nn.Parameter.__reduce_ex__:
                 hooks = [
                     (register, hook)
@@ -191,7 +191,7 @@ def _pickle_module() -> ModuleType:
                 arguments, state = (kind, value.data, value.requires_grad), (vars(value), hooks)
                 return new_parameter, arguments, state, None, None, restore_parameter
             if issubclass(kind, torch.nn.Module) and parametrize.is_parametrized(value):
-                return copyreg.__newobj__, (kind,), vars(value)
+                return copyreg.__newobj__, (kind,), vars(value)  # type: ignore[attr-defined]
             reduced = super().reducer_override(value)
             if isinstance(value, type) and reduced is not NotImplemented:
                 create, arguments, *state = reduced
@@ -199,7 +199,7 @@ def _pickle_module() -> ModuleType:
             return reduced
 
     module = ModuleType("task_pickle")
-    module.Pickler = Pickler
+    vars(module).update(Pickler=Pickler)
     return module
 
 

@@ -96,8 +96,8 @@ def output(arguments: Sequence[str], *, foreground: bool = False) -> bytes:
         RunError: The command failed.
         SystemExit: It failed in the `foreground` (see `start`), and has printed its error there.
     """
-    streams = {"stdout": subprocess.PIPE, "stderr": None if foreground else subprocess.PIPE}
-    with start(arguments, foreground=foreground, **streams) as process:
+    stderr = None if foreground else subprocess.PIPE
+    with start(arguments, foreground=foreground, stdout=subprocess.PIPE, stderr=stderr) as process:
         try:
             out, err = process.communicate()
         finally:

@@ -28,7 +28,7 @@ def main(arguments: list[str]) -> None:
     key, source, *length = arguments
     with contextlib.redirect_stdout(sys.stderr):
         model = _from_config(Path(source)) if key == "config" else _from_function(source)
-        result = {"name": type(model).__name__, "shapes": _shapes_of(model)}
+        result: dict[str, Any] = {"name": type(model).__name__, "shapes": _shapes_of(model)}
         if length:
             result["flops_per_token"] = flops_per_token(model, int(length[0]))
     print(json.dumps(result))
@@ -74,7 +74,7 @@ def _without_code(fields: dict[str, Any]) -> dict[str, Any]:
     return {k: v for k, v in fields.items() if not k.startswith("_") and k not in _CODE_KEYS}
 
 
-def _build_architecture(transformers: Any, config: Any) -> torch.nn.Module:
+def _build_architecture(transformers: Any, config: Any) -> Any:
     """Builds the class that the configuration names; by default, a language model if it has one."""
     for name in config.architectures or []:
         architecture = getattr(transformers, name, None)

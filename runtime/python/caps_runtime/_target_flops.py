@@ -34,7 +34,8 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
         with torch.device("meta"), counter:
             outputs = _forward(model, torch.zeros(1, length, dtype=torch.long))
             leaves = torch.utils._pytree.tree_flatten(outputs)[0]
-            sum(x.sum() for x in leaves if getattr(x, "requires_grad", False)).backward()
+            sums = (leaf.sum() for leaf in leaves if getattr(leaf, "requires_grad", False))
+            sum(sums, torch.zeros(())).backward()
     except Exception as error:
         reason = f"{type(error).__name__}: {error}".splitlines()[0]
         raise InputError(
@@ -46,7 +47,7 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
     return counter.get_total_flops() / length
 
 
-def _prepare(model: torch.nn.Module) -> None:
+def _prepare(model: Any) -> None:
     # In evaluation mode, no layer is dropped at random or computed twice.
     model.to("meta").eval()
     if hasattr(getattr(model, "config", None), "use_cache"):

@@ -92,6 +92,6 @@ def _tabulate(paths: Sequence[Path]) -> pd.DataFrame:
 
 def _from_toml(value: str | None) -> Any:
     """Convert a number, bool, string or array; leave other values as text."""
-    with suppress(TypeError, ValueError):
-        return json.loads(value)
+    with suppress(ValueError):
+        return None if value is None else json.loads(value)
     return value

@@ -6,7 +6,8 @@ import operator
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, fields
-from typing import TYPE_CHECKING, Any, Literal
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
 
 from ._debugger import Debugger
 from ._errors import InputError
@@ -15,7 +16,6 @@ if TYPE_CHECKING:
     import torch
 
     from ._node_state import NodeState
-    from .runs import Run
     from .viewer import Viewer
 
 Unit = Literal["event", "step", "round", "epoch"]
@@ -84,7 +84,29 @@ class CommandResult(dict):
         return self.text.rstrip("\n")
 
 
-class Cursor:
+_Run = TypeVar("_Run", bound="_RecordedRun")
+
+
+class _RecordedRun(Protocol):
+    """What a cursor needs of the `Run` that creates it."""
+
+    folder: Path
+
+    def fork(
+        self: _Run,
+        at: int,
+        overrides: Mapping[str, Any] | None,
+        *,
+        out: str | os.PathLike[str] | None,
+        force: bool,
+        threads: int | None,
+        quiet: bool,
+    ) -> _Run: ...
+
+    def view(self, *, at: int, port: int | None, open_browser: bool | None) -> Viewer: ...
+
+
+class Cursor(Generic[_Run]):
     """A position in a recorded run, as returned by `Run.replay`.
 
     It controls the debugger of ``caps_runtime replay``. Moving only reads the recording. Reading
@@ -99,7 +121,7 @@ class Cursor:
         run: The recorded run.
     """
 
-    def __init__(self, run: Run, arguments: Sequence[str]) -> None:
+    def __init__(self, run: _Run, arguments: Sequence[str]) -> None:
         self.run = run
         self._debugger = Debugger(arguments)
         reply = self._debugger.request({"command": "where"})
@@ -158,7 +180,7 @@ class Cursor:
             epoch: Likewise for an epoch.
         """
         targets = {"event": event, "time": time, "step": step, "round": round, "epoch": epoch}
-        given = [(unit, x) for unit, x in targets.items() if x is not None]
+        given: list[tuple[str, Any]] = [(unit, x) for unit, x in targets.items() if x is not None]
         if len(given) != 1 or (node is not None and step is None):
             raise TypeError("goto: expected one of event, time, step (with node), round or epoch")
         unit, value = given[0]
@@ -176,7 +198,7 @@ class Cursor:
 
     def until(
         self,
-        condition: str | Callable[[Cursor], Any],
+        condition: str | Callable[[Cursor[_Run]], Any],
         *,
         backward: bool = False,
         unit: Unit = "event",
@@ -293,10 +315,11 @@ class Cursor:
         force: bool = False,
         threads: int | None = None,
         quiet: bool = False,
-    ) -> Run:
+    ) -> _Run:
         """Branch the run after the current event and train it to its end; see `Run.fork`."""
-        options = {"out": out, "force": force, "threads": threads, "quiet": quiet}
-        return self.run.fork(self.position, overrides, **options)
+        return self.run.fork(
+            self.position, overrides, out=out, force=force, threads=threads, quiet=quiet
+        )
 
     def view(self, *, port: int | None = None, open_browser: bool | None = None) -> Viewer:
         """Open the viewer at the current event; see `Run.view`. It outlives the cursor."""
@@ -306,7 +329,7 @@ class Cursor:
         """End the debugger's process."""
         self._debugger.close()
 
-    def __enter__(self) -> Cursor:
+    def __enter__(self) -> Cursor[_Run]:
         return self
 
     def __exit__(self, *exception: object) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, TypeVar, Union
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, TypeVar, Union, cast
 
 from .nodes import FederatedClient, FederatedServer, Message, Neighbor, PeerNode, Value
 
@@ -443,4 +443,4 @@ class FederatedProtocol(_Protocol):
 
     def aggregate(self, server: FederatedServer) -> None:
         """Update the server from its uploads."""
-        server.optimizer_step(server.mean("delta"))
+        server.optimizer_step(cast("torch.Tensor", server.mean("delta")))

@@ -214,7 +214,7 @@ class Run:
         fields, _ = json.JSONDecoder().raw_decode(text, text.rindex('{"findings":'))
         return Diagnosis._from_json(fields)
 
-    def replay(self, *, threads: int | None = None, time_limit: float = 600) -> Cursor:
+    def replay(self, *, threads: int | None = None, time_limit: float = 600) -> Cursor[Run]:
         """Open the recording in the debugger, and return a cursor before its first event.
 
         Args:

@@ -11,7 +11,7 @@ from matplotlib.patches import Patch
 
 from . import style
 from .lines import Axis
-from .picture import Picture, add_legend, label, titled_axes
+from .picture import Picture, add_legend, figure_of, label, titled_axes
 
 #: Wider histograms are rebinned.
 _BINS_MAX = 30
@@ -53,7 +53,7 @@ def staleness_histogram(counts: Mapping[int, int]) -> Picture:
     axes.set_xlabel("staleness (updates)")
     axes.grid(False, axis="x")
     Axis("messages", "percent").format(axes.yaxis)
-    return Picture("staleness", title, axes.figure)
+    return Picture("staleness", title, figure_of(axes))
 
 
 @style.context()
@@ -78,4 +78,4 @@ def time_per_node(rows: Sequence[Mapping[str, Any]], *, is_selection: bool) -> P
     axes.grid(False, axis="y")
     Axis("time (s)").format(axes.xaxis)
     add_legend(axes, {part: Patch(color=TIME_PARTS[part]) for part in time_parts(rows)})
-    return Picture("time", title, axes.figure)
+    return Picture("time", title, figure_of(axes))

@@ -11,7 +11,7 @@ from matplotlib.colors import to_rgba
 from matplotlib.patches import Rectangle
 
 from . import style
-from .picture import Picture, label, titled_axes
+from .picture import Picture, figure_of, label, titled_axes
 
 #: With more classes, the cells are too small for counts, tooltips and a label each.
 _LABELED_CLASSES_MAX = 20
@@ -66,4 +66,4 @@ def confusion_matrix(
     axes.spines[:].set_visible(True)
     axes.tick_params(length=0)
     axes.grid(False)
-    return Picture(name, title, axes.figure)
+    return Picture(name, title, figure_of(axes))

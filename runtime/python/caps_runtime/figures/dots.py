@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
 from . import style
 from .lines import Axis
-from .picture import Picture, add_legend, label, titled_axes
+from .picture import Picture, add_legend, figure_of, label, titled_axes
 
 # Sizes in inches.
 _ROW_HEIGHT, _CHARACTER = 0.23, 0.068
@@ -87,7 +88,7 @@ class DotChart:
         axes.tick_params(which="both", length=0)
         self.axis.format(axes.xaxis)
         if has_missing:
-            place = {
+            place: dict[str, Any] = {
                 "xycoords": "axes fraction",
                 "textcoords": "offset points",
                 "xytext": (0, -3.5),
@@ -96,7 +97,7 @@ class DotChart:
         if len(self.columns) > 1:
             markers = (Line2D([], [], **_marker(color)) for color in style.PALETTE)
             add_legend(axes, dict(zip(self.columns, markers)))
-        return Picture(self.name, self.title, axes.figure)
+        return Picture(self.name, self.title, figure_of(axes))
 
     def _dots(self) -> list[Dot]:
         return [dot for dots in self.rows.values() for dot in dots if dot is not None]
@@ -108,12 +109,12 @@ class DotChart:
         return text if math.isnan(dot.reference) else f"{text} ({dot.reference:.4g})"
 
 
-def _marker(color: str) -> dict[str, object]:
+def _marker(color: str) -> dict[str, Any]:
     return {"color": color, "marker": "o", "markersize": 4.5, "linestyle": "", "clip_on": False}
 
 
 def _draw_dot(axes: Axes, dot: Dot, y: float, color: str, tooltip: str) -> None:
-    artists = []
+    artists: list[Artist] = []
     if abs(dot.reference) <= _MAGNITUDE_MAX:
         artists += axes.plot(dot.reference, y, **_marker(color), markerfacecolor="none")
     if not dot.is_on_axis:

@@ -17,7 +17,7 @@ from matplotlib.path import Path
 
 from .. import _files
 from . import style
-from .picture import Picture, titled_axes
+from .picture import Picture, figure_of, titled_axes
 
 #: By sender and receiver: the mixing weight, or None if it is unknown.
 Weights = Mapping[tuple[int, int], Optional[float]]
@@ -47,8 +47,8 @@ def weights_of(edges: Sequence[Mapping[str, Any]]) -> Weights:
 
 def common_weight(weights: Weights) -> float | None:
     """Return the weight if all edges have the same."""
-    values = list(weights.values())
-    if not values or None in values or max(values) - min(values) > _TOLERANCE:
+    values = [weight for weight in weights.values() if weight is not None]
+    if not values or len(values) < len(weights) or max(values) - min(values) > _TOLERANCE:
         return None
     return values[0]
 
@@ -90,7 +90,7 @@ def diagram(
             axes.text(*_xy(place), text, size=7.5, ha="center", va="center", bbox=background)
     for number, (node, place) in enumerate(zip(nodes, places)):
         _draw_node(axes, node, number, place, radius)
-    return Picture(name, title, axes.figure)
+    return Picture(name, title, figure_of(axes))
 
 
 def main(arguments: Sequence[str]) -> None:

@@ -126,7 +126,7 @@ def contour_figure(landscape: Landscape) -> Figure:
     if scale.levels.size:
         axes.contour(*grid, levels=scale.bands[1:-1], colors=style.QUIET, linewidths=0.5)
     bar = figure.colorbar(filled, label="loss")
-    bar.set_ticks(scale.bands[1:-1], labels=scale.labels())
+    bar.set_ticks(scale.bands[1:-1].tolist(), labels=scale.labels())
     axes.autoscale(False)  # trajectories may leave the grid
     for index, points in enumerate(landscape.trajectories.values()):
         marker = "." if len(points) <= _MARKERS_MAX else ""
@@ -147,7 +147,7 @@ def surface_figure(landscape: Landscape) -> Figure:
     figure, bottom = _titled_figure(landscape)
     figure.set_layout_engine("none")  # it cannot measure 3D axes
     area = (0, bottom + 0.05, 0.94, 0.86 - bottom)
-    axes = figure.add_axes(area, projection="3d", computed_zorder=False)
+    axes: Any = figure.add_axes(area, projection="3d", computed_zorder=False)  # Axes3D is untyped
     axes.plot_surface(
         *np.meshgrid(landscape.alpha, landscape.beta),
         heights,
@@ -161,7 +161,7 @@ def surface_figure(landscape: Landscape) -> Figure:
         axes.plot(*points.T, _heights_at(points, landscape, heights), **_line_style(index))
     # The lowest corner goes in front, where it hides the least.
     corners = {-135: heights[0, 0], -45: heights[0, -1], 45: heights[-1, -1], 135: heights[-1, 0]}
-    axes.view_init(elev=35, azim=min(corners, key=corners.get))
+    axes.view_init(elev=35, azim=min(corners, key=lambda angle: corners[angle]))
     axes.set(xlim=landscape.alpha[[0, -1]], ylim=landscape.beta[[0, -1]], zlim=(0, 1))
     axes.set(xlabel=_AXES[0], ylabel=_AXES[1], zlabel="loss")
     caption = f"{landscape.axis_label(0)}\n{landscape.axis_label(1)}"
@@ -189,7 +189,7 @@ def _read_csv(file: Path) -> pd.DataFrame:
 
 
 def _levels(low: float, high: float) -> np.ndarray:
-    levels = MaxNLocator(_LEVELS_MAX, steps=[1, 2, 5, 10]).tick_values(low, high)
+    levels = np.asarray(MaxNLocator(_LEVELS_MAX, steps=[1, 2, 5, 10]).tick_values(low, high))
     return levels[(low < levels) & (levels < high)]
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Literal, Optional, Union
 
 import matplotlib.axis
 import numpy as np
@@ -13,7 +13,10 @@ from matplotlib.axes import Axes
 from matplotlib.ticker import EngFormatter, FuncFormatter, MaxNLocator
 
 from . import style
-from .picture import Picture, add_legend, label, titled_axes
+from .picture import Picture, add_legend, figure_of, label, titled_axes
+
+#: One coordinate of each point of a line; None leaves a gap.
+Coordinates = Union[Sequence[Optional[float]], np.ndarray]
 
 #: Lines with at most this many points get markers.
 _MARKERS_MAX = 30
@@ -71,9 +74,9 @@ class Line:
     """
 
     name: str
-    x: Sequence[float]
-    y: Sequence[float]
-    band: tuple[Sequence[float], Sequence[float]] | None = None
+    x: Coordinates
+    y: Coordinates
+    band: tuple[Coordinates, Coordinates] | None = None
     color: int | None = 0
     weight: Literal["thin", "plain", "bold"] = "plain"
 
@@ -135,7 +138,7 @@ class LineChart:
         axes.grid(False, axis="x")
         axes.margins(x=0.02)
         add_legend(axes, self.draw(axes), handlelength=2.6)
-        return Picture(self.name, self.title, axes.figure)
+        return Picture(self.name, self.title, figure_of(axes))
 
 
 def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
@@ -145,8 +148,10 @@ def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
         color, dashes = style.PALETTE[index], style.DASHES[(index + repetition) % len(style.DASHES)]
     x, y, *band = (_downsampled(values, steps) for values in (line.x, line.y, *(line.band or ())))
     if band:
-        step = "post" if steps else None
-        axes.fill_between(x, *band, step=step, color=color, alpha=0.16, linewidth=0)
+        low, high = band
+        axes.fill_between(
+            x, low, high, step="post" if steps else None, color=color, alpha=0.16, linewidth=0
+        )
     width, is_thin = _WIDTHS[line.weight], line.weight == "thin"
     (artist,) = axes.plot(
         x,
@@ -166,12 +171,12 @@ def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
     return artist
 
 
-def _drawable(values: Sequence[float]) -> np.ndarray:
+def _drawable(values: Coordinates) -> np.ndarray:
     array = np.asarray(values, float)
     return np.where(np.abs(array) <= _MAGNITUDE_MAX, array, np.nan)
 
 
-def _downsampled(values: Sequence[float], steps: bool) -> np.ndarray:
+def _downsampled(values: Coordinates, steps: bool) -> np.ndarray:
     array = _drawable(values)
     if len(array) <= _POINTS_MAX:
         return array

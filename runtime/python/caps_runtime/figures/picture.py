@@ -65,6 +65,12 @@ def titled_axes(
     return axes
 
 
+def figure_of(axes: Axes) -> Figure:
+    """Return the figure of `titled_axes`, which is never a subfigure."""
+    assert isinstance(axes.figure, Figure)
+    return axes.figure
+
+
 def add_legend(axes: Axes, entries: dict[str, Artist], **options: Any) -> None:
     """Add a legend below `titled_axes`, and extend the figure to hold it."""
     if not entries:
@@ -72,7 +78,7 @@ def add_legend(axes: Axes, entries: dict[str, Artist], **options: Any) -> None:
     labels = [label(name, _LEGEND_CHARACTERS) for name in entries]
     widest = _LEGEND_ENTRY + _CHARACTER * max(map(len, labels))
     rows = math.ceil(len(labels) / max(1, int(WIDTH / widest)))
-    figure = axes.figure
+    figure = figure_of(axes)
     before, added = figure.get_figheight(), _LEGEND_ROW * rows + 0.1
     x, y, width, height = axes.get_position().bounds
     figure.set_figheight(before + added)

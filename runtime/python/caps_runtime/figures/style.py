@@ -23,13 +23,22 @@ import matplotlib.style
 from matplotlib.artist import Artist
 from matplotlib.colors import LinearSegmentedColormap, to_hex
 from matplotlib.figure import Figure
+from matplotlib.rcsetup import cycler
 
 from .. import _files
 
 #: The colorblind-safe Okabe-Ito palette, without yellow.
 PALETTE = ("#0072b2", "#d55e00", "#009e73", "#b8578c", "#c98500", "#3fa2d9", "#6e4fa3")
 #: Dash patterns, to tell lines apart in print.
-DASHES = ("-", (0, (4, 2)), (0, (1, 1.5)), (0, (5, 2, 1, 2)), (0, (2, 1)), (0, (7, 2)), (0, (1, 3)))
+DASHES: tuple[str | tuple[int, tuple[float, ...]], ...] = (
+    "-",
+    (0, (4, 2)),
+    (0, (1, 1.5)),
+    (0, (5, 2, 1, 2)),
+    (0, (2, 1)),
+    (0, (7, 2)),
+    (0, (1, 3)),
+)
 INK, QUIET, FRAME, GRID, PAPER = "#24292f", "#57606a", "#8c959f", "#d8dee4", "#ffffff"
 #: The sequential color scale. Text in `INK` is legible on all of it.
 SHADES = LinearSegmentedColormap.from_list("caps", ["#f7fbfd", "#4799c8"], N=16)
@@ -46,13 +55,13 @@ _DARK_COLORS = {
     PAPER: "#0d1117",
 }
 
-RC: dict[str, Any] = {
+RC: dict[Any, Any] = {
     "axes.axisbelow": True,
     "axes.edgecolor": FRAME,
     "axes.formatter.useoffset": False,
     "axes.grid": True,
     "axes.labelcolor": INK,
-    "axes.prop_cycle": matplotlib.cycler(color=PALETTE),
+    "axes.prop_cycle": cycler(color=PALETTE),
     "axes.titlesize": 10.5,
     "axes.titleweight": "bold",
     "font.sans-serif": ["DejaVu Sans", "Arial"],  # repeated in each text of an SVG file

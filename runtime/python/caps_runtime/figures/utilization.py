@@ -27,10 +27,10 @@ def utilization_figure(plot: Mapping[str, Any]) -> Figure:
     for point in plot["points"]:
         utilization = math.nan if point["utilization"] is None else point["utilization"]
         series.setdefault(point["name"], []).append((8 * point["bandwidth"], utilization))
-    lines = [
-        Line(name, *zip(*sorted(points)), color=index)
-        for index, (name, points) in enumerate(series.items())
-    ]
+    lines = []
+    for index, (name, points) in enumerate(series.items()):
+        bandwidths, utilizations = zip(*sorted(points))
+        lines.append(Line(name, bandwidths, utilizations, color=index))
     y = Axis("compute utilization", "percent")
     figure = LineChart("utilization", plot["title"], Axis(plot["key"]), y, lines).picture().figure
     axes = figure.axes[0]

@@ -162,7 +162,7 @@ class RunReport:
         if run.clock == "virtual":
             yield "host costs", run.host_profile
         for column in tables.THROUGHPUT:
-            if column.key in run.throughput:
+            if column.format and column.key in run.throughput:
                 yield column.title, column.format(run.throughput[column.key])
         if run.wall_seconds is not None:
             yield "wall clock", duration(run.wall_seconds)

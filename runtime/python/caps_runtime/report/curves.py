@@ -246,7 +246,7 @@ def mean_line(run: RunData, column: str, x: str) -> Line:
     line = mean_of_nodes(values)
     # The program weights training metrics by samples, and derives perplexity from the mean loss.
     if means := {row["position"]: row[column] for row in run.means if column in row}:
-        line.y = [means.get(position) for position in line.x.index]
+        line.y = [means.get(position) for position in pd.Series(line.x).index]
     return line
 
 

@@ -138,7 +138,12 @@ class RunData:
     views: list[Record]
     #: The cost of membership changes, as a sentence; may be empty.
     availability: str
-    analysis: Analysis | None = None
+    _analysis: Analysis | None = None
+
+    @property
+    def analysis(self) -> Analysis:
+        assert self._analysis is not None, "read_metrics omits the analysis"
+        return self._analysis
 
     @cached_property
     def last_rows(self) -> dict[int, Record]:
@@ -216,7 +221,7 @@ def parse(output: bytes) -> RunData:
     decoder = json.JSONDecoder(object_hook=lambda x: float(x["$real"]) if "$real" in x else x)
     fields, _ = decoder.raw_decode(text, text.rindex('{"program_version":'))
     if "analysis" in fields:
-        fields["analysis"] = Analysis(**fields["analysis"])
+        fields["_analysis"] = Analysis(**fields.pop("analysis"))
     return RunData(**fields)
 
 

@@ -150,7 +150,7 @@ def study(
         if count is not None and count < 1:
             raise ValueError(f"{argument}: expected 1 or more, found {count}")
     if isinstance(definition, Mapping):
-        document, name = None, str(definition.get("name", _default_name(definition)))
+        name = str(definition.get("name", _default_name(definition)))
     else:
         document, name = read_file(Path(definition).expanduser())
     folder = default_folder(name) if out is None else Path(out).expanduser()
@@ -163,11 +163,12 @@ def study(
         seeds=seeds,
         jobs=jobs,
         threads=threads,
-        plugins=tuple(map(os.fspath, plugins)),
+        plugins=tuple(os.fspath(plugin) for plugin in plugins),
     )
     log = (lambda line: None) if quiet else print
     with ExitStack() as stack:
-        document = document or _document(definition, name, folder, stack)
+        if isinstance(definition, Mapping):
+            document = _document(definition, name, folder, stack)
         finished = run_study(document, name, options, log)
     log(f"\n{finished.markdown}")
     _pickled.remove_unused(folder, folder.glob("*/*/*/seed-*/scenario.toml"))

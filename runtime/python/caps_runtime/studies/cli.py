@@ -47,7 +47,7 @@ def _parser() -> ArgumentParser:
         "Run or resume a parameter sweep and tabulate its results next to published values.",
     )
     add = parser.add_argument
-    repeatable = {"action": "append", "default": []}
+    repeatable: dict[str, Any] = {"action": "append", "default": []}
     add("study", type=Path, help="Study file (TOML)")
     add(
         "--set",

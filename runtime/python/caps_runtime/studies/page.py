@@ -99,8 +99,8 @@ def _text_table(study: Study, result: TableResult) -> Table:
 
 def _test_curves(study: Study, result: TableResult, queries: Queries) -> Iterator[LineChart]:
     """Overlay the rows of each column, with at most as many per chart as there are colors."""
-    for title, cells in zip(result.table.columns, zip(*result.ranked)):
-        cells = [cell for cell in cells if not cell.is_empty]
+    for title, column in zip(result.table.columns, zip(*result.ranked)):
+        cells = [cell for cell in column if not cell.is_empty]
         for start in range(0, len(cells), len(PALETTE)):
             named = {x.cell.row: x for x in cells[start : start + len(PALETTE)]}
             for chart in _overlays(SeedCurves(named, queries), f"test_{study.objective.name}"):

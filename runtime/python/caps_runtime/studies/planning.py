@@ -127,6 +127,7 @@ def _set_compared_range(
     trial: Trial, scenario: dict[str, Any], base: Path, queries: Queries
 ) -> None:
     rule = trial.table.stopping
+    assert rule is not None
     planned = functools.cache(lambda: queries.length(base, trial.settings))  # only where needed
     if bool(scenario["duration_ns"]) != bool(trial.interval_ns):
         raise InputError(

@@ -39,7 +39,7 @@ class CellResult:
         self.stopped = [
             (trial.stopped_at, trial.value_at(trial.stopped_at))
             for trial in trials
-            if trial.is_over and not trial.result
+            if trial.stopped_at is not None and not trial.result
         ]
         self.is_empty = not outcomes and not self.stopped
         self.is_over = all(trial.is_over for trial in trials)
@@ -47,7 +47,7 @@ class CellResult:
     def values(self, metric: Metric) -> list[float]:
         """Return the unscaled values of the completed trials that have `metric`."""
         if metric is self._study.metric:
-            return [outcome.value for outcome in self._completed]
+            return [outcome.value for outcome in self._completed if outcome.value is not None]
         return [x.secondary[metric.name] for x in self._completed if metric.name in x.secondary]
 
     def scaled(self, metric: Metric) -> pd.Series:
@@ -200,7 +200,8 @@ class TableResult:
 
     def _finding(self, column: Sequence[CellResult]) -> str:
         metric = self._study.metric
-        complete = sorted((x for x in column if x.mean is not None), key=lambda x: x.mean)
+        mean_of = {cell: cell.mean for cell in column if cell.mean is not None}
+        complete = sorted(mean_of, key=lambda cell: mean_of[cell])
         means = [f"{mean_and_deviation(x.values(metric), metric)} ({x.cell.row})" for x in complete]
         if len(means) > 1:
             text = f"{metric.name} ranges from {means[0]} to {means[-1]}."
@@ -263,7 +264,7 @@ def runs_frame(study: Study, trials: list[Trial]) -> pd.DataFrame:
                 "fold": trial.fold,
                 "status": _status(trial),
                 **{
-                    x.name: math.nan if values.get(x.name) is None else x.scale * values[x.name]
+                    x.name: math.nan if (value := values.get(x.name)) is None else x.scale * value
                     for x in (study.metric, *study.secondary)
                 },
                 "folder": trial.folder,

@@ -50,11 +50,11 @@ class Finished:
         """Return the exit code and its reason. Divergence counts only if no trial completed."""
         if self.is_interrupted:
             return INTERRUPTED, "interrupted"
-        ended = [trial for trial in self.trials if trial.is_selected and trial.result]
-        for trial in ended:
-            if not trial.result.is_final:
-                return trial.result.exit_code, summary.progress(self.study, trial)
-        if ended and all(trial.result.diverged for trial in ended):
+        ended = {trial: trial.result for trial in self.trials if trial.is_selected and trial.result}
+        for trial, result in ended.items():
+            if not result.is_final:
+                return result.exit_code, summary.progress(self.study, trial)
+        if ended and all(result.diverged for result in ended.values()):
             return DIVERGED, "all runs diverged"
         return 0, ""
 

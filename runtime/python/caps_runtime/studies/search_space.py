@@ -23,9 +23,9 @@ def read_rows(table: Keys) -> list[Line]:
     """Return the rows for a table's `grid`, followed by the new ones for `random`."""
     grid, space, count = table.find("grid"), table.find("random"), table.find("trials")
     rows = _grid_rows(grid) if grid else []
-    if space or count:
+    if given := space or count:
         if not (space and count and 1 <= count.scalar(int) <= _ROWS_MAX):
-            (space or count).fail(
+            given.fail(
                 f"trials (1 to {_ROWS_MAX} rows) and random (the search space) "
                 "must be given together"
             )
@@ -66,7 +66,9 @@ def _random_rows(space: Entry, count: int) -> list[Line]:
 
 def _drawn_text(value: float | str, distribution: BaseDistribution) -> str:
     """Round a real number to three digits, or more if that would leave its range."""
-    if not isinstance(value, float):
+    from optuna.distributions import FloatDistribution
+
+    if not isinstance(distribution, FloatDistribution):
         return str(value)
     texts = (f"{value:.{digits}g}" for digits in range(3, 17))
     inside = (text for text in texts if distribution.low <= float(text) <= distribution.high)

@@ -98,7 +98,7 @@ class Entry:
             return float(self.value)
         if type(self.value) is not kind:
             self.expected(_TYPE_NAMES[kind])
-        if kind is str and "\0" in self.value:
+        if isinstance(self.value, str) and "\0" in self.value:
             self.expected("a string without null characters")
         return self.value
 

@@ -7,7 +7,7 @@ set of rivals instead, so that its tables depend neither on `--jobs` nor on inte
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 
 from .definition import Objective, Table
 from .trial import Trial
@@ -72,10 +72,12 @@ class MedianStopping(Schedule):
                 rivals.append(self._best_score(other, position))
             elif other.is_selected and not other.is_over:
                 return None
-        rivals = [score for score in rivals if score is not None]
-        if len(rivals) < _MEDIAN_RIVALS_MIN:
+        scores = [score for score in rivals if score is not None]
+        if len(scores) < _MEDIAN_RIVALS_MIN:
             return False
-        return _are_pruned([self._best_score(trial, position)], rivals, top_percent=50)[0]
+        own = self._best_score(trial, position)
+        assert own is not None  # the trial has a value at `position`
+        return _are_pruned([own], scores, top_percent=50)[0]
 
     def _best_score(self, trial: Trial, position: int) -> float | None:
         values = (value for at, value in trial.values.items() if at <= position)
@@ -140,7 +142,7 @@ def schedules_of(table: Table, trials: list[Trial], objective: Objective) -> lis
     """Split the trials of a table, in row order, into the groups that compete."""
     if table.stopping is None:
         return [Schedule(trials)]
-    groups = defaultdict(list)
+    groups: dict[Hashable, list[Trial]] = defaultdict(list)
     if table.stopping.rule == "median":
         for trial in trials:
             groups[trial.cell.column, trial.seed, trial.fold].append(trial)

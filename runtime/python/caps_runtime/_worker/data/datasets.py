@@ -45,7 +45,8 @@ def open_splits(
 
     A test stream is read into memory.
     """
-    splits, warnings = {}, {"train": [], "test": []}
+    splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
+    warnings: dict[str, list[str]] = {"train": [], "test": []}
     fixed_train = []
     if settings.node_sizes:
         splits["train"] = PrivateSplit(task, settings, device)
@@ -67,6 +68,7 @@ def _open_train(
     parts: list[Any], first: NodeDataset | None, settings: Settings
 ) -> tuple[Split | StreamSplit, list[str]]:
     streams = [is_stream(x) for x in parts]
+    split: Split | StreamSplit
     if all(streams):
         split = StreamSplit(parts, first is not None, settings)
         parts, stream = split.streams, split.streams[0]
@@ -77,7 +79,7 @@ def _open_train(
         )
     else:
         split, stream = Split("train", parts, first is not None, settings.nodes), None
-    if len(parts) == 1:
+    if first is None or len(parts) == 1:
         return split, []
     return split, overlap_warnings(parts) or first.warnings(stream, parts[1:])
 
@@ -100,7 +102,7 @@ class Split:
     def reader(self, node: int) -> None:
         """No node reads a stream."""
 
-    def dataset_of(self, indices: Sequence[int]) -> tuple[Any, int]:
+    def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
         """Returns the user's dataset that has all ascending `indices`, and its first index.
 
         That is the concatenation if a node has inherited samples from another node's dataset.
@@ -122,8 +124,8 @@ class Split:
 
     def fetch(self, indices: Sequence[int]) -> Any:
         """Reads samples as a DataLoader does."""
-        if getattr(self._dataset, "__getitems__", None):
-            return self._dataset.__getitems__(list(indices))
+        if read_samples := getattr(self._dataset, "__getitems__", None):
+            return read_samples(list(indices))
         return [self._dataset[i] for i in indices]
 
     def gather(self, indices: Sequence[int]) -> list[torch.Tensor] | None:
@@ -189,6 +191,7 @@ class PrivateSplit:
             )
         if task.labels is not None:
             raise TaskError("data.node_sizes: Task.labels is not used; remove it")
+        assert callable(task.train)
         self._source, self._settings, self._device = task.train, settings, device
         self.node_sizes = list(settings.node_sizes)
         self._starts = [0, *itertools.accumulate(self.node_sizes)]
@@ -205,7 +208,7 @@ class PrivateSplit:
         self._build(node)
         return self._streams.get(node)
 
-    def dataset_of(self, indices: np.ndarray) -> tuple[Any, int]:
+    def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
         """Like `Split.dataset_of`, for the samples of one node."""
         node = self._node_of(indices[0])
         return self._load(node)[0].parts[0], self._starts[node]

@@ -31,7 +31,8 @@ class Loader:
         _check_fields(task, isinstance(split, StreamSplit))
         self._task, self._split = task, split
         self._lookahead = _PREFETCH_FACTOR * task.prefetch
-        self._samplers = self._prefetcher = None
+        self._samplers: Samplers | None = None
+        self._prefetcher: Prefetcher | None = None
         if task.sampler is not None or task.batch_sampler is not None:
             self._samplers = Samplers(task, settings, kept_epochs=self._lookahead + 1)
 
@@ -64,6 +65,7 @@ class Loader:
                 )
             positions = reader.positions(number)
             return Epoch(np.array(positions), np.arange(len(positions)) + 1)
+        assert self._samplers is not None and not isinstance(self._split, StreamSplit)
         shard = np.sort(shard)
         dataset, start = self._split.dataset_of(shard)
         epoch = self._samplers.epoch(node, dataset, shard - start, number)

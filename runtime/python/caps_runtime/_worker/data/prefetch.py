@@ -94,8 +94,8 @@ class _LoaderProcess:
     def __init__(self, read: Callable[[Request], Any], classes: dict[int, type]) -> None:
         self._classes = classes
         self._submitted = self._received = 0
-        #: The answers that are still wanted, by ticket; None until they are received.
-        self._answers: dict[int, bytes | None] = {}
+        #: The answers that are still wanted, by ticket; empty until they are received.
+        self._answers: dict[int, bytes] = {}
         self._connection, remote = multiprocessing.Pipe()
         parent = os.getpid()
         with warnings.catch_warnings():
@@ -113,7 +113,7 @@ class _LoaderProcess:
         except OSError:
             self._exit()
         self._submitted += 1
-        self._answers[self._submitted] = None
+        self._answers[self._submitted] = b""
         return self._submitted
 
     def discard(self, ticket: int) -> None:
@@ -128,9 +128,7 @@ class _LoaderProcess:
             self._received += 1
             if self._received in self._answers:
                 self._answers[self._received] = answer
-        unpickler = pickle.Unpickler(io.BytesIO(self._answers.pop(ticket)))
-        unpickler.persistent_load = self._classes.__getitem__
-        error, value = unpickler.load()
+        error, value = _Unpickler(self._answers.pop(ticket), self._classes).load()
         if error is not None:
             raise TaskError(error)
         return value
@@ -157,9 +155,21 @@ class _Pickler(pickle.Pickler):
         return id(value) if id(value) in self._classes else None
 
 
+class _Unpickler(pickle.Unpickler):
+    """Finds classes by their address."""
+
+    def __init__(self, content: bytes, classes: dict[int, type]) -> None:
+        super().__init__(io.BytesIO(content))
+        self._classes = classes
+
+    def persistent_load(self, address: int) -> type:
+        return self._classes[address]
+
+
 def _classes() -> dict[int, type]:
     """Returns all classes by address, which a forked process shares."""
-    result, stack = {}, [object]
+    result: dict[int, type] = {}
+    stack = [object]
     while stack:
         found = stack.pop()
         result[id(found)] = found

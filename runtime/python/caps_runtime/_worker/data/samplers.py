@@ -43,7 +43,9 @@ class Samplers:
         """`kept_epochs` is the number of recent epochs that can be requested again cheaply."""
         self._forms_batches = task.batch_sampler is not None
         self._name = "Task.batch_sampler" if self._forms_batches else "Task.sampler"
-        self._factory = task.batch_sampler or task.sampler
+        factory = task.batch_sampler or task.sampler
+        assert factory is not None
+        self._factory = factory
         self._settings, self._kept_epochs = settings, kept_epochs
         self._generators = Generators([self._factory], torch.device("cpu"))
         self._user_seeds = self._generators.own_state()
@@ -55,7 +57,7 @@ class Samplers:
     def epoch(self, node: int, dataset: Any, indices: np.ndarray, number: int) -> Epoch:
         """Returns positions in `indices`, which select the node's shard of `dataset`."""
         key = digest(indices)
-        shard, coming, recent = self._open.pop(node, (None, None, None))
+        shard, coming, recent = self._open.pop(node, (None, iter(()), collections.deque()))
         if shard != key or number < recent[0][0]:
             subset = Subset(dataset, indices.tolist())
             self._check_reproducible(node, subset)
@@ -90,7 +92,7 @@ class Samplers:
                     f"{self._name} has a DistributedSampler with {owner.num_replicas} replicas, "
                     "which would divide a node's shard again and skip the rest; remove it"
                 )
-            if hasattr(owner, "set_epoch"):
+            if owner is not None and hasattr(owner, "set_epoch"):
                 owner.set_epoch(number)
             result = self._collect(sampler, len(subset), node)
             state = self._generators.own_state()
@@ -105,7 +107,8 @@ class Samplers:
     def _collect(self, sampler: Any, size: int, node: int) -> Epoch:
         if not isinstance(sampler, Iterable):
             raise TaskError(f"{self._name} returned {type(sampler).__name__}, expected a sampler")
-        samples, ends = [], []
+        samples: list[int] = []
+        ends: list[int] = []
         limit = max(_MIN_LIMIT, _MAX_REPEATS * size)
         length = _length(sampler)
         for count, item in enumerate(sampler):

@@ -129,7 +129,7 @@ def _are_selections(first: Any, second: Any) -> bool:
     """Whether two map-style datasets are different parts of one source."""
     if type(first) is type(second) is Subset:
         indices = [np.sort(_source_indices(x)) for x in (first, second)]
-        if not np.array_equal(*indices):
+        if not np.array_equal(indices[0], indices[1]):
             return True
     probes = _probe(first), _probe(second)
     own, other = map(set, probes)
@@ -166,7 +166,7 @@ def _probe(dataset: Any, parts: int = 1) -> list[int]:
     return result
 
 
-def _canonical_order(dataset: Any) -> Sequence[int]:
+def _canonical_order(dataset: Any) -> range | np.ndarray | torch.Tensor:
     """Returns indices that undo a shuffle, if possible, so that short probes find an overlap."""
     if type(dataset) is Subset:
         return np.unique(_source_indices(dataset), return_index=True)[1]

@@ -121,7 +121,8 @@ class Stream:
 
     def prefix(self, parts: int = 1) -> Prefix:
         """Reads the first pass, up to one of `parts` shares of the limits for startup."""
-        digests, size, is_complete = [], 0, True
+        digests: list[int] = []
+        size, is_complete = 0, True
         with self._generators.preserved():
             self._generators.seed(digest(self._seed, 0))
             seeded = started = digest(self._generators.state())

@@ -89,7 +89,8 @@ class EvaluationTrial:
         return result
 
     def _means(self, size: int, seed: int) -> dict[str, float]:
-        sums, counts = defaultdict(float), defaultdict(float)
+        sums: dict[str, float] = defaultdict(float)
+        counts: dict[str, float] = defaultdict(float)
         for batch, count in self._batches(size, seed):
             if count == 0:
                 continue

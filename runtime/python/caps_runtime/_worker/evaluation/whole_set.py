@@ -44,7 +44,8 @@ class WholeSetMetrics:
             for name, metric in _members(self._metrics)
             if isinstance(getattr(metric, "higher_is_better", None), bool)
         ]
-        result, pairs = {}, []
+        result = {}
+        pairs: list[tuple[Any, Any]] = []
         for name, metric in declaring:
             names = [name]
             with contextlib.suppress(Exception):  # it may be undefined for few samples

@@ -22,7 +22,7 @@ class Adapter:
     """The active PEFT adapter of `model`, which is the module `root` or contains it."""
 
     model: torch.nn.Module
-    root: torch.nn.Module
+    root: Any
     name: str
 
     @property
@@ -95,6 +95,6 @@ def find_adapter(model: torch.nn.Module) -> Adapter | None:
         # Wrappers, such as that of torch.compile, forward attributes.
         is_own = "peft_config" in vars(root) or hasattr(type(root), "peft_config")
         if is_own and isinstance(root.peft_config, dict) and (names := list(root.peft_config)):
-            active = getattr(root, "active_adapter", None)
+            active = getattr(root, "active_adapter", names[0])
             return Adapter(model, root, active if active in names else names[0])
     return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import json
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Hashable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -165,7 +165,7 @@ def _digest_of(tensors: Tensors) -> str:
 def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: str) -> None:
     """Loads strictly, except for entries that safetensors files commonly lack."""
     own = model.state_dict(keep_vars=True)
-    source = {}  # for each tensor of the model, its first name in the file
+    source: dict[Hashable, str] = {}  # for each tensor of the model, its first name in the file
     for name in (x for x in own if is_storable(own[x]) and torch.is_tensor(given.get(x))):
         first = source.setdefault(_identity(own[name]), name)
         if first != name and not have_same_bits(*(given[x].to(own[x]) for x in (first, name))):

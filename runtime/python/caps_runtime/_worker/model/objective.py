@@ -90,6 +90,7 @@ class Objective:
 
     def step_scores(self, batch: Any, optimizers: Any, number: int = 0) -> Scores:
         """Takes the task's own training step, after `number` earlier ones."""
+        assert self.task.step is not None
         keywords = {"step": number} if self._takes_number else {}
         with torch.enable_grad():
             result = self.task.step(self.model, batch, optimizers, **keywords)
@@ -148,7 +149,7 @@ class Objective:
         return Scores(loss, checked_metrics(metrics))
 
 
-def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.Tensor]:
+def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.nn.Parameter]:
     """Returns the parameters in an autograd graph that are outside the model."""
     leaves = (getattr(x, "variable", None) for x in nodes)
     return {x for x in leaves if isinstance(x, torch.nn.Parameter)} - set(model.parameters())
@@ -181,7 +182,8 @@ def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
     for x in model.modules():
         if hasattr(x, "save_pretrained") and _is_trainable(x):
             # With prompt tuning, the base of a PEFT model has no trainable parameter.
-            loaded += [x, x.get_base_model()] if hasattr(type(x), "get_base_model") else [x]
+            base_of = getattr(type(x), "get_base_model", None)
+            loaded += [x, base_of(x)] if base_of else [x]
     released = {x for root in loaded if not root.training for x in root.modules()}
     return {x for x in model.modules() if not x.training} - released
 

@@ -27,12 +27,12 @@ _COMBINATION = r"^(Add|Sub|Cat)Backward"
 
 def autograd_nodes(loss: torch.Tensor) -> list[Any]:
     """Lists the nodes of the graph of `loss`, each after its inputs."""
-    result, seen, pending = [], {None}, [(loss.grad_fn, False)]
+    result, seen, pending = [], set(), [(loss.grad_fn, False)]
     while pending:
         node, has_inputs = pending.pop()
         if has_inputs:
             result.append(node)
-        elif node not in seen:
+        elif node is not None and node not in seen:
             seen.add(node)
             pending += [(node, True), *((x, False) for x, _ in node.next_functions)]
     return result
@@ -80,7 +80,7 @@ class ParameterUses:
         self._factors: dict[Any, set[torch.Tensor]] = {}
         second_operands = _second_operands(nodes)
         layers = {x: self._visit(x, x in second_operands) for x in nodes}
-        following = collections.Counter()  # layers on the longest path to the loss
+        following: dict[Any, int] = collections.Counter()  # layers on the longest path to the loss
         for node in reversed(nodes):
             for x, _ in node.next_functions:
                 following[x] = max(following[x], following[node] + layers[node])

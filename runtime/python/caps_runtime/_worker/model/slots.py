@@ -17,8 +17,8 @@ _MAX_ENTRIES = 16
 class Slot:
     """A named tensor or number in a module. The module may modify or replace it."""
 
-    def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str) -> None:
-        self.name = f"{prefix}.{key}" if prefix else key
+    def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str | int) -> None:
+        self.name = f"{prefix}.{key}" if prefix else str(key)
         #: Other names of a tied parameter.
         self.aliases: list[str] = []
         self.module = module

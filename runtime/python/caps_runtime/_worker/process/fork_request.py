@@ -90,7 +90,7 @@ class ForkRequest(NamedTuple):
         for descriptor in inherited:
             os.set_inheritable(descriptor, True)
         try:
-            arguments = [*launch.command, *map(str, inherited)]
+            arguments: list[bytes | str] = [*launch.command, *map(str, inherited)]
             os.execvpe(arguments[0], arguments, launch.environment)
         finally:
             os._exit(1)  # the client then starts a server itself, and reports the error

@@ -17,6 +17,7 @@ import faulthandler
 import functools
 import gc
 import importlib
+import io
 import os
 import signal
 import site
@@ -41,7 +42,8 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # libraries turn KeyboardInterrupt into errors
     signal.signal(signal.SIGTTOU, signal.SIG_IGN)  # print works from the background
     for stream in (sys.stdout, sys.stderr):
-        stream.reconfigure(line_buffering=True, write_through=False)
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(line_buffering=True, write_through=False)
     launch = Launch.read(archive_fd, launch_fd)
     libraries = _Libraries()
     with socket.socket(fileno=socket_fd) as requests:

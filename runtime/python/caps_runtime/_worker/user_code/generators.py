@@ -76,7 +76,8 @@ class Generators:
 
 def _is_global(generator: Any) -> bool:
     """A task reaches these through imports such as ``from random import shuffle``."""
-    known = random.random.__self__, np.random.rand.__self__, torch.default_generator
+    methods: list[Any] = [random.random, np.random.rand]
+    known = [*(method.__self__ for method in methods), torch.default_generator]
     return any(generator is x for x in known)
 
 
@@ -109,7 +110,8 @@ def _global_names(code: CodeType, file: str) -> tuple[str, ...]:
 
 def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
     """Searches breadth-first, in the same order in every worker."""
-    queue, seen = collections.deque(roots), {}
+    queue = collections.deque(roots)
+    seen: dict[int, Any] = {}
     while queue and len(seen) < _MAX_OBJECTS:
         value = queue.popleft()
         if id(value) in seen:

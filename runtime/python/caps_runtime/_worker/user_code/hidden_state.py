@@ -29,7 +29,9 @@ _SCALARS = (int, float, str, bytes, np.number, type(None))
 
 def reachable_values(roots: Iterable[tuple[str, Any]]) -> dict[str, Any]:
     """Summarizes the numbers and arrays that are reachable from named `roots`, by path."""
-    result, queue, seen = {}, collections.deque(roots), {}
+    result: dict[str, str | bytes] = {}
+    seen: dict[int, Any] = {}
+    queue = collections.deque(roots)
     while queue and len(seen) < _MAX_OBJECTS:
         path, value = queue.popleft()
         if issubclass(type(value), (int, float, np.number)):

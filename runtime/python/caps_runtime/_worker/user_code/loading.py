@@ -138,8 +138,9 @@ def _import_file(path: str) -> ModuleType:
     sys.argv = [path]
     name = stem if (stem := Path(path).stem) not in sys.modules else "__task__"
     spec = importlib.util.spec_from_file_location(name, path)
+    assert spec is not None  # the path ends in .py
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
-    module.__run_directory__ = SOURCES.run_directory  # for the loader of a pickle
+    vars(module)["__run_directory__"] = SOURCES.run_directory  # for the loader of a pickle
     SOURCES.execute(path, module)
     return module
 

@@ -37,7 +37,8 @@ class Sources:
         self._contents: dict[str, bytes] = {}
         self._kept: set[str] = set()
         self._report: Callable[[str, bytes], None] = lambda *_: None
-        self._root, self._main = "", None
+        self._root = ""
+        self._main: ModuleType | None = None
         self._installed: set[str] = set()
 
     def install(
@@ -104,7 +105,7 @@ class Sources:
         if copy := next(filter(self.is_kept, files), None):
             spec = importlib.util.spec_from_file_location(name, copy)
         elif spec := PathFinder.find_spec(name, path):
-            places = spec.submodule_search_locations or [spec.origin]
+            places: Sequence[str | None] = spec.submodule_search_locations or [spec.origin]
             if path is None and not any(map(self._is_own, places)):
                 return None
         elif deleted := list(filter(self._has_copies_in, bases)):  # a namespace package
@@ -113,7 +114,7 @@ class Sources:
         else:
             return None
         self.packages.add(package)
-        if type(spec.loader) is SourceFileLoader:
+        if spec and spec.origin and type(spec.loader) is SourceFileLoader:
             spec.loader = _Loader(name, spec.origin)
         return spec
 
@@ -131,6 +132,7 @@ class Sources:
         # Libraries also extend the path, for the modules that they generate.
         frame = sys._getframe()
         while frame.f_globals is globals() or frame.f_globals.get("__package__") == "importlib":
+            assert frame.f_back is not None  # some code has started the import
             frame = frame.f_back
         importer = os.path.abspath(frame.f_code.co_filename)
         return folder not in self._installed and importer in self._contents
