@@ -29,6 +29,7 @@ caps_sources(engine GROUP tasks
   python_task.cpp
   python_training.cpp
   python_worker.cpp
+  wire_codec.cpp
   worker_channel.cpp
   worker_pool.cpp)
 
@@ -55,7 +56,7 @@ set(worker_files
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
   tasks/per_sample.py tasks/training.py tasks/worker.py
   transport/__init__.py transport/arena.py transport/tensors.py
-  transport/wire.py
+  transport.channel.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/reproducibility.py user_code/sources.py)
 list(TRANSFORM worker_files PREPEND _worker/)

@@ -5,8 +5,6 @@
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
 
-#include <ATen/ops/empty.h>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,11 +28,6 @@ const char* role_name(worker_role role) {
 }
 
 } // namespace
-
-at::Tensor worker_message::tensor(std::string_view name) const {
-  auto i = std::ranges::find(tensors, name, &named_tensor::name);
-  return i != tensors.end() ? i->value : at::Tensor{};
-}
 
 void retry_on_worker_exit(const std::function<void()>& attempt) {
   constexpr int attempts_max = 4;
@@ -65,7 +58,8 @@ worker_channel::worker_channel(worker_role role, int memory,
     forked_worker_options{role_name(role), remote.get(), memory, timeout});
   if (process_->timed_out())
     fail_with_timeout();
-  send_kept_sources();
+  post(channel_wire::kept_sources{sources_->kept(), sources_->run().string()},
+       timeout);
 }
 
 worker_channel::~worker_channel() {
@@ -78,63 +72,28 @@ void worker_channel::close() noexcept {
   socket_ = {};
 }
 
-worker_message worker_channel::call(const std::string& method,
-                                    const worker_message& request,
-                                    std::chrono::nanoseconds timeout) {
-  post(method, request, timeout);
-  return next_message();
-}
-
-void worker_channel::post(const std::string& method,
-                          const worker_message& request,
-                          std::chrono::nanoseconds timeout) {
-  timeout_ = timeout;
-  send_file(
-    {request.tensors, {{"method", method}, {"fields", request.fields.dump()}}});
-}
-
-/// Source files travel in both directions as byte tensors named by their paths,
-/// in messages that have the key "sources" and get no reply.
-void worker_channel::send_kept_sources() {
-  tensor_file message{{}, {{"sources", sources_->run().string()}}};
-  for (const auto& [file, content] : sources_->kept()) {
-    auto bytes = at::empty({std::ssize(content)}, at::kByte);
-    std::ranges::copy(content, static_cast<char*>(bytes.data_ptr()));
-    message.tensors.push_back({file, std::move(bytes)});
-  }
-  send_file(message);
-}
-
-void worker_channel::send_file(const tensor_file& message) {
-  auto body = to_safetensors(message);
-  uint64_t size = body.size();
-  send(body.insert(0, reinterpret_cast<const char*>(&size), sizeof size));
-}
-
-tensor_file worker_channel::receive_file() {
-  uint64_t size = 0;
-  std::memcpy(&size, receive(sizeof size).data(), sizeof size);
-  return from_safetensors(receive(size), "the reply of a Python worker",
-                          checksums::verified_if_present);
-}
-
-worker_message worker_channel::next_message() {
-  auto reply = receive_file();
-  for (; reply.metadata.contains("sources"); reply = receive_file())
-    for (const auto& [file, bytes] : reply.tensors) {
-      const auto* first = static_cast<const char*>(bytes.data_ptr());
-      sources_->add(file, {first, first + bytes.nbytes()});
+wire_reader worker_channel::next_message() {
+  for (;;) {
+    uint64_t size = 0;
+    std::memcpy(&size, receive(sizeof size).data(), sizeof size);
+    wire_reader received{receive(size)};
+    if (received.holds<channel_wire::failure>()) {
+      auto [text, is_fatal] = received.as<channel_wire::failure>();
+      if (is_fatal)
+        throw worker_lost_error(text, exit_code::failure);
+      throw input_error(text);
     }
-  if (auto i = reply.metadata.find("error"); i != reply.metadata.end())
-    throw input_error(i->second);
-  if (auto i = reply.metadata.find("fatal"); i != reply.metadata.end())
-    throw worker_lost_error(i->second, exit_code::failure);
-  return {nlohmann::json::parse(reply.metadata.at("fields")),
-          std::move(reply.tensors)};
+    if (!received.holds<channel_wire::loaded_source>())
+      return received;
+    auto [path, content] = received.as<channel_wire::loaded_source>();
+    sources_->add(path, std::move(content));
+  }
 }
 
-void worker_channel::send(std::string_view bytes) {
-  while (!bytes.empty()) {
+void worker_channel::send_frame(std::string& frame) {
+  uint64_t size = frame.size() - sizeof size;
+  std::memcpy(frame.data(), &size, sizeof size);
+  for (std::string_view bytes = frame; !bytes.empty();) {
     auto count = ::send(socket_.get(), bytes.data(), bytes.size(),
                         MSG_NOSIGNAL | MSG_DONTWAIT);
     if (count >= 0)
@@ -146,19 +105,27 @@ void worker_channel::send(std::string_view bytes) {
   }
 }
 
-std::string worker_channel::receive(size_t size) {
-  std::string result(size, '\0');
-  for (size_t done = 0; done < size;) {
-    auto count
-      = ::recv(socket_.get(), result.data() + done, size - done, MSG_DONTWAIT);
-    if (count > 0)
-      done += static_cast<size_t>(count);
-    else if (count < 0 && errno == EAGAIN)
-      await(POLLIN);
-    else
-      fail_with_exit_status();
+std::string_view worker_channel::receive(size_t size) {
+  if (unread_.size() < size) {
+    // Most messages take one system call. A large one keeps its memory only
+    // until the next.
+    constexpr size_t capacity_min = 4096;
+    std::string buffer(std::max(size, capacity_min), '\0');
+    auto filled = unread_.copy(buffer.data(), unread_.size());
+    while (filled < size) {
+      auto count = ::recv(socket_.get(), buffer.data() + filled,
+                          buffer.size() - filled, MSG_DONTWAIT);
+      if (count > 0)
+        filled += static_cast<size_t>(count);
+      else if (count < 0 && errno == EAGAIN)
+        await(POLLIN);
+      else
+        fail_with_exit_status();
+    }
+    input_.swap(buffer);
+    unread_ = {input_.data(), filled};
   }
-  return result;
+  return std::exchange(unread_, unread_.substr(size)).substr(0, size);
 }
 
 void worker_channel::await(short events) {

@@ -1,12 +1,11 @@
 #pragma once
 
 #include "messages/base/errors.hpp"
-#include "models/io/safetensors.hpp"
+#include "runtime/bridge/channel_wire.hpp"
 #include "runtime/bridge/forked_worker.hpp"
+#include "runtime/bridge/wire_codec.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/scenario/source_files.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <functional>
@@ -14,19 +13,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace caps {
-
-/// A request or reply. On the socket, it is a 64-bit length followed by a
-/// safetensors file with the fields in its metadata.
-struct worker_message {
-  nlohmann::json fields = nlohmann::json::object();
-  std::vector<named_tensor> tensors{};
-
-  /// Returns the tensor called `name`; undefined if there is none.
-  at::Tensor tensor(std::string_view name) const;
-};
 
 /// A Python worker has crashed, timed out or become unusable.
 class worker_lost_error : public error {
@@ -51,7 +39,8 @@ void retry_on_worker_exit(const std::function<void()>& attempt);
 /// The kind of user code that a worker runs.
 enum class worker_role : uint8_t { task, protocol, program };
 
-/// Owns a `forked_worker` and the socket to it. Not thread-safe.
+/// Owns a `forked_worker` and the socket to it, on which each message
+/// follows its 64-bit size. Not thread-safe.
 class worker_channel {
 public:
   /// @param memory a file that the worker gets as shared memory, or a program
@@ -68,17 +57,29 @@ public:
   /// Gives the worker a moment to flush its files and exit.
   ~worker_channel();
 
-  /// Calls a method of the worker and waits for the reply.
+  /// Calls the worker's method that is named like the request, and waits for
+  /// the reply.
   /// @param timeout zero for none
   /// @throws input_error with the traceback if the method raises an exception
   /// @throws worker_lost_error, after which the channel is unusable
-  worker_message call(const std::string& method, const worker_message& request,
-                      std::chrono::nanoseconds timeout);
+  template <class Request>
+  typename Request::reply call(const Request& request,
+                               std::chrono::nanoseconds timeout) {
+    post(request, timeout);
+    return next_message().as<typename Request::reply>();
+  }
 
-  /// The two halves of `call`, for a worker that sends several messages.
-  void post(const std::string& method, const worker_message& request,
-            std::chrono::nanoseconds timeout);
-  worker_message next_message();
+  /// The first half of `call`, for a worker that sends several messages.
+  template <class Record>
+  void post(const Record& record, std::chrono::nanoseconds timeout) {
+    std::string frame(sizeof(uint64_t), '\0');
+    wire_writer{frame}.message(record);
+    timeout_ = timeout;
+    send_frame(frame);
+  }
+
+  /// The second half. The result is valid until the next message is received.
+  wire_reader next_message();
 
   /// Ends the worker at once.
   void kill() noexcept { process_.reset(); }
@@ -91,11 +92,10 @@ public:
   [[noreturn]] void fail_with_timeout();
 
 private:
-  void send_kept_sources();
-  void send_file(const tensor_file& message);
-  tensor_file receive_file();
-  void send(std::string_view bytes);
-  std::string receive(size_t size);
+  /// Fills in the size at the start of `frame`, and sends it.
+  void send_frame(std::string& frame);
+  /// Returns the next `size` bytes, valid until the next call.
+  std::string_view receive(size_t size);
   /// Waits until the socket is ready for the `poll` events.
   void await(short events);
   [[noreturn]] void fail_with_exit_status();
@@ -104,6 +104,9 @@ private:
   std::shared_ptr<source_files> sources_;
   std::optional<forked_worker> process_;
   unique_fd socket_;
+  /// The receive buffer, and its part that `receive` has yet to return.
+  std::string input_;
+  std::string_view unread_;
   /// The time limit of the current call.
   std::chrono::nanoseconds timeout_{0};
 };

@@ -11,7 +11,7 @@ import torch
 
 from ._worker.model.checkpoint import join_state_dict
 from ._worker.optimization.optimizer_state import state_by_name
-from ._worker.transport.tensors import Tensors, decode
+from ._worker.transport.tensors import Tensors, read_safetensors
 
 #: The shapes of the parameters in a flat vector, in order.
 Layout = Mapping[str, list[int]]
@@ -30,7 +30,7 @@ class NodeState:
     """The reply to a request for tensors."""
 
     def __init__(self, reply: Mapping[str, Any]) -> None:
-        tensors = decode(reply["content"])[1]
+        tensors = read_safetensors(reply["content"])[1]
         self.tensors = {name: tensors[name] for name in reply["names"]}
         self._metadata = reply["metadata"]
         self._layouts: Mapping[str, Layout] = reply["layouts"]
@@ -79,7 +79,7 @@ def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
 
 
 def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
-    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and decode them."""
+    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and read_safetensors them."""
     result = {}
     for key in [x for x in fields if x.rpartition(".")[2] == "structure"]:
         prefix = key.removesuffix("structure")

@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, NoReturn
 
+from .._worker.transport.channel import Channel
 from .._worker.transport.tensors import Tensors, decode, encode
-from .._worker.transport.wire import Channel
 
 
 @dataclass

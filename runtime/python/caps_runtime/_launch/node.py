@@ -12,8 +12,8 @@ from typing import Any, ClassVar, NoReturn, SupportsFloat
 
 import numpy as np
 
+from .._worker.transport.channel import Channel
 from .._worker.transport.tensors import Tensors
-from .._worker.transport.wire import Channel
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 from .file_use import FileUse
 from .link import Link

@@ -8,8 +8,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from .._worker.transport.channel import Channel
 from .._worker.transport.tensors import Reply, RequestHandler, Tensors
-from .._worker.transport.wire import Channel
 from .._worker.user_code.loading import provide_package
 from .node import Node
 from .script import explain

@@ -12,7 +12,7 @@ from typing import Any
 import torch
 
 from ..errors import TaskError, list_names
-from ..transport.tensors import Tensors, decode, have_same_bits, is_storable
+from ..transport.tensors import Tensors, have_same_bits, is_storable, read_safetensors
 from ..user_code.reproducibility import digest
 from .adapters import find_adapter
 from .slots import Slot
@@ -57,7 +57,7 @@ def read_state_dict(path: str) -> tuple[dict[str, str], Mapping[str, Any]]:
     """Returns the metadata and content of a safetensors or ``torch.save`` file. Runs no code."""
     content = Path(path).read_bytes()
     if not content.startswith(b"PK\3\4"):
-        metadata, tensors = decode(bytearray(content))
+        metadata, tensors = read_safetensors(bytearray(content))
         return metadata, join_state_dict(metadata, tensors)
     try:
         result = torch.load(path, map_location="cpu", weights_only=True)

@@ -28,7 +28,7 @@ from typing import Any, NoReturn
 
 from .. import linux
 from ..errors import TaskError
-from ..transport.wire import Channel
+from ..transport.channel import Channel
 from .fork_request import ForkRequest, Launch, redirect_output
 from .request_loop import answer_requests
 

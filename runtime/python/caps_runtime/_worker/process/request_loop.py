@@ -8,14 +8,16 @@ import signal
 import socket
 import sys
 from collections.abc import Callable
-from typing import Any
 
 from ..errors import CorruptModelError, format_error
-from ..transport.wire import Channel, decode_sources
+from ..transport.channel import Channel, RequestHandler
+from ..transport.channel_wire import Failure, KeptSources
 from ..user_code.sources import SOURCES
 
 
-def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], Any]) -> None:
+def answer_requests(
+    socket_fd: int, role: str, make_worker: Callable[[Channel], RequestHandler]
+) -> None:
     """Calls one method of a worker per request until the program closes the socket.
 
     `role` is "task", "protocol" or "program". An error of `make_worker` answers the first request.
@@ -24,20 +26,18 @@ def answer_requests(socket_fd: int, role: str, make_worker: Callable[[Channel], 
         faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
     channel = Channel(socket.socket(fileno=socket_fd))
     worker = reply = None
-    while request := channel.receive():
-        if worker is None and (kept := decode_sources(request)):
-            SOURCES.install(*kept, report=channel.queue_source)
-            continue
+    kept = channel.receive(KeptSources)
+    SOURCES.install(kept.files, kept.run, report=channel.queue_source)
+    while request := channel.next_message():
         try:
             worker = worker or make_worker(channel)
             reply = worker.handle(request)
+            with contextlib.suppress(ConnectionError):  # a program's node has ended with it
+                channel.send(reply)
         except (Exception, SystemExit) as error:
             # While loading, sys.exit reports an error in a script, as argparse does.
             if isinstance(error, SystemExit) and reply is not None:
                 print(format_error(error, role), file=sys.stderr)
                 raise
-            channel.send_error(format_error(error, role), isinstance(error, CorruptModelError))
-        else:
-            with contextlib.suppress(ConnectionError):  # a program's node has ended with it
-                channel.send(reply)
+            channel.send(Failure(format_error(error, role), isinstance(error, CorruptModelError)))
     faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang

@@ -13,8 +13,8 @@ import torch
 
 from ..errors import ProtocolError
 from ..transport.arena import Arena
+from ..transport.channel import Channel
 from ..transport.tensors import DTYPE_NAMES, DTYPES, decode, encode, is_storable
-from ..transport.wire import Channel
 
 _ALIGNMENT = 64
 

@@ -12,8 +12,8 @@ import torch
 from ... import messages, nodes, protocol, role_node
 from ..errors import CorruptModelError, ProtocolError, TaskError
 from ..transport.arena import Arena
+from ..transport.channel import Channel
 from ..transport.tensors import Reply, RequestHandler, Tensors
-from ..transport.wire import Channel
 from ..user_code.generators import Generators
 from ..user_code.hidden_state import ChangeWatch
 from ..user_code.reproducibility import seed_generators

@@ -41,8 +41,8 @@ from ..optimization.loans import BorrowedOptimizer, Loans, Rates
 from ..optimization.optimizer_trial import OptimizerTrial
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from ..transport.arena import Arena, Place
+from ..transport.channel import Channel
 from ..transport.tensors import Reply, RequestHandler, Tensors, encode
-from ..transport.wire import Channel
 from ..user_code.generators import Generators
 from ..user_code.loading import Settings, load_task
 from ..user_code.reproducibility import digest, seed_generators, use_deterministic_kernels

@@ -1,4 +1,4 @@
-"""The safetensors format, without a dependency on its package."""
+"""The bytes of tensors, and their encoding in messages."""
 
 from __future__ import annotations
 
@@ -10,11 +10,9 @@ from typing import Any
 import numpy as np
 import torch
 
-from .wire import encode_header
+from .codec import CODECS, Codec, Parts, codec_of
 
 Tensors = dict[str, torch.Tensor]
-#: JSON fields, and attached tensors or float64 arrays.
-Reply = tuple[dict[str, Any], dict[str, Any]]
 
 DTYPES = {
     "F64": torch.float64,
@@ -74,23 +72,7 @@ def have_same_bits(a: torch.Tensor, b: torch.Tensor) -> bool:
     return np.array_equal(raw_bytes(a), raw_bytes(b))
 
 
-def encode(metadata: dict[str, str], tensors: dict[str, Any]) -> list[bytes | memoryview]:
-    """Returns the consecutive parts of a file. A few numbers are cheaper as a float64 array."""
-    header: dict[str, Any] = {"__metadata__": metadata}
-    parts, offset = [], 0
-    for name, tensor in tensors.items():
-        if isinstance(tensor, np.ndarray):
-            dtype, content = "F64", tensor.astype(np.float64, copy=False).tobytes()
-        else:
-            dtype, content = DTYPE_NAMES[tensor.dtype], raw_bytes(tensor).data
-        parts.append(content)
-        end = offset + len(content)
-        header[name] = {"dtype": dtype, "shape": tensor.shape, "data_offsets": [offset, end]}
-        offset = end
-    return [encode_header(header), *parts]
-
-
-def decode(content: bytearray) -> tuple[dict[str, str], Tensors]:
+def read_safetensors(content: bytearray) -> tuple[dict[str, str], Tensors]:
     """Returns the metadata and tensors of a file that the program has validated."""
     start = 8 + int.from_bytes(content[:8], "little")
     header = json.loads(content[8:start].decode())
@@ -103,13 +85,30 @@ def decode(content: bytearray) -> tuple[dict[str, str], Tensors]:
     return metadata, tensors
 
 
-class RequestHandler:
-    """Calls a request's method with the attached tensors, and the fields as keyword arguments."""
+def _write_dtype(dtype: torch.dtype, parts: Parts) -> None:
+    _TEXT.write(DTYPE_NAMES[dtype], parts)
 
-    def handle(self, request: bytearray) -> list[bytes | memoryview]:
-        metadata, tensors = decode(request)
-        fields, tensors = self.dispatch(metadata["method"], tensors, json.loads(metadata["fields"]))
-        return encode({"fields": json.dumps(fields)}, tensors)
 
-    def dispatch(self, method: str, tensors: Tensors, fields: dict[str, Any]) -> Reply:
-        return getattr(self, method)(tensors, **fields)
+def _read_dtype(message: bytes, offset: int) -> tuple[torch.dtype, int]:
+    name, offset = _TEXT.read(message, offset)
+    return DTYPES[name], offset
+
+
+def _write_tensor(tensor: torch.Tensor, parts: Parts) -> None:
+    _write_dtype(tensor.dtype, parts)
+    _SHAPE.write(tensor.shape, parts)
+    parts.append(raw_bytes(tensor).data)
+
+
+def _read_tensor(message: bytes, offset: int) -> tuple[torch.Tensor, int]:
+    dtype, offset = _read_dtype(message, offset)
+    shape, offset = _SHAPE.read(message, offset)
+    tensor = torch.empty(shape, dtype=dtype, device="cpu")
+    content = raw_bytes(tensor)
+    content[:] = np.frombuffer(message, np.uint8, content.size, offset)
+    return tensor, offset + content.size
+
+
+_TEXT, _SHAPE = codec_of(str), codec_of(list[int])
+CODECS[torch.dtype] = Codec(_write_dtype, _read_dtype)
+CODECS[torch.Tensor] = Codec(_write_tensor, _read_tensor)

@@ -1,0 +1,92 @@
+"""The program and its workers declare the same records; see runtime/bridge/wire_codec.hpp."""
+
+import dataclasses
+import importlib
+import re
+from pathlib import Path
+from typing import Optional, Union
+
+import pytest
+import torch
+
+from caps_runtime._worker import transport
+from caps_runtime._worker.transport import codec
+from caps_runtime._worker.transport.channel import records_of
+from caps_runtime._worker.transport.tensors import Tensors
+
+BRIDGE = Path(__file__).parents[4] / "runtime/bridge"
+FILES = [*BRIDGE.glob("*_wire.hpp"), *Path(transport.__file__).parent.glob("*_wire.py")]
+WORKERS = {
+    "program_wire": "_launch.worker",
+    "protocol_wire": "_worker.protocols.protocol_worker",
+    "task_wire": "_worker.tasks.worker",
+}
+PYTHON_TYPES = {
+    "bool": bool,
+    "int64_t": int,
+    "node_id": int,
+    "uint64_t": codec.UInt64,
+    "size_t": codec.UInt64,
+    "double": float,
+    "string": str,
+    "binary_data": bytes,
+    "ScalarType": torch.dtype,
+    "Tensor": torch.Tensor,
+    "Tensors": Tensors,
+    "optional": Optional,
+    "vector": list,
+    "map": dict,
+    "variant": Union,
+    "done": None,
+}
+
+
+def python_records(stem):
+    return records_of(importlib.import_module(f"{transport.__name__}.{stem}"))
+
+
+def python_type(cpp_type, records):
+    text = re.sub(r"\w+::", "", cpp_type).replace("vector<named_tensor>", "Tensors")
+    return eval(text.replace("<", "[").replace(">", "]"), {**records, **PYTHON_TYPES})
+
+
+def cpp_structs(stem):
+    """Yields the name, the fields as (name, type), and the reply's type of each struct."""
+    text = re.sub(r"//.*", "", (BRIDGE / f"{stem}.hpp").read_text())
+    structs = re.findall(r"^struct (\w+) \{(|.*?\n)\};", text, re.M | re.S)
+    assert len(structs) == len(re.findall(r"\bstruct\b", text))
+    for name, body in structs:
+        fields, reply = [], None
+        for member in " ".join(body.split()).split(";")[:-1]:
+            if alias := re.fullmatch(r" ?using reply = (.*)", member):
+                reply = alias[1]
+            elif "operator==" not in member:
+                field = re.fullmatch(r" ?([\w:<>, ]+) (\w+)(\{.*\}| = .*)?", member)
+                assert field, f"{name}: '{member}' is not a field"
+                fields.append((field[2], field[1]))
+        yield name, fields, reply
+
+
+@pytest.mark.parametrize("stem", sorted({file.stem for file in FILES}))
+def test_both_sides_declare_the_same_fields(stem):
+    records = python_records(stem)
+    assert {name for name, _, _ in cpp_structs(stem)} == set(records)
+    for name, fields, _ in cpp_structs(stem):
+        expected = [(field, python_type(cpp_type, records)) for field, cpp_type in fields]
+        declared = [(field.name, field.type) for field in dataclasses.fields(records[name])]
+        assert declared == expected, name
+        codec.codec_of(records[name])
+
+
+@pytest.mark.parametrize("stem", WORKERS)
+def test_each_request_has_a_method_that_returns_its_reply(stem):
+    records = python_records(stem)
+    scope = vars(importlib.import_module(f"caps_runtime.{WORKERS[stem]}"))
+    (worker,) = [
+        value for value in scope.values() if isinstance(value, type) and "records" in vars(value)
+    ]
+    for name, _, reply in cpp_structs(stem):
+        if reply is not None:
+            annotations = getattr(worker, name).__annotations__.values()
+            declared = [eval(annotation, scope) for annotation in annotations]
+            assert declared == [records[name], python_type(reply, records)], name
