@@ -72,7 +72,7 @@ set(launch_files ${patch_files}
   flower_client.py flower_grid.py flower_rounds.py generators.py link.py
   locations.py node.py
   placement.py process_group.py rank.py scheduler.py schedules.py script.py
-  settings.py sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
+  sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
 list(TRANSFORM launch_files PREPEND _launch/)
 list(APPEND worker_files ${launch_files}
   _ddp_hook.py compressor.py ddp.py groups.py local_model.py logged.py

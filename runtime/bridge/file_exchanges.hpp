@@ -1,8 +1,7 @@
 #pragma once
 
 #include "messages/fwd.hpp"
-
-#include <nlohmann/json_fwd.hpp>
+#include "runtime/bridge/program_wire.hpp"
 
 #include <chrono>
 #include <map>
@@ -23,8 +22,8 @@ public:
 
   /// Returns the source lines that read another node's file, for the files in
   /// `report`. Readers and writers may report in any order.
-  /// @param report see `FileUse.report` in _launch/file_use.py
-  std::set<std::string> add(node_id node, const nlohmann::json& report);
+  std::set<std::string> add(node_id node,
+                            const program_wire::file_report& report);
 
 private:
   struct file_users {

@@ -21,8 +21,8 @@ constexpr std::array flower_kinds{"train", "evaluate", "query"};
 struct flower_simulation {
   /// A script may run several simulations, one after the other.
   int64_t number = 0;
-  /// The pickled ClientApp of a script; undefined for an app.
-  at::Tensor client_app{};
+  /// The pickled ClientApp of a script; unset for an app.
+  std::optional<at::Tensor> client_app{};
   /// The most FLOPs that a client has reported for a step.
   double step_flops = 0;
 };
@@ -33,48 +33,47 @@ class flower_server final : public program_role {
 public:
   flower_server(node_context& node, const program_factory& options,
                 duration deadline, flower_simulation& simulation)
-    : program_role(node, "flower", options, "run_server_app", "the ServerApp"),
+    : program_role(node, "flower", options, "the ServerApp"),
       deadline_(deadline), simulation_(simulation) {
     on("answered", &flower_server::answered);
   }
 
 private:
-  void begin_operation(worker_message command) override {
-    const auto& fields = command.fields;
-    if (auto app = command.tensor("client_app"); app.defined()) {
-      simulation_ = {simulation_.number + 1, std::move(app)};
-      return complete_operation(fields.at("id"), {});
+  void begin_operation(program_wire::start_operation command) override {
+    if (const auto* next
+        = std::get_if<program_wire::simulation_start>(&command.operation)) {
+      simulation_ = {simulation_.number + 1, next->client_app};
+      return complete_operation(command.id, {});
     }
-    auto ttl = program_duration(fields.at("ttl"));
+    const auto& [client, kind, time_to_live, content]
+      = std::get<program_wire::client_request>(command.operation);
+    auto ttl = program_duration(time_to_live);
     if (deadline_.count() > 0)
       ttl = std::min(ttl, deadline_);
-    auto client = fields.at("client").get<node_id>();
-    request(client, fields.at("kind"),
-            {{"message", command.tensor("message")},
-             {"expires", to_seconds(node().now() + ttl)}},
+    request(client, kind,
+            {{"message", content}, {"expires", to_seconds(node().now() + ttl)}},
             {"answered",
-             {{"id", fields.at("id").get<double>()},
+             {{"id", static_cast<double>(command.id)},
               {"client", static_cast<double>(client)}}},
             {.deadline = ttl});
   }
 
   void answered(const event& reply) {
-    worker_message result;
+    program_wire::operation_result result;
     if (reply.missing.empty())
       result.tensors.push_back({"message", reply["message"]});
     else
-      result.fields["failure"]
-        = peers().is_available(static_cast<node_id>(reply.kept.count("client")))
-            ? "expired"
-            : "unavailable";
+      result.is_unavailable = !peers().is_available(
+        static_cast<node_id>(reply.kept.count("client")));
     complete_operation(reply.kept.count("id"), std::move(result));
   }
 
-  void describe_node(nlohmann::json& fields) const override {
-    auto& absent = fields["absent"] = nlohmann::json::array();
+  std::vector<node_id> absent_clients() const override {
+    std::vector<node_id> absent;
     for (node_id client = 0; client < node().id(); ++client)
       if (!peers().is_available(client))
         absent.push_back(client);
+    return absent;
   }
 
   duration deadline_;
@@ -86,12 +85,13 @@ private:
 class client_app_pool {
 public:
   /// Throws like `worker_channel::call`.
-  worker_message call(const program_factory& options,
-                      const worker_message& request) {
+  program_wire::client_result
+  call(const program_factory& options,
+       const program_wire::run_client_app& request) {
     auto process = take_idle();
     if (!process)
       process = options.start_process();
-    auto reply = process->call("run_client_app", request, options.timeout());
+    auto reply = process->call(request, options.timeout());
     std::lock_guard lock{mutex_};
     idle_.push_back(std::move(process));
     return reply;
@@ -152,10 +152,11 @@ public:
                                     file.string()));
   }
 
-  nlohmann::json settings(node_context& node) const override {
+  program_wire::settings settings(node_context& node) const override {
     auto result = program_factory::settings(node);
-    result.update(command_.settings());
-    result.update({{"app", app_}, {"run_config", run_config_}});
+    command_.add_to(result);
+    result.app = app_;
+    result.run_config = run_config_;
     return result;
   }
 
@@ -169,7 +170,8 @@ public:
   std::unique_ptr<protocol> make(node_context& node) const override;
 
   /// Calls the ClientApp.
-  worker_message call(const worker_message& request) const {
+  program_wire::client_result
+  call(const program_wire::run_client_app& request) const {
     return pool_->call(*this, request);
   }
 
@@ -228,49 +230,45 @@ private:
     auto time = node().speed().measure ? timer_.measured(0)
                                        : timer_.modeled(steps_min, 0);
     node().begin_round(static_cast<int64_t>(request.version));
-    worker_message call{app_.settings(node()),
-                        {{"message", request["message"]}}};
     if (std::exchange(state_simulation_, simulation_.number)
         != simulation_.number)
       state_.clear();
-    if (simulation_.client_app.defined())
-      call.tensors.push_back({"client_app", simulation_.client_app});
+    program_wire::run_client_app call{.settings = app_.settings(node()),
+                                      .now = node().now().count(),
+                                      .step_time = to_seconds(time) / steps_min,
+                                      .step_flops = simulation_.step_flops,
+                                      .message = request["message"],
+                                      .client_app = simulation_.client_app};
     if (!state_.empty())
-      call.tensors.push_back({"state", state_.front()});
-    call.fields["now"] = node().now().count();
-    call.fields["step_time"] = to_seconds(time) / steps_min;
-    call.fields["step_flops"] = simulation_.step_flops;
-    result_ = std::make_shared<worker_message>();
+      call.state = state_.front();
+    result_ = std::make_shared<program_wire::client_result>();
     occupy({time, [app = app_.shared_from_this(), call,
                    result = result_] { *result = app->call(call); }},
            "called");
   }
 
   void charge_rest() {
-    const auto& fields = result_->fields;
-    auto steps = fields.at("steps").get<double>() - queue_.front().steps_min;
-    auto slept = fields.at("slept").get<double>();
+    const auto& work = result_->work;
+    auto steps = work.steps - queue_.front().steps_min;
+    auto slept = result_->slept;
     occupy(
       {node().speed().measure
-         ? timer_.measured(fields.at("seconds").get<double>()
-                           + slept / node().speed().slowdown)
-         : timer_.modeled(steps, fields.at("flops")) + program_duration(slept)},
+         ? timer_.measured(work.cpu_seconds + slept / node().speed().slowdown)
+         : timer_.modeled(steps, work.flops) + program_duration(slept)},
       "answer");
   }
 
   void answer() {
     auto result = std::exchange(result_, nullptr);
-    if (result->fields.at("has_succeeded").get<bool>())
-      state_ = {result->tensor("state")};
-    node().skip_to(step()
-                   + result->fields.at("completed_steps").get<int64_t>());
-    simulation_.step_flops = std::max(
-      simulation_.step_flops, result->fields.at("step_flops").get<double>());
-    for (const auto& text : result->fields.at("warnings"))
+    if (result->state)
+      state_ = {*result->state};
+    node().skip_to(step() + result->completed_steps);
+    simulation_.step_flops
+      = std::max(simulation_.step_flops, result->step_flops);
+    for (const auto& text : result->warnings)
       app_.warn_once(node(), text);
-    app_.check_file_use(node(), result->fields.at("files"));
-    reply(queue_.front().request.request,
-          {{"message", result->tensor("message")}});
+    app_.check_file_use(node(), result->files);
+    reply(queue_.front().request.request, {{"message", result->message}});
     node().end_round();
     queue_.pop_front();
     call_app();
@@ -284,7 +282,7 @@ private:
   std::vector<at::Tensor> state_;
   /// The number of the simulation that it belongs to.
   int64_t state_simulation_ = 0;
-  std::shared_ptr<worker_message> result_;
+  std::shared_ptr<program_wire::client_result> result_;
 };
 
 std::unique_ptr<protocol> flower::make(node_context& node) const {

@@ -29,8 +29,10 @@ void program_command::check(const source_files& sources) const {
       "protocol.module: conflicts with protocol.script; remove one of them");
 }
 
-nlohmann::json program_command::settings() const {
-  return {{"script", script_}, {"module", module_}, {"arguments", arguments_}};
+void program_command::add_to(program_wire::settings& settings) const {
+  settings.arguments = arguments_;
+  settings.script = script_;
+  settings.module = module_;
 }
 
 } // namespace caps

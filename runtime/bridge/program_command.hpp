@@ -2,9 +2,8 @@
 
 #include "messages/base/file_digest.hpp"
 #include "messages/base/options.hpp"
+#include "runtime/bridge/program_wire.hpp"
 #include "runtime/scenario/source_files.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <string>
 #include <vector>
@@ -28,8 +27,7 @@ public:
   /// @throws input_error unless there is either a module or an unchanged script
   void check(const source_files& sources) const;
 
-  /// Returns its fields of `Settings` in _launch/settings.py.
-  nlohmann::json settings() const;
+  void add_to(program_wire::settings& settings) const;
 
 private:
   std::string script_;

@@ -61,8 +61,8 @@ void program_factory::warn_once(node_context& node,
     node.note(text);
 }
 
-void program_factory::check_file_use(node_context& node,
-                                     const nlohmann::json& report) const {
+void program_factory::check_file_use(
+  node_context& node, const program_wire::file_report& report) const {
   for (const auto& line : files_->add(node.id(), report))
     warn_once(
       node, line
@@ -70,17 +70,17 @@ void program_factory::check_file_use(node_context& node,
                 "no simulated time, and repeats only if the nodes synchronize");
 }
 
-nlohmann::json program_factory::settings(node_context& node) const {
-  return {{"node", node.id()},
-          {"nodes", node.nodes() - std::ssize(node.servers())},
-          {"seed", node.shared_seed("program")},
-          {"directory", directory_},
-          {"start_time", files_->start_time()},
-          {"hosts", hosts_},
-          {"timeout", to_seconds(timeout_)},
-          {"emulate_cuda", emulates_cuda_},
-          {"measure", node.speed().measure},
-          {"seconds_per_flop", seconds_per_flop(node.speed())}};
+program_wire::settings program_factory::settings(node_context& node) const {
+  return {.node = node.id(),
+          .nodes = node.nodes() - std::ssize(node.servers()),
+          .seed = node.shared_seed("program"),
+          .directory = directory_,
+          .start_time = files_->start_time(),
+          .hosts = hosts_,
+          .timeout = to_seconds(timeout_),
+          .emulate_cuda = emulates_cuda_,
+          .measure = node.speed().measure,
+          .seconds_per_flop = seconds_per_flop(node.speed())};
 }
 
 std::unique_ptr<worker_channel> program_factory::start_process() const {

@@ -3,10 +3,9 @@
 #include "actors/node/protocol.hpp"
 #include "messages/base/registry.hpp"
 #include "runtime/bridge/file_exchanges.hpp"
+#include "runtime/bridge/program_wire.hpp"
 #include "runtime/bridge/worker_channel.hpp"
 #include "runtime/scenario/network_options.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <memory>
@@ -33,8 +32,7 @@ public:
   /// @throws input_error if the program is missing or has changed
   virtual void check_files() const = 0;
 
-  /// Returns the fields of `Settings` in _launch/settings.py.
-  virtual nlohmann::json settings(node_context& node) const;
+  virtual program_wire::settings settings(node_context& node) const;
 
   /// Starts a Python process. Throws like `worker_channel`.
   std::unique_ptr<worker_channel> start_process() const;
@@ -48,7 +46,8 @@ public:
 
   /// Warns if nodes exchange data through the files in a node's report.
   /// @pre this is the result of `for_execution`
-  void check_file_use(node_context& node, const nlohmann::json& report) const;
+  void check_file_use(node_context& node,
+                      const program_wire::file_report& report) const;
 
 protected:
   /// Returns a copy in which the state that nodes share is new.

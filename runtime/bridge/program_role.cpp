@@ -8,10 +8,9 @@
 namespace caps {
 
 program_role::program_role(node_context& node, std::string_view protocol_name,
-                           const program_factory& options, std::string method,
-                           std::string name)
+                           const program_factory& options, std::string name)
   : dynamic_role(node, protocol_name), options_(options),
-    method_(std::move(method)), name_(std::move(name)), timer_(node) {
+    name_(std::move(name)), timer_(node) {
   on("program.proceed", &program_role::proceed);
   on("program.computed", &program_role::end_work);
   on("program.wake", &program_role::end_wait);
@@ -27,59 +26,66 @@ void program_role::start() {
     return fail(error_code::node_lost,
                 name_ + " has restarted, and the state of its program is lost");
   process_ = options_.start_process();
-  process_->post(method_, {options_.settings(node())}, options_.timeout());
+  process_->post(
+    program_wire::run_program{options_.settings(node()),
+                              node().role() == node_role::parameter_server},
+    options_.timeout());
   after({}, "program.proceed"); // once the other processes have started too
 }
 
 void program_role::proceed() {
+  using any_command
+    = std::variant<program_wire::start_operation, program_wire::compute,
+                   program_wire::count_step, program_wire::log_metrics,
+                   program_wire::wait, program_wire::end_node>;
+  auto execute_any
+    = [this](auto command) { return execute(std::move(command)); };
   try {
-    while (!is_finished() && execute(process_->next_message()))
+    while (
+      !is_finished()
+      && std::visit(execute_any, process_->next_message().as<any_command>()))
       continue;
   } catch (const error& e) {
     fail(error_code::fault, fmt::format("{}: {}", name_, e.what()));
   }
 }
 
-bool program_role::execute(worker_message command) {
-  const auto& fields = command.fields;
-  const auto name = fields.at("command").get<std::string>();
-  if (name == "start") {
-    begin_operation(std::move(command));
-  } else if (name == "step") {
-    finish_step();
-  } else if (name == "log") { // JSON has no NaN
-    for (const auto& [metric, value] : command.tensors)
-      node().count_metrics({{metric, value.item().toDouble()}});
-  } else if (name == "warn") {
-    options_.warn_once(node(), fields.at("text"));
-  } else if (name == "files") {
-    options_.check_file_use(node(), fields);
-  } else if (name == "compute") {
-    queue_work(fields);
-    return fields.contains("id");
-  } else if (name == "wait") {
-    begin_wait(fields);
-    return false;
-  } else if (name == "exit") {
-    // The final report covers the last step.
-    node().skip_to(step() + fields.at("steps").get<int64_t>());
-    has_exited_ = true;
-    process_->close();
-    finish();
-  } else {
-    throw error(fmt::format("unknown command '{}'", name));
-  }
+bool program_role::execute(program_wire::start_operation command) {
+  begin_operation(std::move(command));
   return true;
 }
 
-void program_role::queue_work(const nlohmann::json& fields) {
+bool program_role::execute(program_wire::count_step) {
+  finish_step();
+  return true;
+}
+
+bool program_role::execute(const program_wire::log_metrics& command) {
+  for (const auto& [metric, value] : command.metrics)
+    node().count_metrics({{metric, value}});
+  return true;
+}
+
+bool program_role::execute(const program_wire::end_node& command) {
+  for (const auto& text : command.warnings)
+    options_.warn_once(node(), text);
+  options_.check_file_use(node(), command.files);
+  node().skip_to(step() + command.uncounted_steps);
+  has_exited_ = true;
+  process_->close();
+  finish();
+  return false;
+}
+
+bool program_role::execute(const program_wire::compute& command) {
+  const auto& work = command.work;
   work_.push_back({node().speed().measure
-                     ? timer_.measured(fields.at("seconds"))
-                     : timer_.modeled(fields.at("steps"), fields.at("flops"))});
-  if (fields.contains("id"))
-    work_.back().operation = fields["id"].get<int64_t>();
+                     ? timer_.measured(work.cpu_seconds)
+                     : timer_.modeled(work.steps, work.flops),
+                   command.id});
   if (work_.size() == 1)
     occupy({work_.front().time}, "program.computed");
+  return command.id.has_value();
 }
 
 void program_role::end_work() {
@@ -93,17 +99,19 @@ void program_role::end_work() {
     proceed();
 }
 
-void program_role::begin_wait(const nlohmann::json& fields) {
-  blocked_ = {fields.at("operations"), fields.at("call"), node().now(),
-              fields.at("any")};
-  if (const auto& limit = fields.at("seconds"); !limit.is_null())
-    blocked_->timer = after(program_duration(limit), "program.wake");
+bool program_role::execute(const program_wire::wait& command) {
+  blocked_
+    = {command.operations, command.call, node().now(), command.is_for_any};
+  if (command.seconds)
+    blocked_->timer = after(program_duration(*command.seconds), "program.wake");
   // Without operations, the program sleeps or reads its clock.
   if (!blocked_->operations.empty() || !blocked_->timer)
     end_wait_if_done();
+  return false;
 }
 
-void program_role::complete_operation(int64_t id, worker_message result) {
+void program_role::complete_operation(int64_t id,
+                                      program_wire::operation_result result) {
   completed_.emplace(id, std::move(result));
   if (blocked_ && !blocked_->operations.empty())
     end_wait_if_done();
@@ -124,15 +132,10 @@ void program_role::end_wait_if_done() {
 void program_role::end_wait() {
   if (auto timer = std::exchange(blocked_, std::nullopt)->timer)
     cancel(*timer);
-  worker_message answer{
-    {{"now", node().now().count()}, {"completed", nlohmann::json::object()}}};
-  describe_node(answer.fields);
-  for (auto& [id, result] : std::exchange(completed_, {})) {
-    answer.fields["completed"][std::to_string(id)] = std::move(result.fields);
-    for (auto& [name, value] : result.tensors)
-      answer.tensors.push_back({fmt::format("{}/{}", id, name), value});
-  }
-  process_->post("resume", answer, options_.timeout());
+  process_->post(program_wire::resume{node().now().count(),
+                                      std::exchange(completed_, {}),
+                                      absent_clients()},
+                 options_.timeout());
   after({}, "program.proceed"); // after the other nodes that resume now
 }
 

@@ -16,17 +16,15 @@ namespace caps {
 /// A node that runs blocking Python code in a process of its own.
 ///
 /// The process writes commands, which the node executes in order and in
-/// simulated time; `Node` in _launch/node.py lists them. It blocks only in a
+/// simulated time; program_wire.hpp lists them. It blocks only in a
 /// "wait", so the processes of several nodes compute in parallel. A subclass
 /// implements the operations that it starts and waits for.
 class program_role : public dynamic_role {
 public:
   /// @param options must outlive the role
-  /// @param method the function in _launch/worker.py that runs the code
   /// @param name what errors call the node, such as "rank 3"
   program_role(node_context& node, std::string_view protocol_name,
-               const program_factory& options, std::string method,
-               std::string name);
+               const program_factory& options, std::string name);
 
   ~program_role() override;
 
@@ -34,17 +32,15 @@ public:
   std::vector<waiting> waits() const override;
 
 protected:
-  /// Starts the operation `command.fields["id"]`.
-  virtual void begin_operation(worker_message command) = 0;
+  virtual void begin_operation(program_wire::start_operation command) = 0;
 
   /// Returns a node that a pending operation waits for; `no_node` for any.
   virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
 
-  /// Adds to the answer to each "wait".
-  virtual void describe_node(nlohmann::json& /*fields*/) const {}
+  virtual std::vector<node_id> absent_clients() const { return {}; }
 
   /// Keeps an operation's result for the answer to the current or next "wait".
-  void complete_operation(int64_t id, worker_message result);
+  void complete_operation(int64_t id, program_wire::operation_result result);
 
 private:
   /// A "wait" command.
@@ -68,23 +64,25 @@ private:
 
   /// Executes commands until one takes simulated time.
   void proceed();
-  /// Returns whether the next command can follow at once.
-  bool execute(worker_message command);
-  void queue_work(const nlohmann::json& fields);
+  /// Each returns whether the next command can follow at once.
+  bool execute(program_wire::start_operation command);
+  bool execute(const program_wire::compute& command);
+  bool execute(program_wire::count_step);
+  bool execute(const program_wire::log_metrics& command);
+  bool execute(const program_wire::wait& command);
+  bool execute(const program_wire::end_node& command);
   void end_work();
-  void begin_wait(const nlohmann::json& fields);
   void end_wait_if_done();
   void end_wait();
 
   const program_factory& options_;
-  std::string method_;
   std::string name_;
   std::unique_ptr<worker_channel> process_;
   program_timer timer_;
   /// The threads share one device, which is busy with the first entry.
   std::deque<queued_work> work_;
   std::optional<blocked_call> blocked_;
-  std::map<int64_t, worker_message> completed_;
+  std::map<int64_t, program_wire::operation_result> completed_;
   bool has_exited_ = false;
 };
 

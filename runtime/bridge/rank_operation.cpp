@@ -4,27 +4,24 @@
 
 namespace caps {
 
-rank_operation::rank_operation(worker_message command)
-  : key_(command.fields.at("key")), kind_(command.fields.at("kind")) {
-  const auto& fields = command.fields;
-  if (fields.contains("group"))
-    group_ = fields["group"].get<int64_t>();
-  for (auto& [name, value] : command.tensors)
+rank_operation::rank_operation(program_wire::rank_call call)
+  : key_(call.key), kind_(std::move(call.kind)) {
+  if (call.collective)
+    group_ = call.collective->group;
+  for (auto& [name, value] : call.slots)
     slots_[name] = std::move(value);
-  if (fields.contains("ring")) {
-    const auto& ring = fields["ring"];
-    ring_position position{ring.at(0), ring.at(1), ring.at(2), ring.at(3)};
-    if (fields.at("op") == "MIN")
-      reduction_ = ring_allreduce::reduction::minimum;
-    else if (fields.at("op") == "MAX")
-      reduction_ = ring_allreduce::reduction::maximum;
-    chunk_ = ring_.emplace().start(slots_.at("sum"), position, position.size);
+  if (auto* listed = std::get_if<program_wire::schedule>(&call.algorithm)) {
+    schedule_ = std::move(listed->transfers);
     return;
   }
-  for (const auto& x : fields.at("schedule"))
-    schedule_.push_back({x.at(0) == "send",
-                         x.at(1).is_null() ? no_node : x.at(1).get<node_id>(),
-                         x.at(2)});
+  const auto& ring = std::get<program_wire::ring>(call.algorithm);
+  ring_position position{ring.rank, ring.size, ring.predecessor,
+                         ring.successor};
+  if (ring.reduction == "MIN")
+    reduction_ = ring_allreduce::reduction::minimum;
+  else if (ring.reduction == "MAX")
+    reduction_ = ring_allreduce::reduction::maximum;
+  chunk_ = ring_.emplace().start(slots_.at("sum"), position, position.size);
 }
 
 bool rank_operation::advance(const transport& messages) {
@@ -53,16 +50,15 @@ bool rank_operation::advance_schedule(const transport& messages) {
   for (; next_ < schedule_.size(); ++next_) {
     const auto& [sends, peer, slot] = schedule_[next_];
     if (sends) {
-      messages.send(
-        peer != no_node ? peer : result_.fields.at("source").get<node_id>(),
-        slot.empty() ? at::Tensor{} : slots_.at(slot));
+      messages.send(peer ? *peer : result_.source.value(),
+                    slot.empty() ? at::Tensor{} : slots_.at(slot));
       continue;
     }
-    awaited_ = peer;
-    auto next = messages.receive(peer);
+    awaited_ = peer.value_or(no_node);
+    auto next = messages.receive(awaited_);
     if (!next)
       return false;
-    result_.fields["source"] = next->from;
+    result_.source = next->from;
     if (!slot.empty())
       result_.tensors.push_back({slot, slots_[slot] = next->data});
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/protocols/groups/ring/ring_allreduce.hpp"
-#include "runtime/bridge/worker_channel.hpp"
+#include "runtime/bridge/program_wire.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -28,7 +28,7 @@ public:
     std::function<std::optional<incoming>(node_id)> receive;
   };
 
-  explicit rank_operation(worker_message command);
+  explicit rank_operation(program_wire::rank_call call);
 
   /// The same on all ranks that take part.
   int64_t key() const noexcept { return key_; }
@@ -45,18 +45,9 @@ public:
   /// Continues as far as messages have arrived. Returns whether it is complete.
   bool advance(const transport& messages);
 
-  /// The received tensors by slot, and the "source" of the last one.
-  worker_message take_result() { return std::move(result_); }
+  program_wire::operation_result take_result() { return std::move(result_); }
 
 private:
-  struct action {
-    bool sends = false;
-    /// `no_node` receives from any node, or sends to the last source.
-    node_id peer = no_node;
-    /// Names a tensor; empty for a message without data.
-    std::string slot;
-  };
-
   bool advance_ring(const transport& messages);
   bool advance_schedule(const transport& messages);
 
@@ -64,14 +55,14 @@ private:
   std::string kind_;
   std::optional<int64_t> group_;
   std::map<std::string, at::Tensor> slots_;
-  std::vector<action> schedule_;
+  std::vector<program_wire::transfer> schedule_;
   size_t next_ = 0;
   std::optional<ring_allreduce> ring_;
   ring_allreduce::reduction reduction_ = ring_allreduce::reduction::sum;
   /// The chunk that the ring has yet to send or to sum up.
   at::Tensor chunk_;
   node_id awaited_ = no_node;
-  worker_message result_;
+  program_wire::operation_result result_;
 };
 
 } // namespace caps

@@ -18,26 +18,24 @@ namespace {
 class collective_check {
 public:
   /// @throws error if another rank has made a different call at this position
-  void enter(node_id rank, const nlohmann::json& call) {
-    auto [i, is_first] = open_.try_emplace(call.at("key"), rank, call);
-    auto& [first_rank, first, count] = i->second;
-    if (first.at("signature") != call.at("signature"))
+  void enter(node_id rank, const program_wire::rank_call& call) {
+    const auto& signature = call.collective->signature;
+    auto& first = open_.try_emplace(call.key, entry{rank, signature, call.text})
+                    .first->second;
+    if (first.signature != signature)
       throw error(fmt::format(
         "mismatched collectives; all ranks of a group must make the same calls "
         "in the same order\n  rank {}: {}\n  rank {}: {}",
-        first_rank, first.at("call").get<std::string>(), rank,
-        call.at("call").get<std::string>()));
-    if (++count == call.at("size"))
-      open_.erase(i);
+        first.rank, first.text, rank, call.text));
+    if (++first.count == call.collective->size)
+      open_.erase(call.key);
   }
 
 private:
   struct entry {
-    entry(node_id id, nlohmann::json fields)
-      : rank(id), call(std::move(fields)) {}
-
     node_id rank;
-    nlohmann::json call;
+    std::string signature;
+    std::string text;
     int64_t count = 0;
   };
 
@@ -57,7 +55,7 @@ class rank_role final : public program_role {
 public:
   rank_role(node_context& node, const program_factory& options,
             rank_checks& checks)
-    : program_role(node, "torch_distributed", options, "run_rank",
+    : program_role(node, "torch_distributed", options,
                    fmt::format("rank {}", node.id())),
       options_(options), checks_(checks) {
     for (auto kind :
@@ -74,12 +72,12 @@ private:
     std::map<int64_t, named_values> early;
   };
 
-  void begin_operation(worker_message command) override {
-    if (command.fields.contains("group"))
-      checks_.calls.enter(node().id(), command.fields);
-    compare_step(command.fields.at("step_flops"));
-    int64_t id = command.fields.at("id");
-    operations_.emplace(id, std::move(command));
+  void begin_operation(program_wire::start_operation command) override {
+    auto& call = std::get<program_wire::rank_call>(command.operation);
+    if (call.collective)
+      checks_.calls.enter(node().id(), call);
+    compare_step(call.step_flops);
+    operations_.emplace(command.id, std::move(call));
     advance();
   }
 
@@ -179,9 +177,9 @@ public:
 
   void check_files() const override { command_.check(sources()); }
 
-  nlohmann::json settings(node_context& node) const override {
+  program_wire::settings settings(node_context& node) const override {
     auto result = program_factory::settings(node);
-    result.update(command_.settings());
+    command_.add_to(result);
     return result;
   }
 

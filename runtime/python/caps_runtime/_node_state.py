@@ -79,7 +79,7 @@ def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
 
 
 def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
-    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and read_safetensors them."""
+    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and decode them."""
     result = {}
     for key in [x for x in fields if x.rpartition(".")[2] == "structure"]:
         prefix = key.removesuffix("structure")

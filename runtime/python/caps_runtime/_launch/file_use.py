@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from .._worker import linux
+from .._worker.transport import program_wire as wire
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 
 #: These open files on behalf of their callers. Other libraries share only their caches.
@@ -74,13 +75,13 @@ class FileUse:
                 for name in names:
                     self.note_write(Path(_resolve(destination) + folder[len(source) :], name))
 
-    def report(self) -> dict[str, Any]:
-        """Returns the "written" files, and the source line of each "read" one, as valid JSON."""
+    def report(self) -> wire.FileReport:
+        """The paths are escaped, because they need not be valid UTF-8."""
         written = self._written.copy() if self._is_training else {}
-        return {
-            "written": [ascii(x) for x, old in written.items() if not old or old != _version(x)],
-            "read": {ascii(x): line for x, line in self._read.copy().items()},
-        }
+        return wire.FileReport(
+            written=[ascii(x) for x, old in written.items() if not old or old != _version(x)],
+            read={ascii(x): line for x, line in self._read.copy().items()},
+        )
 
 
 def _resolve(path: Any) -> str:

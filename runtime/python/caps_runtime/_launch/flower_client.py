@@ -9,11 +9,12 @@ import threading
 import time
 from typing import Any
 
+import torch
 from flwr.app import Context, Error, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
 from .._worker.errors import TaskError
-from .._worker.transport.tensors import Reply, Tensors
+from .._worker.transport import program_wire as wire
 from .._worker.user_code.sources import SOURCES
 from . import patches
 from .file_use import FileUse
@@ -31,7 +32,6 @@ from .flower_app import (
 from .generators import seed_generators
 from .patches import clocks, failures, files, flower_messages
 from .script import explain, import_root
-from .settings import Settings
 from .work_meter import WorkMeter
 
 
@@ -58,7 +58,7 @@ class _CallTime:
 class ClientAppRunner:
     """A reply depends only on its request, and not on the earlier calls in this process."""
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: wire.Settings) -> None:
         self._owner = os.getpid(), threading.get_ident()
         self._cpu_seconds = time.thread_time
         self._warnings: list[str] = []
@@ -80,59 +80,53 @@ class ClientAppRunner:
             SOURCES.enter(import_root(settings))
         self._common_warnings = self._warnings
 
-    def handle(
-        self, settings: Settings, now: int, step_time: float, step_flops: float, tensors: Tensors
-    ) -> Reply:
-        """Answers `tensors["message"]`. The client's node keeps `tensors["state"]`.
-
-        Args:
-            now: The simulated nanoseconds at the start of the call.
-            step_time: The seconds by which each step advances the ClientApp's clocks.
-            step_flops: The FLOPs of a step, for a call that takes none; 0 if unknown.
-        """
-        app, context = self._prepare(settings, tensors)
-        self._time = _CallTime(now, step_time, settings.seconds_per_flop)
+    def handle(self, request: wire.RunClientApp) -> wire.ClientResult:
+        """Answers a message. The client's node keeps the state."""
+        settings = request.settings
+        app, context = self._prepare(request)
+        self._time = _CallTime(request.now, request.step_time, settings.seconds_per_flop)
         self._warnings = list(self._common_warnings)
-        self._meter.reset(settings, step_flops)
+        self._meter.reset(settings, request.step_flops)
         self._restart_clock()
         self._files.reset()
-        if "state" in tensors:  # only a client's first call may prepare a dataset
+        if request.state is not None:  # only a client's first call may prepare a dataset
             self._files.begin_training()
         start = self._cpu_seconds()
-        result = self._call(settings, app, decode_message(tensors["message"]), context)
+        reply, state = self._call(settings, app, decode_message(request.message), context)
         self._check_failures()
         if self._failures:
             raise TaskError(self._failures[0])
         self._meter.finish()
         self._time.add(*self._meter.take())
-        fields = {
-            "has_succeeded": "state" in result,
-            "steps": self._time.steps,
-            "flops": self._time.flops,
-            "seconds": self._cpu_seconds() - start,
-            "slept": self._time.slept,
-            "completed_steps": self._meter.steps,
-            "step_flops": self._meter.step_flops if self._meter.steps else 0,
-            "warnings": self._warnings,
-            "files": self._files.report(),
-        }
-        return fields, result
+        return wire.ClientResult(
+            message=reply,
+            state=state,
+            work=wire.Workload(self._time.steps, self._time.flops, self._cpu_seconds() - start),
+            slept=self._time.slept,
+            completed_steps=self._meter.steps,
+            step_flops=self._meter.step_flops if self._meter.steps else 0,
+            warnings=self._warnings,
+            files=self._files.report(),
+        )
 
-    def _prepare(self, settings: Settings, tensors: Tensors) -> tuple[Any, Context]:
-        state = decode_state(tensors["state"]) if "state" in tensors else RecordDict()
-        if settings.app:
+    def _prepare(self, request: wire.RunClientApp) -> tuple[Any, Context]:
+        settings = request.settings
+        state = RecordDict() if request.state is None else decode_state(request.state)
+        if request.client_app is None:
             return self._client_app, client_context(settings, state, self._app.run_config, int)
-        shared = ScriptClientApp.decode(tensors["client_app"])
+        shared = ScriptClientApp.decode(request.client_app)
         return shared.app, client_context(settings, state, {}, shared.partition_type)
 
-    def _call(self, settings: Settings, app: Any, message: Message, context: Context) -> Tensors:
-        """After an exception, the reply is an error and the state is unchanged, as in Flower."""
+    def _call(
+        self, settings: wire.Settings, app: Any, message: Message, context: Context
+    ) -> tuple[torch.Tensor, torch.Tensor | None]:
+        """Returns the reply and the new state: an error and None after an exception."""
         message_id = message.metadata.message_id
         seed_generators(settings.seed, settings.node, *message_id.encode())
         try:
             reply = app(message, context)
             set_message_id(reply, f"{message_id}.reply")
-            return {"message": encode_message(reply), "state": encode_state(context.state)}
+            return encode_message(reply), encode_state(context.state)
         except (Exception, SystemExit) as error:
             print(
                 f"client {settings.node}: {explain(error, settings, 'ClientApp')}", file=sys.stderr
@@ -140,7 +134,7 @@ class ClientAppRunner:
             self._warn(f"the ClientApp raised {type(error).__name__}, and sent an error reply")
             reason = f"{type(error).__name__}: {error}"
             reply = Message(Error(ErrorCode.CLIENT_APP_RAISED_EXCEPTION, reason), reply_to=message)
-            return {"message": encode_message(reply)}
+            return encode_message(reply), None
 
     def _now(self) -> int:
         self._time.add(*self._meter.take())

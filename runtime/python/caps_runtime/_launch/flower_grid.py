@@ -14,6 +14,7 @@ from flwr.common.constant import SUPERLINK_NODE_ID, ErrorCode
 from flwr.serverapp import Grid
 
 from .._worker.errors import TaskError
+from .._worker.transport import program_wire as wire
 from .flower_app import (
     FIRST_NODE_ID,
     RUN_ID,
@@ -25,11 +26,8 @@ from .flower_app import (
 from .flower_rounds import Rounds
 from .node import Node
 
-#: By the "failure" of an operation; see `flower_server` in runtime/bridge/flower_roles.cpp.
-_FAILURES = {
-    "expired": (ErrorCode.MESSAGE_UNAVAILABLE, "no reply within the TTL or protocol.deadline"),
-    "unavailable": (ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"),
-}
+_EXPIRED = ErrorCode.MESSAGE_UNAVAILABLE, "no reply within the TTL or protocol.deadline"
+_UNAVAILABLE = ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"
 #: A year, in seconds.
 _TTL_MAX = 365 * 86_400
 #: The longest wait of `pull_messages` in seconds, so that a loop without `sleep` ends.
@@ -71,7 +69,7 @@ class SimulatedGrid(Grid):
                 f"{node.settings.nodes}; add --set nodes.count={clients}"
             )
         self._rounds.close()
-        operation = node.start({}, {"client_app": client_app.encode()})
+        operation = node.start(wire.SimulationStart(client_app.encode()))
         node.wait([operation], "the start of the simulation")
         del node.results[operation]
 
@@ -102,8 +100,8 @@ class SimulatedGrid(Grid):
 
     def get_node_ids(self) -> list[int]:
         status = self._node.status()
-        clients, absent = self._node.settings.nodes, set(status["absent"])
-        self._polls.add(status["now"] // 10**9)
+        clients, absent = self._node.settings.nodes, set(status.absent_clients)
+        self._polls.add(status.now // 10**9)
         if len(self._polls) > (_POLLS_MAX_WITH_ABSENT if absent else _POLLS_MAX):
             raise TaskError(
                 f"the strategy keeps waiting for more than the {clients - len(absent)} of "
@@ -147,8 +145,9 @@ class SimulatedGrid(Grid):
         set_message_id(message, message_id)
         vars(metadata).update(_run_id=RUN_ID, _src_node_id=SUPERLINK_NODE_ID)
         kind = kind if kind in ("train", "evaluate") else "query"
-        fields = {"client": client, "kind": kind, "ttl": min(metadata.ttl, _TTL_MAX)}
-        operation = self._node.start(fields, {"message": encode_message(message)})
+        operation = self._node.start(
+            wire.ClientRequest(client, kind, min(metadata.ttl, _TTL_MAX), encode_message(message))
+        )
         header = Message(content=RecordDict(), metadata=metadata)
         self._requests[message_id] = _Request(operation, header)
         return message_id
@@ -169,7 +168,8 @@ class SimulatedGrid(Grid):
         request = self._requests.pop(message_id)
         result = self._node.results.pop(request.operation)
         if "message" not in result.tensors:
-            return Message(Error(*_FAILURES[result.fields["failure"]]), reply_to=request.message)
+            code, reason = _UNAVAILABLE if result.is_unavailable else _EXPIRED
+            return Message(Error(code, reason), reply_to=request.message)
         reply = decode_message(result.tensors["message"])
         if reply.has_error():
             self._exceptions.setdefault(reply.metadata.message_type, reply.error.reason)

@@ -8,17 +8,14 @@ import re
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, ClassVar, NoReturn, SupportsFloat
+from typing import ClassVar, NoReturn, SupportsFloat
 
-import numpy as np
-
+from .._worker.transport import program_wire as wire
 from .._worker.transport.channel import Channel
-from .._worker.transport.tensors import Tensors
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 from .file_use import FileUse
 from .link import Link
 from .scheduler import Scheduler, Wait
-from .settings import Settings
 from .watchdog import Watchdog
 from .work_meter import WorkMeter
 
@@ -69,7 +66,7 @@ class Node:
 
     current: ClassVar[Node | None] = None
 
-    def __init__(self, channel: Channel, settings: Settings) -> None:
+    def __init__(self, channel: Channel, settings: wire.Settings) -> None:
         self.settings = settings
         self._link = Link(channel)
         self.results = self._link.results
@@ -89,10 +86,10 @@ class Node:
 
     # -- operations
 
-    def start(self, fields: dict[str, Any], tensors: Tensors) -> int:
+    def start(self, content: wire.RankCall | wire.SimulationStart | wire.ClientRequest) -> int:
         """Starts an operation, and returns its id. The tensors are copied at once."""
         self.charge()
-        operation = self._link.start("start", fields, tensors)
+        operation = self._link.start(lambda number: wire.StartOperation(number, content))
         self._cpu.restart()
         return operation
 
@@ -126,8 +123,8 @@ class Node:
         self._block(dataclasses.replace(wait, is_over=is_over))
         self.background.run_callbacks(wait.operations)
 
-    def status(self) -> dict[str, Any]:
-        """Returns the current fields of `program_role::describe_node`, and "now"."""
+    def status(self) -> wire.Resume:
+        """Asks the node for the time and the absent clients."""
         self.charge()
         self._link.wait()
         return self._link.status
@@ -167,7 +164,7 @@ class Node:
             return
         if not self.scheduler.is_concurrent:
             return self._link.compute(work)
-        operation = self._link.start("compute", work)
+        operation = self._link.start(lambda number: wire.Compute(work, number))
         self._computations.append(operation)
         self._block(Wait(lambda: operation in self.results, operations=[operation]))
         self._computations.remove(operation)
@@ -182,14 +179,14 @@ class Node:
             self.background.write_outputs()
             self._cpu.restart()
 
-    def _take_work(self) -> dict[str, float] | None:
+    def _take_work(self) -> wire.Workload | None:
         if self.settings.measure:
             # Other threads have a core of their own, and must not queue for the device.
             is_main = self.scheduler.running is threading.main_thread()
             uses_device = is_main or self.meter.thread.has_trained
-            return {"seconds": self._cpu.restart()} if uses_device else None
+            return wire.Workload(0, 0, cpu_seconds=self._cpu.restart()) if uses_device else None
         steps, flops = self.meter.take()
-        return {"steps": steps, "flops": flops} if steps or flops else None
+        return wire.Workload(steps, flops, cpu_seconds=0) if steps or flops else None
 
     def _block(self, wait: Wait) -> None:
         before = self._link.activity
@@ -206,7 +203,7 @@ class Node:
         self.charge()
         self.files.begin_training()
         self.steps += 1
-        self._link.send("step")
+        self._link.send(wire.CountStep())
 
     def log(self, metrics: Mapping[str, SupportsFloat]) -> None:
         """See `caps_runtime.log`."""
@@ -215,9 +212,9 @@ class Node:
             split, _, rest = name.partition("_")
             prefix, name = (_SPLITS[split], rest) if rest and split in _SPLITS else ("", name)
             number = value.item() if hasattr(value, "item") else value
-            values[prefix + re.sub(r"[^0-9A-Za-z_]", "_", name)] = np.array(float(number))
+            values[prefix + re.sub(r"[^0-9A-Za-z_]", "_", name)] = float(number)
         self.charge()
-        self._link.send("log", {}, values)
+        self._link.send(wire.LogMetrics([wire.Metric(*entry) for entry in values.items()]))
 
     def warn(self, text: str) -> None:
         """Adds a line to the run's warnings when the node ends. Any thread may call this."""
@@ -240,8 +237,5 @@ class Node:
         if of_daemons := [x for x in self._computations if x not in self.results]:
             self._link.wait(of_daemons)
         self.watchdog.check_children()
-        for text in list(self._warnings):
-            self._link.send("warn", {"text": text})
-        self._link.send("files", self.files.report())
-        self._link.send("exit", {"steps": uncounted_steps})
+        self._link.send(wire.EndNode(uncounted_steps, list(self._warnings), self.files.report()))
         Node.current = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ipaddress
 from dataclasses import dataclass
 
-from .settings import Settings
+from .._worker.transport.program_wire import Settings
 
 #: The variables of torchrun, Slurm and Open MPI for each field.
 _VARIABLES = {

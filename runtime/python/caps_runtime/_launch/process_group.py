@@ -11,10 +11,10 @@ from typing import Any
 import torch
 import torch.distributed as dist
 
+from .._worker.transport import program_wire as wire
 from .._worker.transport.tensors import DTYPE_NAMES
 from . import schedules
 from .callers import source_line
-from .link import Result
 from .node import Node
 from .work import PendingWork, Work
 
@@ -79,15 +79,16 @@ class ProcessGroup(dist.ProcessGroup):
         """The outputs get the reductions of the inputs from index `first` on."""
         term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
         dtype, rank, size = term.dtype, self._rank, self._size
+        algorithm: wire.Ring | wire.Schedule
         if op in ("SUM", "AVG", "MIN", "MAX") and dtype in DTYPE_NAMES and dtype != torch.bool:
-            ring = [rank, size, self._nodes[rank - 1], self._nodes[(rank + 1) % size]]
-            algorithm, slots = {"ring": ring, "op": op}, {"sum": term}
+            before, after = self._nodes[rank - 1], self._nodes[(rank + 1) % size]
+            algorithm, slots = wire.Ring(rank, size, before, after, op), {"sum": term}
         else:  # rarely more than a few numbers
             algorithm = self._schedule(schedules.all_gather(rank, size))
             slots = {str(rank): _bytes(term.clone())}
 
         def finish(received: dict[str, Tensor]) -> list[Tensor]:
-            terms = [received["sum"]] if "ring" in algorithm else self._by_rank(slots | received)
+            terms = [received["sum"]] if "sum" in slots else self._by_rank(slots | received)
             parts = self._combine(terms, dtype, op).split([x.numel() for x in inputs])
             return [_assign(x, part) for x, part in zip(outputs, parts[first:])]
 
@@ -245,19 +246,18 @@ class ProcessGroup(dist.ProcessGroup):
     # -- point to point
 
     def send(self, tensors: list[Tensor], dst: int, tag: int) -> Work:
-        fields = self._transfer("send", tensors, dst, dst, tag, schedules.send(dst))
-        return Work(
-            self._pending, fields, {"0": _bytes(tensors[0])}, lambda _: tensors, self._imitated
-        )
+        call = self._transfer("send", tensors, dst, dst, tag, schedules.send(dst))
+        return Work(self._pending, call, lambda _: tensors, self._imitated)
 
     def recv(self, tensors: list[Tensor], src: int | None, tag: int) -> Work:
-        fields = self._transfer("recv", tensors, src, self._rank, tag, schedules.receive(src))
+        call = self._transfer("recv", tensors, src, self._rank, tag, schedules.receive(src))
 
-        def finish(result: Result) -> list[Tensor]:
-            result.fields["source"] = self._nodes.index(result.fields["source"])
+        def finish(result: wire.OperationResult) -> list[Tensor]:
+            assert result.source is not None
+            result.source = self._nodes.index(result.source)
             return [_assign(tensors[0], result.tensors["0"])]
 
-        return Work(self._pending, fields, {}, finish, self._imitated)
+        return Work(self._pending, call, finish, self._imitated)
 
     def recv_anysource(self, tensors: list[Tensor], tag: int) -> Work:
         return self.recv(tensors, None, tag)
@@ -270,15 +270,18 @@ class ProcessGroup(dist.ProcessGroup):
         receiver: int,
         tag: int,
         schedule: list[schedules.Action],
-    ) -> dict[str, Any]:
+    ) -> wire.RankCall:
         if peer is not None and (peer == self._rank or not 0 <= peer < self._size):
             raise ValueError(f"{name}: expected another of the {self._size} ranks, found {peer}")
-        return {
-            "key": _key(self._key, receiver, tag),
-            "kind": "send" if name == "send" else "received",
-            "call": _describe(name, tensors, {"tag": tag}),
-            **self._schedule(schedule),
-        }
+        return wire.RankCall(
+            key=_key(self._key, receiver, tag),
+            kind="send" if name == "send" else "received",
+            text=_describe(name, tensors, {"tag": tag}),
+            collective=None,
+            algorithm=self._schedule(schedule),
+            slots={"0": _bytes(tensors[0])} if name == "send" else {},
+            step_flops=self._pending.node.meter.scale,
+        )
 
     # -- what PyTorch asks of a backend
 
@@ -316,28 +319,30 @@ class ProcessGroup(dist.ProcessGroup):
         kind: str,
         compared: list[Tensor],
         details: dict[str, Any],
-        algorithm: dict[str, Any],
+        algorithm: wire.Ring | wire.Schedule,
         slots: dict[str, Tensor],
         finish: Callable[[dict[str, Tensor]], list[Tensor]],
     ) -> Work:
         """All ranks must agree on `kind`, `details`, and the dtypes and sizes of `compared`."""
         self._collectives += 1
-        fields = {
-            "key": _key(self._key, self._collectives),
-            "kind": kind,
-            "group": self._key,
-            "size": self._size,
-            "signature": repr([kind, details, [(x.dtype, x.numel()) for x in compared]]),
-            "call": _describe(kind, compared, details),
-            **algorithm,
-        }
-        return Work(
-            self._pending, fields, slots, lambda result: finish(result.tensors), self._imitated
+        signature = repr([kind, details, [(x.dtype, x.numel()) for x in compared]])
+        call = wire.RankCall(
+            key=_key(self._key, self._collectives),
+            kind=kind,
+            text=_describe(kind, compared, details),
+            collective=wire.Collective(self._key, self._size, signature),
+            algorithm=algorithm,
+            slots=slots,
+            step_flops=self._pending.node.meter.scale,
         )
+        return Work(self._pending, call, lambda result: finish(result.tensors), self._imitated)
 
-    def _schedule(self, actions: Iterable[schedules.Action]) -> dict[str, Any]:
-        nodes = self._nodes
-        return {"schedule": [(do, x if x is None else nodes[x], slot) for do, x, slot in actions]}
+    def _schedule(self, actions: Iterable[schedules.Action]) -> wire.Schedule:
+        transfers = [
+            wire.Transfer(verb == "send", None if peer is None else self._nodes[peer], slot)
+            for verb, peer, slot in actions
+        ]
+        return wire.Schedule(transfers)
 
     def _by_rank(self, slots: dict[str, Tensor]) -> list[Tensor]:
         return [slots[str(i)] for i in range(self._size)]

@@ -116,7 +116,7 @@ class Scheduler:
         deadlines = [x.deadline for x in waits if x.deadline is not None]
         calls = " and ".join(x.call for x in waits if x.call)
         if operations or deadlines:
-            before = link.status["now"]
+            before = link.status.now
             seconds = (min(deadlines) - link.now()) / 1e9 if deadlines else None
             link.wait(operations, calls, seconds, self.is_concurrent or waits[0].is_for_any)
             self._check_idleness(any(map(link.is_complete, operations)))

@@ -18,8 +18,8 @@ from types import ModuleType
 import torch
 
 from .._worker.errors import TaskError, format_error
+from .._worker.transport.program_wire import Settings
 from .._worker.user_code.sources import SOURCES
-from .settings import Settings
 
 #: These communicate outside the simulation. The program finds them not installed.
 REFUSED_PACKAGES = {"mpi4py": "mpi4py", "horovod": "Horovod"}

@@ -7,12 +7,11 @@ import contextlib
 import threading
 from collections.abc import Callable, Sequence
 from datetime import timedelta
-from typing import Any
 
 import torch
 from torch._C._distributed_c10d import Work as WorkBase
 
-from .link import Result
+from .._worker.transport import program_wire as wire
 from .node import POLL_SECONDS, Background, Node
 
 
@@ -26,16 +25,15 @@ class Work(WorkBase):
     def __init__(
         self,
         pending: PendingWork,
-        fields: dict[str, Any],
-        tensors: dict[str, torch.Tensor],
-        write: Callable[[Result], list[torch.Tensor]],
+        call: wire.RankCall,
+        write: Callable[[wire.OperationResult], list[torch.Tensor]],
         backend: str,
     ) -> None:
         """`write` writes the outputs, and returns them."""
         super().__init__()
-        self.id = pending.node.start(fields | {"step_flops": pending.node.meter.scale}, tensors)
+        self.id = pending.node.start(call)
         self.backend = backend
-        self.call, self.group = fields["call"], fields.get("group")
+        self.call, self.group = call.text, call.collective.group if call.collective else None
         self.thread = threading.current_thread()
         self._is_inference = torch.is_inference_mode_enabled()
         self.future: torch.futures.Future | None = None
@@ -43,13 +41,13 @@ class Work(WorkBase):
         self._pending, self._write = pending, write
         self._outputs: list[torch.Tensor] = []
         pending.add(self)
-        pending.note_sizes(tensors)
+        pending.note_sizes(call.slots)
 
-    def write_outputs(self, result: Result) -> None:
+    def write_outputs(self, result: wire.OperationResult) -> None:
         self._pending.note_sizes(result.tensors)
         with torch.inference_mode(self._is_inference), torch.no_grad():
             self._outputs = self._write(result)
-        self.source = result.fields.get("source")
+        self.source = result.source
         del self._write
 
     def run_callbacks(self) -> None:

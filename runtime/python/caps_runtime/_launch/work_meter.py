@@ -6,7 +6,7 @@ import contextlib
 import threading
 from collections.abc import Callable, Iterator
 
-from .settings import Settings
+from .._worker.transport.program_wire import Settings
 
 #: The share of a step; a backward pass has twice the FLOPs of a forward pass.
 _FORWARD = 1 / 3

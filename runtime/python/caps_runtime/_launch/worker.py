@@ -8,15 +8,16 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from .._worker.transport.channel import Channel
-from .._worker.transport.tensors import Reply, RequestHandler, Tensors
+from .._worker.transport import program_wire as wire
+from .._worker.transport.channel import Channel, RequestHandler
 from .._worker.user_code.loading import provide_package
 from .node import Node
 from .script import explain
-from .settings import Settings
 
 
 class ProgramWorker(RequestHandler):
+    records = wire
+
     def __init__(self, channel: Channel, output_fd: int) -> None:
         self._channel = channel
         self._client_app: Any = None
@@ -26,39 +27,33 @@ class ProgramWorker(RequestHandler):
         # go on to report the objects that the fork server has frozen as leaks.
         ctypes.pythonapi.Py_AtExit(ctypes.CDLL(None)._exit)
 
-    def run_rank(self, _: Tensors, **fields: Any) -> Reply:
-        """Runs a `torch.distributed` script."""
-        from .rank import run_rank
+    def run_program(self, request: wire.RunProgram) -> None:
+        if request.is_server:
+            from .flower import run_server_app
 
-        return self._run_node(run_rank, fields)
+            self._run_node(run_server_app, request.settings)
+        else:
+            from .rank import run_rank
 
-    def run_server_app(self, _: Tensors, **fields: Any) -> Reply:
-        from .flower import run_server_app
+            self._run_node(run_rank, request.settings)
 
-        return self._run_node(run_server_app, fields)
-
-    def run_client_app(
-        self, tensors: Tensors, now: int, step_time: float, step_flops: float, **fields: Any
-    ) -> Reply:
-        """Handles one message of one client, at `now` simulated nanoseconds."""
+    def run_client_app(self, request: wire.RunClientApp) -> wire.ClientResult:
         from .flower_client import ClientAppRunner
 
-        settings = _enter(fields)
-        self._client_app = self._client_app or ClientAppRunner(settings)
-        return self._client_app.handle(settings, now, step_time, step_flops, tensors)
+        _enter_directory(request.settings)
+        self._client_app = self._client_app or ClientAppRunner(request.settings)
+        return self._client_app.handle(request)
 
-    def _run_node(self, run: Callable[[Node], None], fields: dict[str, Any]) -> Reply:
-        node = Node(self._channel, _enter(fields))
+    def _run_node(self, run: Callable[[Node], None], settings: wire.Settings) -> None:
+        _enter_directory(settings)
+        node = Node(self._channel, settings)
         try:
             run(node)
         except BaseException as error:
             node.watchdog.check_children()  # a child's error is the cause of its parent's
             node.fail(explain(error, node.settings))
-        return {}, {}
 
 
-def _enter(fields: dict[str, Any]) -> Settings:
-    settings = Settings(**fields)
+def _enter_directory(settings: wire.Settings) -> None:
     if settings.directory:
         os.chdir(settings.directory)
-    return settings

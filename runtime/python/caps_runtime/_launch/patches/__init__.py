@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ..._worker.transport.program_wire import Settings
 from ..node import Node
-from ..settings import Settings
 from ..work_meter import WorkMeter
 from . import (
     bypasses,

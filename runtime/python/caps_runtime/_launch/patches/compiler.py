@@ -10,8 +10,8 @@ from typing import Any
 
 import torch
 
+from ..._worker.transport.program_wire import Settings
 from ..callers import caller, module_of
-from ..settings import Settings
 from .hooks import PYTORCH, Function
 
 #: These implement operators, such as flex attention, by tracing.

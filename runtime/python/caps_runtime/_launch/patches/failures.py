@@ -13,9 +13,9 @@ from multiprocessing import pool
 from multiprocessing.process import BaseProcess
 from typing import Any
 
+from ..._worker.transport.program_wire import Settings
 from ..callers import caller, is_program_code, is_user_code
 from ..script import explain
-from ..settings import Settings
 from .hooks import PYTHON, Function
 
 
