@@ -35,8 +35,8 @@ gradient_summary private_gradient::compute(const training_config& training,
                          ? at::empty(tensors.gradient.sizes(), at::kDouble)
                          : at::empty_like(tensors.gradient),
                        tensors.buffers};
-  // Gradient accumulation splits the batch, to limit the memory. The margin
-  // keeps most batches from needing one more pass.
+  // Each sample has a pass of its own, here or in a worker. A request to a
+  // worker covers about one mini-batch, to which task.timeout applies.
   auto part_size = model.clips_per_sample
                      ? static_cast<size_t>(std::ceil(
                          1.25 * expected_size_
@@ -68,13 +68,26 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
   auto has_personal = personal.defined() && personal.numel() > 0;
   if (has_personal) // a task updates them in place
     tensors.buffers = personal.clone();
-  training.model->gradient(tensors, {.data = *training.train,
-                                     .samples = samples,
-                                     .augmentation = training.augmentation,
-                                     .augmentation_seed = random_->next(),
-                                     .dropout_seed = random_->next(),
-                                     .node = node_,
-                                     .clip_norm = clip_norm_});
+  try {
+    training.model->gradient(tensors, {.data = *training.train,
+                                       .samples = samples,
+                                       .augmentation = training.augmentation,
+                                       .augmentation_seed = random_->next(),
+                                       .dropout_seed = random_->next(),
+                                       .node = node_,
+                                       .clip_norm = clip_norm_});
+  } catch (const std::exception& e) {
+    if (training.describe_model().has_workers) // they handle a failed pass
+      throw;
+    // Crafted weights could make the pass fail only for certain samples, which
+    // the end of the run would reveal. The policy tells only the data's owner.
+    tensors.gradient.zero_();
+    training.disclosures.release(
+      node_, event_severity::warning,
+      std::string{
+        "[privacy] counts each sample as zero for which the model fails with: "}
+        + e.what());
+  }
   if (!tensors.weights.is_same(weights)
       || (has_personal && !tensors.buffers.allclose(personal, 0, 0, true)))
     throw input_error("the forward pass modified the parameters (as Embedding "

@@ -9,7 +9,8 @@ namespace caps {
 
 /// One gradient of DP-SGD (Abadi et al. 2016, algorithm 1): the sum of the
 /// clipped gradients of a Poisson batch, plus noise, over the expected batch
-/// size. It is zero once the node's budget is spent.
+/// size. It is zero once the node's budget is spent. Each sample has a pass of
+/// its own, and one that fails or is not finite counts as zero.
 class private_gradient {
 public:
   /// Spends one step of `budget`, and draws the batch from `shard`.

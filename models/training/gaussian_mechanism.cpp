@@ -55,10 +55,12 @@ clipped_sum::clipped_sum(const at::Tensor& like, double clip_norm)
     clip_norm_(clip_norm) {}
 
 bool clipped_sum::add(const at::Tensor& term) {
-  auto values = term.to(sum_.options());
+  auto values = term.to(sum_.options(), /*non_blocking=*/false, /*copy=*/true);
   auto norm = values.norm().item().toDouble();
-  if (std::isfinite(norm))
-    sum_.add_(values, norm > clip_norm_ ? clip_norm_ / norm : 1);
+  auto factor = norm > clip_norm_ ? clip_norm_ / norm : 1.0;
+  // Skipping a term that is not finite would show in the duration.
+  sum_.add_(values.nan_to_num_(0.0, 0.0, 0.0),
+            std::isfinite(norm) ? factor : 0.0);
   return norm <= clip_norm_;
 }
 

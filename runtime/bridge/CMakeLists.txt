@@ -54,7 +54,7 @@ set(worker_files
   protocols/__init__.py protocols/compression.py protocols/declarations.py
   protocols/handlers.py protocols/node_link.py protocols/protocol_worker.py
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
-  tasks/per_sample.py tasks/training.py tasks/worker.py
+  tasks/per_sample.py tasks/private_failures.py tasks/training.py tasks/worker.py
   transport/__init__.py transport/arena.py transport/tensors.py
   transport.channel.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py

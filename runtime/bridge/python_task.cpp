@@ -260,6 +260,7 @@ python_worker_config task_worker_config(const scenario& scenario) {
              {"autocast", scenario.task.autocast},
              {"init_from", scenario.init_from},
              {"privacy_level", scenario.privacy.level},
+             {"noises_uploads", scenario.privacy.noise_at == "clients"},
              {"saves_frozen", scenario.checkpoint_tensors == "all"}},
           .sources = scenario.sources,
           .timeout = scenario.task.timeout};

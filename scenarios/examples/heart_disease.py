@@ -17,7 +17,7 @@ import caps_runtime as caps
 
 HOSPITALS = ("cleveland", "hungarian", "switzerland", "va")
 METHODS = {"FedAvg": {}, "FedAdam": {"task.options.fedadam": True, "optimizer.lr": 0.01}}
-# FLamby's experiment with DP-SGD at each hospital. It needs Opacus and dp-accounting.
+# FLamby's experiment with DP-SGD at each hospital. It needs dp-accounting.
 DP_SGD = {"privacy.level": "sample", "privacy.clip_norm": 1.1, "privacy.delta": 1e-4}
 PRIVATE_METHODS = {f"epsilon {x}": {**DP_SGD, "privacy.target_epsilon": x} for x in (5, 1, 0.1)}
 SEEDS = range(42, 47)

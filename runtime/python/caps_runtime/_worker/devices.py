@@ -31,13 +31,6 @@ def make_current(device: torch.device) -> None:
         backend.set_device(device)
 
 
-def generator_state(device: torch.device) -> torch.Tensor:
-    """Returns the state of a device's global generator."""
-    if device.type == "cpu":
-        return torch.get_rng_state()
-    return _backend(device.type).get_rng_state(device)
-
-
 def read_scalars(scalars: Iterable[torch.Tensor]) -> list[Any]:
     """Like ``item`` for each, but waits for a device only once."""
     values = list(scalars)

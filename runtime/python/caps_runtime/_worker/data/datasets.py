@@ -355,18 +355,6 @@ def read_batch(task: Task, split: Any, indices: Sequence[int]) -> Any:
     return collate(task, split.fetch(indices))
 
 
-def may_mix_samples(task: Task, split: Split | PrivateSplit, indices: Sequence[int]) -> bool:
-    """Whether the user's code sees several samples at once when `read_batch` reads them."""
-    dataset, _ = split.dataset_of(sorted(indices))
-    return task.collate is not None or _reads_batches(dataset)
-
-
-def _reads_batches(dataset: Any) -> bool:
-    if type(dataset) is Subset:
-        return _reads_batches(dataset.dataset)
-    return bool(getattr(dataset, "__getitems__", None))
-
-
 def _is_plain_tensor(x: Any) -> bool:
     """Stacking rows keeps an unusual memory format, which decides how kernels round."""
     is_dense = type(x) is torch.Tensor and is_storable(x) and x.is_cpu and not x.requires_grad

@@ -1,35 +1,32 @@
-"""Sums of clipped per-sample gradients, computed with Opacus. The program adds the noise."""
+"""Sums of clipped per-sample gradients. The program adds the noise."""
 
 from __future__ import annotations
 
 import contextlib
-import math
 import random
-import warnings
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 from unittest import mock
 
-import numpy as np
 import torch
 
 from ...task import Task
-from ..devices import generator_state
 from ..errors import TaskError, format_error
 from ..model.objective import Objective
 from ..model.roles import autograd_nodes
-from ..user_code.reproducibility import digest
+from .private_failures import TASK_FAILURES, report_failure
 
 #: Returns a batch of the given samples, and its count.
 BatchReader = Callable[[Sequence[int]], "tuple[Any, float]"]
 
 _TRIAL_SAMPLES = 16
+_EMBEDDINGS = (torch.nn.Embedding, torch.nn.EmbeddingBag)
 _MEAN = 1  # at::Reduction::Mean
 _COUPLED_SAMPLES = (
-    "a sample's gradient depends on the other samples of its batch, which voids DP-SGD. The loss "
-    "must be a mean of terms that each depend on one sample; set Task.count to its denominator if "
-    "that is not the batch size, as with class weights or ignored labels, and do not use "
-    'reduction="sum"'
+    "a sample's gradient depends on the other samples of its batch, but DP-SGD computes each "
+    "sample alone. The loss must be a mean of terms that each depend on one sample; set "
+    "Task.count to its denominator if that is not the batch size, as with class weights or ignored "
+    'labels, and use neither reduction="sum" nor batch statistics'
 )
 
 
@@ -69,163 +66,106 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
 
 
 class PerSampleClipper:
-    """A sample's gradient is that of its terms in the loss, before the division by their count."""
+    """Sums the clipped gradients of the samples of a batch, for DP-SGD.
+
+    Each sample is read and computed alone, so that it moves the sum by at most the clipping norm,
+    whatever the weights are. A pass over the whole batch cannot promise that. Its size selects the
+    kernels, whose rounding can decide every sample's prediction, and one overflow or exception in
+    it affects all samples.
+
+    A sample's gradient is that of its terms in the loss, before the division by their count.
+    """
 
     def __init__(self, objective: Objective) -> None:
-        try:
-            from opacus import GradSampleModule
-            from opacus.validators import ModuleValidator
-        except ImportError as error:
-            raise TaskError(
-                f'privacy.level = "sample" needs Opacus for a Python task ({error}); run '
-                "`pip install opacus`"
-            ) from None
         self._objective, self._model = objective, objective.model
-        for problem in ModuleValidator.validate(self._model, strict=False)[:1]:
-            raise TaskError(
-                f"Opacus rejects the model: {str(problem).rstrip('.')}. "
-                "opacus.validators.ModuleValidator.fix(model) replaces such layers"
-            )
-        self._parameters = {k: x for k, x in self._model.named_parameters() if x.requires_grad}
-        self._hooks = GradSampleModule(self._model, loss_reduction="sum", strict=False)
-        self._hooks.disable_hooks()
-        #: For each cross entropy in the loss, its denominator over the batch's count.
-        self._denominators: dict[int, float] = {}
-        #: Whether samples may affect each other in a way that `check` cannot measure.
-        self._needs_single_samples = False
-        for module in self._model.modules():  # the hooks of Opacus need a layer's own output
-            if getattr(module, "inplace", None) is True:
-                module.inplace = False
+        self._parameters = [x for x in self._model.parameters() if x.requires_grad]
+        self._size = sum(x.numel() for x in self._parameters)
 
     def clipped_sum(
-        self, read: BatchReader, samples: Sequence[int], clip_norm: float, may_mix: bool
+        self, read: BatchReader, samples: Sequence[int], clip_norm: float
     ) -> torch.Tensor:
-        """Returns [P] in float64. A gradient that is not finite counts as zero.
+        """Returns [P] in float64. A pass that fails or is not finite counts as zero.
 
-        A sample gets a pass of its own wherever the others could affect it, as with `may_mix`.
+        An error in `read` is raised, because the weights cannot provoke it.
         """
-        sizes = [x.numel() for x in self._parameters.values()]
-        result = torch.zeros(sum(sizes), dtype=torch.float64, device="cpu")
-        sums = dict(zip(self._parameters, result.split(sizes)))
-
-        def add_if_finite(part: Sequence[int]) -> bool:
-            batch, count = read(part)
-            gradients = self._gradients(batch, len(part), count)
-            rows = {k: x.reshape(len(part), -1) for k, x in gradients.items()}
-            norms = [torch.linalg.vector_norm(x, dim=1, dtype=torch.float64) for x in rows.values()]
-            if not norms or not (norm := torch.stack(norms).norm(dim=0)).isfinite().all():
-                return False
-            factors = (clip_norm / norm).clamp(max=1)
-            for name, values in rows.items():
-                sums[name] += (factors @ values.double()).cpu()
-            return True
-
-        # A value that is not finite may have spread, or made the loss skip the whole batch.
-        if may_mix or self._needs_single_samples or not add_if_finite(samples):
-            for sample in samples:
-                add_if_finite([sample])
-        return result
+        total, gradient = self._zeros(), self._zeros()
+        parts = self._split(gradient)
+        for sample in samples:
+            batch, count = read([sample])
+            try:
+                self._backward(self._objective.training_scores(batch).loss * count, parts)
+            except TASK_FAILURES as error:
+                report_failure("sample", error)
+                gradient.zero_()
+            # No branch, so that the duration does not show whether the gradient is finite.
+            factor = (clip_norm / torch.linalg.vector_norm(gradient)).clamp_(max=1).nan_to_num_(0)
+            total.addcmul_(gradient.nan_to_num_(0, 0, 0), factor)
+        return total.cpu()
 
     def check(self, read: BatchReader, available: int, seed: Callable[[int], None]) -> None:
-        """Raises TaskError unless trial samples have the same gradients alone and together.
+        """Raises TaskError if passes over single samples would minimize another loss.
 
-        Otherwise, one sample would change the others' gradients, and clipping would not bound it.
+        This is a trial on a few samples. The bound on a sample's influence does not rest on it.
         """
 
-        def gradients(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
+        def gradient(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
             batch, count = read(positions)
             seed(draw)
-            before = _random_state(self._objective.device)
-            own = self._gradients(batch, len(positions), count)
-            # Random code, such as mixup, may combine samples in only some of the batches.
-            self._needs_single_samples |= _random_state(self._objective.device) != before
-            for name, x in self._parameters.items():
-                if x.grad is not None and not (name in own and _close(own[name].sum(0), x.grad)):
-                    raise TaskError(
-                        f"Opacus misses a part of the gradient of '{name}', because it is used "
-                        "outside its own module; move a penalty to the optimizer's weight decay"
-                    )
-            rows = [
-                own[k] if k in own else x.new_zeros(len(positions), x.numel())
-                for k, x in self._parameters.items()
-            ]
-            return torch.cat([x.reshape(len(positions), -1).double() for x in rows], dim=1)
+            result = self._zeros()
+            try:
+                loss = self._objective.training_scores(batch).loss
+                has_class_weights = _divides_by_class_weights(loss)
+                self._backward(loss * count, self._split(result))
+            except Exception as error:
+                raise TaskError(
+                    f"in a trial of DP-SGD, which computes each sample alone: {format_error(error)}"
+                ) from None
+            if has_class_weights and self._objective.task.count is None:
+                raise TaskError(_COUPLED_SAMPLES)
+            return result
 
-        def _close(a: torch.Tensor, b: torch.Tensor) -> bool:
-            error, scale = (a.double() - b.double()).norm(), b.double().norm()
-            return not error > self._objective.tolerance() * scale + 1e-5
-
+        for name, module in self._model.named_modules():
+            if isinstance(module, _EMBEDDINGS) and module.max_norm is not None:
+                raise TaskError(
+                    f"'{name}' has max_norm, so its forward pass modifies the rows that a sample "
+                    "uses, which would reveal that sample; remove max_norm or [privacy]"
+                )
         spread = random.Random(0).sample(range(available), min(_TRIAL_SAMPLES, available))
         with self._without_dropout(), self._watching_precision():
-            together = gradients(spread)
-            if _close(gradients(spread, draw=1), together):
-                apart = torch.cat([gradients([i]) for i in spread])
-            else:  # a random layer repeats its values only in a batch of the same size
-                together, apart = together[0], gradients(spread[:1] * len(spread))[0]
-        self._model.zero_grad(set_to_none=True)
-        if not _close(apart, together):
+            together, apart, scale = gradient(spread), self._zeros(), 0.0
+            for sample in spread:
+                apart += (own := gradient([sample]))
+                scale += float(own.norm())
+            repeated = gradient(spread, draw=1)
+        tolerance = self._objective.tolerance() * scale + 1e-5
+        # A random layer draws other values for a single sample, which leaves nothing to compare.
+        is_random = (repeated - together).norm() > tolerance / 10
+        if not is_random and (apart - together).norm() > tolerance:
             raise TaskError(_COUPLED_SAMPLES)
-        # The trial proves nothing without gradients to compare.
-        if len(spread) < 2 or not together.any() or not together.isfinite().all():
-            self._needs_single_samples = True
 
-    def _gradients(self, batch: Any, size: int, count: float) -> dict[str, torch.Tensor]:
-        """Returns [size, ...] for each parameter that has a gradient."""
-        self._model.zero_grad(set_to_none=True)
-        self._hooks.enable_hooks()
-        try:
-            with warnings.catch_warnings():
-                warnings.filterwarnings("ignore", ".*[Ff]ull backward hook")
-                loss = self._objective.training_scores(batch).loss
-                self._check_denominators(loss, count)
-                (loss * count).backward()
-            result = {k: x.grad_sample for k, x in self._parameters.items()}
-        except (RuntimeError, ValueError, NotImplementedError) as error:
-            raise TaskError(f"in a step with per-sample gradients: {format_error(error)}") from None
-        finally:
-            self._hooks.disable_hooks()
-            self._reset()
-        result = {k: x for k, x in result.items() if x is not None}
-        for name, values in result.items():
-            if not torch.is_tensor(values) or len(values) != size:
-                raise TaskError(
-                    f"Opacus has no gradient of '{name}' for each sample; the first dimension of "
-                    "every layer's input must be the batch, so give a Hugging Face model "
-                    "position_ids of the shape of its input_ids"
-                )
-        return result
+    def _zeros(self) -> torch.Tensor:
+        return torch.zeros(self._size, dtype=torch.float64, device=self._objective.device)
 
-    def _check_denominators(self, loss: torch.Tensor, count: float) -> None:
-        """A rare class weight or ignored label changes a denominator only in a few batches."""
-        means = [
-            x
-            for x in autograd_nodes(loss)
-            if type(x).__name__.startswith("NllLoss") and x._saved_reduction == _MEAN
-        ]
-        for index, node in enumerate(means if count else []):
-            ratio = float(node._saved_total_weight) / count
-            expected = self._denominators.setdefault(index, ratio)
-            has_uncounted_weights = (
-                node._saved_weight is not None and not self._objective.task.count
-            )
-            if has_uncounted_weights or not math.isclose(
-                ratio, expected, rel_tol=self._objective.tolerance()
-            ):
-                raise TaskError(_COUPLED_SAMPLES)
+    def _split(self, vector: torch.Tensor) -> list[torch.Tensor]:
+        """Returns a view of `vector` [P] for each parameter."""
+        parts = vector.split([x.numel() for x in self._parameters])
+        return [part.view(x.shape) for part, x in zip(parts, self._parameters)]
 
-    def _reset(self) -> None:
-        """Also forgets forward passes whose outputs the loss did not use."""
-        for parameter in self._parameters.values():
-            parameter.grad_sample, parameter._forward_counter = None, 0
-            vars(parameter).pop("_current_grad_sample", None)
-        for module in self._model.modules():
-            for name in ("activations", "max_batch_len"):
-                if isinstance(vars(module).get(name), (list, int)):
-                    delattr(module, name)
+    def _backward(self, loss: torch.Tensor, parts: Sequence[torch.Tensor]) -> None:
+        """Overwrites `parts` with the gradients of the parameters."""
+        for parameter in self._parameters:
+            parameter.grad = None
+        loss.backward()
+        for parameter, part in zip(self._parameters, parts):
+            if parameter.grad is None:
+                part.zero_()
+            else:
+                part.copy_(parameter.grad.to_dense())
+            parameter.grad = None
 
     @contextlib.contextmanager
     def _watching_precision(self) -> Iterator[None]:
-        """In half precision, the size of a batch changes how all of its gradients are rounded."""
+        """Widens the objective's tolerance if the task uses autocast on its own."""
 
         def watch(_: torch.nn.Module, inputs: Any, output: Any) -> None:
             if torch.is_tensor(output) and output.dtype in (torch.bfloat16, torch.float16):
@@ -233,11 +173,10 @@ class PerSampleClipper:
 
         with torch.nn.modules.module.register_module_forward_hook(watch):
             yield
-        self._needs_single_samples |= self._objective.is_half_precision
 
     @contextlib.contextmanager
     def _without_dropout(self) -> Iterator[None]:
-        """Opacus sees only modules in training mode, so those with parameters stay in it."""
+        """Leaves the layers with parameters in training mode, which some need for a gradient."""
         modes = {x: x.training for x in self._model.modules()}
         for module in modes:
             module.training &= next(module.parameters(recurse=False), None) is not None
@@ -248,7 +187,11 @@ class PerSampleClipper:
                 module.training = mode
 
 
-def _random_state(device: torch.device) -> int:
-    return digest(
-        random.getstate(), np.random.get_state(), torch.get_rng_state(), generator_state(device)
+def _divides_by_class_weights(loss: torch.Tensor) -> bool:
+    """The trial's samples may all have the same weight, so this looks at the autograd graph."""
+    return any(
+        type(x).__name__.startswith("NllLoss")
+        and x._saved_reduction == _MEAN
+        and x._saved_weight is not None
+        for x in autograd_nodes(loss)
     )

@@ -20,7 +20,6 @@ from ..data.datasets import (
     PrivateSplit,
     Split,
     class_indices,
-    may_mix_samples,
     open_splits,
     read_batch,
     to_device,
@@ -49,6 +48,7 @@ from ..user_code.reproducibility import digest, seed_generators, use_determinist
 from . import loss_scaling
 from .functions import FunctionCall
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
+from .private_failures import PrivateClientTrainer
 from .training import Session, Step, StepResult, Trainer
 
 
@@ -120,7 +120,7 @@ class Worker(RequestHandler):
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
         self._reset_guard()
-        self._trainer = Trainer(
+        self._trainer = (PrivateClientTrainer if self._settings.noises_uploads else Trainer)(
             self._objective,
             self._vectors,
             self._training_batch,
@@ -430,11 +430,9 @@ class Worker(RequestHandler):
         """Attaches the sum, which the dtype of the shared gradient would round."""
 
         def read(part: Sequence[int]) -> tuple[Any, float]:
-            own_seed = seed if part is samples else digest(seed, part)
-            return self._training_batch(own_seed, samples=part, **origin)
+            return self._training_batch(digest(seed, part), samples=part, **origin)
 
-        may_mix = may_mix_samples(self._task, self._splits["train"], samples)
-        total = self._clipper.clipped_sum(read, samples, clip_norm, may_mix)
+        total = self._clipper.clipped_sum(read, samples, clip_norm)
         self._guard.check()
         self._vectors.store()
         fields, values = StepResult([(Scores(torch.zeros(())), len(samples))]).reply()
@@ -459,9 +457,7 @@ class Worker(RequestHandler):
         def read(samples: Sequence[int]) -> tuple[Any, float]:
             return self._batch(0, name, list(samples))
 
-        self._guard.check()
         self._clipper = PerSampleClipper(self._objective)
-        self._reset_guard()  # the clipper changes settings of layers
         self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
     def _seed_step(self, seed: int) -> None:

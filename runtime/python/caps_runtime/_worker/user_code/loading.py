@@ -41,6 +41,8 @@ class Settings:
     drop_last: bool = False
     accumulation_steps: int = 1
     privacy_level: str = "none"
+    #: Whether ``privacy.noise_at`` is "clients".
+    noises_uploads: bool = False
     #: Whether an optimizer may get only some tensors: a server's shard, or the personal ones.
     splits_optimizer: bool = False
     #: Whether the nodes are clients, whose optimizers restart in every round.
