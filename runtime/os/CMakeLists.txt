@@ -2,6 +2,7 @@
 caps_sources(engine GROUP os
   cpu_kernels.cpp
   crash_handler.cpp
+  directory_lock.cpp
   failure_detector.cpp
   fd_passing.cpp
   file_descriptors.cpp

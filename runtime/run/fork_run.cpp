@@ -25,6 +25,7 @@
 
 #include <fmt/format.h>
 
+#include "runtime/os/directory_lock.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -38,6 +39,7 @@ namespace fs = std::filesystem;
 /// Returns the directory for a fork's timing traces. It is a sibling of the
 /// output directory, because the traces are written first.
 fs::path fork_trace_directory(const fs::path& out, bool force) {
+  throw_if_locked(out); // the traces may be those of a running fork
   auto result = path_beneath(out.parent_path(), out.filename() += "-times");
   if (!force && fs::exists(result))
     throw input_error(fmt::format(

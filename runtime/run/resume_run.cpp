@@ -24,6 +24,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "runtime/os/directory_lock.hpp"
 #include <algorithm>
 #include <optional>
 #include <vector>
@@ -63,16 +64,19 @@ void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
 }
 
 /// Returns the run directory for `given` (the directory or its recording).
-/// Checks that it is not in use, restores backed-up results and merges shards.
-fs::path results_of(const fs::path& given, bool quiet) {
-  auto folder = given;
-  if (!fs::is_directory(given)) {
-    if (given.filename() != recording_name)
-      throw input_error(
-        fmt::format("{}: expected a run directory or the {} in it",
-                    given.string(), recording_name));
-    folder = given.has_parent_path() ? given.parent_path() : fs::path{"."};
-  }
+fs::path folder_to_resume(const fs::path& given) {
+  if (fs::is_directory(given))
+    return given;
+  if (given.filename() != recording_name)
+    throw input_error(
+      fmt::format("{}: expected a run directory or the {} in it",
+                  given.string(), recording_name));
+  return given.has_parent_path() ? given.parent_path() : fs::path{"."};
+}
+
+/// Checks that no program has the recording open, restores backed-up results
+/// and merges shards.
+void recover_results(const fs::path& folder, bool quiet) {
   auto file = folder / recording_name;
   throw_if_in_use(file);
   for (const auto& x : shards_in(folder))
@@ -98,7 +102,6 @@ fs::path results_of(const fs::path& given, bool quiet) {
       add_to_manifest(folder, recording_name + suffix);
     merge_shards_in(folder, file, quiet);
   }
-  return folder;
 }
 
 /// Whether a run directory shows that its head will not need any hosts.
@@ -180,7 +183,9 @@ exit_code resume_run(const resume_options& options,
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
   report_options reports;
-  reports.out = results_of(options.recording, options.quiet || options.json);
+  reports.out = folder_to_resume(options.recording);
+  directory_lock lock{reports.out};
+  recover_results(reports.out, options.quiet || options.json);
   recording_file file{reports.out / recording_name};
   setup.begin("verifying the recording");
   auto intact = find_intact_prefix(file);

@@ -11,7 +11,7 @@ namespace caps {
 
 void ensure_files_for_launch(size_t processes) {
   // Descriptors for results, the recording, networking and temporary use.
-  constexpr size_t own = 21;
+  constexpr size_t own = 22;
   // Heartbeats, shared memory, reconnection sockets and the socket mesh.
   ensure_files(own + 6 * processes + processes * (processes + 1));
 }

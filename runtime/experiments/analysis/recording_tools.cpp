@@ -29,6 +29,7 @@
 #include <cstdio>
 #include <iostream>
 
+#include "runtime/os/directory_lock.hpp"
 #include <unistd.h>
 
 namespace caps {
@@ -63,6 +64,8 @@ exit_code merge_shards(const merge_options& options) {
     throw input_error(fmt::format("--out {}: already exists; choose another "
                                   "file, or overwrite it with --force",
                                   to.string()));
+  if (std::filesystem::exists(to)) // it may be the recording of a live run
+    throw_if_locked(std::filesystem::absolute(to).parent_path());
   auto x = merge_recordings(options.shards, to);
   if (options.json) {
     print_json({{"recording", to.string()},

@@ -29,7 +29,7 @@ std::string difference_from(const fs::path& folder,
                             const std::string& description) {
   std::error_code none;
   if (!fs::exists(folder / description_name, none))
-    return fs::is_empty(folder, none) || none ? "" : "directory is not empty";
+    return has_entries_besides_lock(folder) ? "directory is not empty" : "";
   return text_of_file(folder / description_name) == description
            ? ""
            : "contains a different landscape (see landscape.json)";
@@ -49,6 +49,7 @@ grid_file::grid_file(fs::path folder, const std::string& description,
     throw input_error(fmt::format("--out {}: is a file, expected a directory",
                                   folder_.string()));
   ensure_directory(folder_);
+  lock_.emplace(folder_);
   auto difference = difference_from(folder_, description);
   if (difference.empty() && fs::exists(folder_ / grid_name)
       && fs::exists(folder_ / description_name))

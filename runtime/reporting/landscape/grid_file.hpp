@@ -3,6 +3,7 @@
 #include "runtime/reporting/landscape/loss_grid.hpp"
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
+#include "runtime/os/directory_lock.hpp"
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -46,6 +47,7 @@ private:
   std::string text() const;
 
   std::filesystem::path folder_;
+  std::optional<directory_lock> lock_;
   grid_axis alpha_;
   grid_axis beta_;
   std::map<int64_t, std::vector<evaluation>> rows_;

@@ -35,7 +35,8 @@ read_results_manifest(const fs::path& folder) {
   if (!in)
     return std::nullopt;
   std::vector<fs::path> result;
-  std::set<std::string> seen{manifest_name, backup_name};
+  std::set<std::string> seen{manifest_name, backup_name,
+                             directory_lock::file_name};
   for (std::string name; std::getline(in, name);)
     if (is_plain_name(name) && seen.insert(name).second)
       result.emplace_back(name);
@@ -51,6 +52,7 @@ void remove_partial_results(const fs::path& folder) {
     fs::remove(fs::path{x} += atomic_file::temporary_suffix);
     if (!fs::is_directory(fs::symlink_status(x)))
       continue;
+    throw_if_locked(x); // such as one run of a comparison
     remove_partial_results(x);
     if (fs::is_empty(x))
       fs::remove(x);
@@ -136,20 +138,20 @@ void link_file(const fs::path& from, const fs::path& to) {
 } // namespace
 
 output_directory::output_directory(fs::path folder, bool force,
-                                   std::string_view option)
+                                   std::string_view option, bool is_nested)
   : folder_(std::move(folder)), option_(option) {
   std::error_code problem;
-  if (fs::exists(folder_, problem)) {
-    if (!fs::is_directory(folder_, problem))
-      throw input_error(fmt::format("{} {}: is a file, expected a directory",
-                                    option_, folder_.string()));
-    if (!force && !fs::is_empty(folder_, problem))
-      throw input_error(
-        fmt::format("{} {}: the directory is not empty; choose another, or use "
-                    "--force to replace its results (other files are kept)",
-                    option_, folder_.string()));
-  }
+  if (fs::exists(folder_, problem) && !fs::is_directory(folder_, problem))
+    throw input_error(fmt::format("{} {}: is a file, expected a directory",
+                                  option_, folder_.string()));
   ensure_directory(folder_);
+  if (!is_nested)
+    lock_.emplace(folder_);
+  if (!force && has_entries_besides_lock(folder_))
+    throw input_error(
+      fmt::format("{} {}: the directory is not empty; choose another, or use "
+                  "--force to replace its results (other files are kept)",
+                  option_, folder_.string()));
   try {
     // Recover from a killed command.
     fs::remove_all(folder_ / dropped_name);

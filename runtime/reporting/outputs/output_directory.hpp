@@ -2,8 +2,10 @@
 
 #include "messages/base/atomic_file.hpp"
 
+#include "runtime/os/directory_lock.hpp"
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,13 +24,15 @@ namespace caps {
 /// command does so.
 class output_directory {
 public:
-  /// Creates the directory.
+  /// Creates the directory, and holds its `directory_lock`.
   /// @param option command-line flag to name in errors
+  /// @param is_nested whether the lock of an enclosing directory covers it
   /// @throws input_error if the directory is not empty and `force` is false, or
   ///   if a manifest or the backup is a link
-  /// @throws error if it cannot be created or earlier results cannot be moved
+  /// @throws error if it is in use or cannot be created, or earlier results
+  /// cannot be moved
   output_directory(std::filesystem::path folder, bool force,
-                   std::string_view option = "--out");
+                   std::string_view option = "--out", bool is_nested = false);
 
   ~output_directory();
 
@@ -65,6 +69,7 @@ private:
 
   std::filesystem::path folder_;
   std::string option_;
+  std::optional<directory_lock> lock_;
   std::set<std::string> claimed_;
   bool has_backup_ = false;
   /// Carried-over files and their modification times.

@@ -34,7 +34,8 @@ fs::path new_file(output_directory& folder, double started) {
 } // namespace
 
 tensorboard_session::place::place(fs::path path, double started)
-  : folder(std::move(path), true), file(new_file(folder, started), started) {}
+  : folder(std::move(path), true, "--out", /*is_nested=*/true),
+    file(new_file(folder, started), started) {}
 
 tensorboard_session::tensorboard_session(fs::path folder,
                                          tensorboard_run_info run_info)

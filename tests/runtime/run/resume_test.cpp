@@ -451,11 +451,10 @@ TEST_CASE("resume rejects an active run", "[resume]") {
   wait_for_events(*run, sandbox / "out/run.caps", 100);
   auto got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 1);
-  CHECK(
-    got.err
-    == fmt::format("error: out/run.caps: in use by process {}; wait for the "
-                   "run to end, or close the program that reads it\n",
-                   run->pid()));
+  CHECK(got.err
+        == fmt::format("error: out: in use by process {}; wait for it to end, "
+                       "or choose another directory\n",
+                       run->pid()));
   run->send_signal(SIGKILL);
 }
 

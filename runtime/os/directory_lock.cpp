@@ -1,0 +1,116 @@
+#include "runtime/os/directory_lock.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <mutex>
+#include <set>
+#include <string>
+#include <system_error>
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+namespace caps {
+
+namespace {
+
+/// The lock files that this process has open. It must not open one twice,
+/// because closing either descriptor would release the lock.
+std::set<std::filesystem::path> open_lock_files;
+std::mutex open_lock_files_mutex;
+
+struct flock whole_file_lock() {
+  struct flock result{};
+  result.l_type = F_WRLCK;
+  result.l_whence = SEEK_SET;
+  return result;
+}
+
+/// Returns false if another process holds the lock, or has just removed the
+/// file to release it.
+bool try_lock_file(const unique_fd& file, const std::filesystem::path& path) {
+  auto request = whole_file_lock();
+  if (::fcntl(file.get(), F_SETLK, &request) != 0)
+    return errno != EACCES && errno != EAGAIN && errno != ESTALE;
+  struct stat locked{}, named{};
+  return ::fstat(file.get(), &locked) == 0 && ::lstat(path.c_str(), &named) == 0
+         && locked.st_ino == named.st_ino;
+}
+
+std::string lock_holder_of(const unique_fd& file) {
+  auto found = whole_file_lock();
+  return ::fcntl(file.get(), F_GETLK, &found) == 0 && found.l_pid > 0
+           ? fmt::format("process {}", found.l_pid)
+           : "another process";
+}
+
+bool lock_file_exists(const std::filesystem::path& folder) {
+  struct stat status{};
+  return ::lstat((folder / directory_lock::file_name).c_str(), &status) == 0;
+}
+
+} // namespace
+
+directory_lock::directory_lock(const std::filesystem::path& folder) {
+  constexpr std::chrono::milliseconds attempt_interval{20};
+  constexpr int lock_attempts_max = 150;
+  std::error_code missing;
+  path_ = std::filesystem::canonical(folder / ".", missing) / file_name;
+  std::lock_guard guard{open_lock_files_mutex};
+  if (missing || open_lock_files.contains(path_))
+    return;
+  for (int attempt = 1; !file_; ++attempt) {
+    // In somebody else's directory, the file may be a link or a pipe.
+    unique_fd file{
+      ::open(path_.c_str(),
+             O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666)};
+    if (!file) {
+      auto reason = errno;
+      if (!lock_file_exists(folder))
+        return; // the command's first write reports the problem
+      throw error(fmt::format(
+        "cannot lock {}: {}; delete it if no run uses the directory",
+        (folder / file_name).string(), std::strerror(reason)));
+    }
+    if (try_lock_file(file, path_))
+      file_ = std::move(file);
+    else if (attempt < lock_attempts_max)
+      std::this_thread::sleep_for(attempt_interval);
+    else
+      throw error(fmt::format(
+        "{}: in use by {}; wait for it to end, or choose another directory",
+        folder.string(), lock_holder_of(file)));
+  }
+  open_lock_files.insert(path_);
+}
+
+directory_lock::~directory_lock() {
+  if (!file_)
+    return;
+  std::lock_guard guard{open_lock_files_mutex};
+  ::unlink(path_.c_str());
+  open_lock_files.erase(path_);
+}
+
+void throw_if_locked(const std::filesystem::path& folder) {
+  if (!lock_file_exists(folder))
+    return;
+  directory_lock probe{folder};
+}
+
+bool has_entries_besides_lock(const std::filesystem::path& folder) {
+  std::error_code unreadable;
+  for (const auto& entry :
+       std::filesystem::directory_iterator{folder, unreadable})
+    if (entry.path().filename() != directory_lock::file_name)
+      return true;
+  return static_cast<bool>(unreadable);
+}
+
+} // namespace caps

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "runtime/os/file_descriptors.hpp"
+
+#include <filesystem>
+
+namespace caps {
+
+/// Keeps other commands from writing to a directory, also from other machines
+/// if the file system shares its locks, as NFS does.
+///
+/// This is a POSIX lock on an empty file in the directory. Children do not
+/// inherit it, and the kernel releases it when the process dies, so the file of
+/// a killed command blocks nobody. Within a process, locks may be nested.
+class directory_lock {
+public:
+  static constexpr auto file_name = ".caps-lock";
+
+  /// Gives a process that is just exiting a few seconds to release the lock.
+  /// Does nothing if the directory is missing or read-only, or if its file
+  /// system has no locks.
+  /// @throws error if another process holds the lock
+  explicit directory_lock(const std::filesystem::path& folder);
+
+  /// Removes the file.
+  ~directory_lock();
+
+  directory_lock(const directory_lock&) = delete;
+  directory_lock& operator=(const directory_lock&) = delete;
+
+private:
+  std::filesystem::path path_;
+  /// Empty unless this object holds the lock.
+  unique_fd file_;
+};
+
+/// Checks that no other process holds the lock of `folder`, and removes the
+/// file of a killed one.
+/// @throws error like `directory_lock`
+void throw_if_locked(const std::filesystem::path& folder);
+
+/// Whether a directory has any entry besides the file of its lock.
+bool has_entries_besides_lock(const std::filesystem::path& folder);
+
+} // namespace caps
