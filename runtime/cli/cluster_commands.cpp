@@ -113,6 +113,11 @@ void add_policy_options(CLI::App& app, join_options& options) {
     ->type_name("DELTA")
     ->check(CLI::Range(1e-12, 0.999))
     ->needs(budget);
+  add("--ledger", allowed.ledger_folder,
+      "Directory in which --max-epsilon counts all runs; use one for all data "
+      "about the same people [~/.local/state/caps/privacy]")
+    ->check(CLI::ExistingDirectory)
+    ->needs(budget);
 }
 
 void declare_join(CLI::App& app, join_options& options) {

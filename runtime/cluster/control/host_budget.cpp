@@ -3,9 +3,29 @@
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/engine/planning/accountant.hpp"
 
+#include "runtime/os/standard_streams.hpp"
 #include <fmt/format.h>
 
 namespace caps {
+
+namespace {
+
+/// The name of a run's ledger has no hyphen.
+std::filesystem::path host_ledger_of(const host_policy& policy) {
+  return std::filesystem::path{policy.ledger_folder} / "all-runs.ledger";
+}
+
+} // namespace
+
+void print_host_budget(const host_policy& policy) {
+  privacy_scope scope{.ledger = host_ledger_of(policy)};
+  auto spent
+    = privacy_ledger::read(scope.ledger).events_of(scope.account_of(no_node));
+  print_diagnostic(
+    "privacy budget: epsilon {:.4g} of {} is spent (rdp), according to {}\n",
+    accountant{"rdp", policy.delta}.epsilon(spent), policy.max_epsilon,
+    scope.ledger.string());
+}
 
 void apply_host_budget(run_plan& plan, const launch_spec& spec) {
   const auto& policy = spec.policy;
@@ -25,8 +45,7 @@ void apply_host_budget(run_plan& plan, const launch_spec& spec) {
   std::filesystem::path folder{policy.ledger_folder};
   accountant accounts{plan.scenario.privacy.accountant, policy.delta};
   privacy.run.ledger = folder / privacy.run.ledger.filename();
-  // The name of a run's ledger has no hyphen.
-  privacy.host = {.ledger = folder / "all-runs.ledger",
+  privacy.host = {.ledger = host_ledger_of(policy),
                   .spare_steps = accounts.limit(policy.max_epsilon)};
   // The nodes enforce the limit. This only keeps a run that cannot finish from
   // using up the budget.

@@ -9,6 +9,11 @@
 
 namespace caps {
 
+/// Tells the owner what is spent and where it is counted, so that a ledger that
+/// is empty by mistake stands out.
+/// @throws data_error if the ledger is corrupt
+void print_host_budget(const host_policy& policy);
+
 /// Makes the nodes of this process enter their steps in the host's ledger too.
 /// @throws policy_refusal if the rest of the run does not fit the budget
 void apply_host_budget(run_plan& plan, const launch_spec& spec);

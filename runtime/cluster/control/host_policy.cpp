@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include "messages/base/files.hpp"
+#include "runtime/cluster/control/host_budget.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
@@ -189,8 +191,7 @@ private:
 } // namespace
 
 host_policy make_host_policy(const host_permissions& permissions,
-                             const std::vector<fs::path>& secrets,
-                             const fs::path& ledger_folder) {
+                             const std::vector<fs::path>& secrets) {
   host_policy result{.is_enforced = true, .code = permissions.code};
   std::vector<fs::path> readable{permissions.readable.begin(),
                                  permissions.readable.end()};
@@ -214,10 +215,17 @@ host_policy make_host_policy(const host_permissions& permissions,
     accountant{"rdp", permissions.delta}.epsilon({}); // fails if it is missing
     result.max_epsilon = permissions.max_epsilon;
     result.delta = permissions.delta;
-    result.ledger_folder = fs::absolute(ledger_folder);
+    result.ledger_folder = permissions.ledger_folder.empty()
+                             ? state_folder() / "privacy"
+                             : fs::absolute(permissions.ledger_folder);
+    if (fs::path{result.ledger_folder}.is_relative())
+      throw input_error("--max-epsilon: needs a directory for its ledger; set "
+                        "HOME, or pass --ledger");
   }
   if (!permissions.scenario.empty())
     approve_scenario(result, permissions.scenario, host_access{result, {}});
+  if (result.max_epsilon > 0)
+    print_host_budget(result);
   return result;
 }
 

@@ -25,6 +25,9 @@ struct host_permissions {
   /// The privacy budget of all runs together; 0 for none. Requires `scenario`.
   double max_epsilon = 0;
   double delta = 1e-5;
+  /// Where the host counts what it has spent. If empty, that is the user's
+  /// state directory, which no new identity, cluster or scenario changes.
+  std::filesystem::path ledger_folder{};
 
   bool empty() const {
     return readable.empty() && code.empty() && scenario.empty()
@@ -41,12 +44,10 @@ public:
 
 /// Resolves the permissions, and loads the approved scenario.
 /// @param secrets files and directories that no run may read
-/// @param ledger_folder where the host counts what it has spent of its budget
 /// @throws input_error if the scenario is invalid or needs other code, or if a
 ///   budget cannot be enforced
 host_policy make_host_policy(const host_permissions& permissions,
-                             const std::vector<std::filesystem::path>& secrets,
-                             const std::filesystem::path& ledger_folder);
+                             const std::vector<std::filesystem::path>& secrets);
 
 /// Returns `registry` with the policy of `spec`, if it has one. Parsing a
 /// scenario then throws `policy_refusal`.

@@ -78,8 +78,7 @@ void serve_head(const join_options& options, host_service_settings settings) {
     settings.election = &election.emplace(std::move(url));
   }
   if (!options.trust)
-    settings.policy = make_host_policy(options.permissions, secrets,
-                                       settings.identity / "privacy");
+    settings.policy = make_host_policy(options.permissions, secrets);
   if (!options.token_file.empty()) {
     auto token = read_host_token(options.token_file);
     if (election) {
@@ -175,9 +174,8 @@ exit_code join_cluster(const join_options& options) {
                         "scheduler job, where hosts "
                         "create their identity from --cluster");
     if (!options.permissions.empty())
-      settings.policy = make_host_policy(
-        options.permissions, {options.cluster_folder},
-        options.cluster_folder / "privacy" / scheduler_job->own);
+      settings.policy
+        = make_host_policy(options.permissions, {options.cluster_folder});
     serve_job(*scheduler_job, options, settings);
   } else {
     serve_head(options, settings);
