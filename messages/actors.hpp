@@ -117,9 +117,7 @@ using hub_actor = caf::typed_actor<
   // Receives a process's share of a run snapshot.
   caf::reacts_to<snapshot_chunk>,
   // Broadcasts the end of the run.
-  caf::reacts_to<run_over>,
-  // The join timeout has expired.
-  caf::reacts_to<caf::timeout_atom>>;
+  caf::reacts_to<run_over>>;
 
 /// Registers all messages and errors of this project; call before the actor
 /// system is created.

@@ -27,6 +27,8 @@ struct run_identity {
   uint64_t data = 0;
   /// Names and digests of the plugins, in load order.
   std::vector<std::string> plugins;
+  /// Version of PyTorch in the Python workers, if there are any. It may differ.
+  std::string pytorch{};
 };
 
 /// A process is ready to join a run.
@@ -133,7 +135,7 @@ typename Inspector::result_type inspect(Inspector& f, link_report& x) {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, run_identity& x) {
   return f(caf::meta::type_name("run_identity"), x.version, x.layout, x.data,
-           x.plugins);
+           x.plugins, x.pytorch);
 }
 
 template <class Inspector>

@@ -1,6 +1,5 @@
 #include "actors/coordination/hub.hpp"
 
-#include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
 #include "messages/payload_chunks.hpp"
 
@@ -53,6 +52,18 @@ void advance(hub_state& st) {
   }
 }
 
+/// Other versions may round differently, or initialize the model differently.
+void compare_pytorch(const hub_config& config, const process_joined& message) {
+  const auto& own = config.identity.pytorch;
+  const auto& other = message.identity.pytorch;
+  if (!own.empty() && !other.empty() && own != other)
+    config.warn(fmt::format("{} has PyTorch {}, but the head has {}, so the "
+                            "results may differ from those of a simulation or "
+                            "a replay; install the same version on all hosts",
+                            config.processes[message.process].name, other,
+                            own));
+}
+
 void admit_process(hub_pointer self, const process_joined& message) {
   auto& st = self->state;
   const auto& all = st.config.processes;
@@ -60,6 +71,7 @@ void admit_process(hub_pointer self, const process_joined& message) {
     return;
   st.joined[message.process] = message.pid;
   st.snapshots.erase(message.process);
+  compare_pytorch(st.config, message);
   auto problem = difference(st.config.identity, message.identity);
   if (!problem.empty()) {
     auto text = fmt::format("{} {}", name_of(st, message.process), problem);
@@ -97,6 +109,7 @@ void mark_connected(hub_pointer self, uint32_t process) {
   if (!st.joined.contains(process))
     return;
   st.wired.insert(process);
+  st.config.on_connected(process);
   if (!is_rejoining(st, process))
     advance(st);
   else if (st.config.membership)
@@ -137,13 +150,6 @@ void lose(hub_pointer self, const process_lost& loss) {
                                text});
 }
 
-std::string missing(const hub_state& st) {
-  std::vector<std::string> names;
-  for (auto i : awaited(st, st.wired))
-    names.push_back(name_of(st, i));
-  return fmt::format("{}", fmt::join(names, ", "));
-}
-
 std::string text_of(const std::vector<std::string>& plugins) {
   return plugins.empty() ? "none" : fmt::format("{}", fmt::join(plugins, ", "));
 }
@@ -170,8 +176,6 @@ std::string difference(const run_identity& expected,
 
 hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   self->state.config = std::move(config);
-  self->delayed_send(self, self->state.config.join_timeout,
-                     caf::timeout_atom::value);
   return {
     [self](const process_joined& x) { admit_process(self, x); },
     [self](process_connected x) { mark_connected(self, x.process); },
@@ -198,12 +202,6 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
     [self](const run_over& x) {
       for (const auto& process : self->state.config.processes)
         caf::anon_send(process.host, x);
-    },
-    [self](caf::timeout_atom) {
-      auto& st = self->state;
-      if (!st.started)
-        fail(self, fmt::format("not all processes joined within {}: {} did not",
-                               to_text(st.config.join_timeout), missing(st)));
     },
   };
 }

@@ -35,8 +35,10 @@ struct hub_config {
   membership_actor membership{};
   /// Outlives the hub.
   run_observer* observer = nullptr;
-  /// Timeout for all processes to join and connect their nodes.
-  std::chrono::nanoseconds join_timeout = std::chrono::seconds{60};
+  /// Prints a warning and adds it to the results.
+  std::function<void(std::string)> warn{};
+  /// Called when the nodes of a process can be reached, in each incarnation.
+  std::function<void(uint32_t process)> on_connected{};
   /// Returns the serialized snapshot from which a process resumes; empty for a
   /// new run.
   std::function<std::string(uint32_t process)> snapshot_for{};
@@ -71,8 +73,9 @@ struct hub_state {
 ///
 ///   joining ──all process_joined──> wiring ──all process_connected──> running
 ///      │                               │                                 │
-///      └──timeout, process_lost────────┴──────────── run ends ───────────┘
+///      └──process_lost─────────────────┴──────────── run ends ───────────┘
 ///
+/// There is no time limit, because heartbeats detect a process that has died.
 /// The coordinator takes over once all nodes can reach each other. With elastic
 /// membership, a process may be lost at any time, even before it has joined:
 /// the run starts or continues without it, and its next incarnation rejoins.

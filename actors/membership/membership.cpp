@@ -34,6 +34,10 @@ void membership_state::schedule(const membership_timer& x) {
 void membership_state::expire(const membership_timer& x) {
   auto id = x.node;
   auto pause = paused.find(id);
+  auto awaits_rejoin = x.what == membership_timer::action::await_server
+                       || x.what == membership_timer::action::await_workers;
+  if (awaits_rejoin && config.is_process_loading && config.is_process_loading())
+    return schedule(x);
   switch (x.what) {
     case membership_timer::action::restart:
       readmit(id);
@@ -453,8 +457,8 @@ void membership_state::release() {
     send_proposals(number);
 }
 
-/// Allows one minute for a process to start, counted from the end of the last
-/// one-time fault in the scenario.
+/// Allows one minute for a process to be launched, counted from the end of the
+/// last one-time fault in the scenario.
 membership_state::duration membership_state::rejoin_timeout() const {
   auto last = now();
   for (const auto& x : config.rules->faults)

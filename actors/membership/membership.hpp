@@ -61,6 +61,9 @@ struct membership_config {
   caf::actor evaluator{};
   /// Called once the nodes of a draining process have left the view.
   std::function<void(uint32_t process)> released{};
+  /// Whether a restarted process is alive and still loading, which extends the
+  /// wait for a server or its workers. Null in a single process.
+  std::function<bool()> is_process_loading{};
   /// Called with the actor's state and the number of a run snapshot, after the
   /// coordinator has been saved.
   std::function<void(membership_state&, int64_t number)> save_state{};

@@ -8,11 +8,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <fstream>
 #include <mutex>
 #include <sstream>
-#include <thread>
 
 namespace caps {
 
@@ -29,7 +27,6 @@ auto has_mechanism_of(const privacy_event& like) {
 
 /// Locks a file beside the ledger, because writing replaces the ledger itself.
 boost::interprocess::file_lock lock_ledger(const fs::path& file) {
-  using clock = std::chrono::steady_clock;
   auto refusal = [&](std::string_view reason) {
     return error(fmt::format("{}: cannot write the privacy ledger: {}",
                              file.string(), reason));
@@ -41,12 +38,8 @@ boost::interprocess::file_lock lock_ledger(const fs::path& file) {
     throw refusal("make its directory writable");
   try {
     boost::interprocess::file_lock result{name.c_str()};
-    for (auto end = clock::now() + std::chrono::minutes{1};
-         !result.try_lock();) {
-      if (clock::now() > end)
-        throw refusal("another process keeps it locked; end that process");
-      std::this_thread::sleep_for(std::chrono::milliseconds{1});
-    }
+    // The kernel releases the lock of a process that dies.
+    result.lock();
     return result;
   } catch (const boost::interprocess::interprocess_exception& e) {
     throw refusal(e.what());

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include <atomic>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -109,15 +110,31 @@ bool becomes_readable(int socket, std::chrono::milliseconds timeout) {
   return ready > 0;
 }
 
+/// The first report of a worker's supervisor; see `_supervise` in
+/// fork_server.py. The second is the wait status, as an `int`.
+struct worker_start_report {
+  int pid;
+  /// Ends with a null character.
+  char pytorch_version[60];
+};
+
+/// Not guarded by a mutex, which could be locked when this process forks.
+std::atomic<const char*> first_pytorch_version{""};
+
 /// Returns `nullopt` if the socket is closed.
-std::optional<int> receive_report(int socket) {
-  auto result = 0;
+template <class Report>
+std::optional<Report> receive_report(int socket) {
+  Report result{};
   if (::recv(socket, &result, sizeof result, 0) != sizeof result)
     return std::nullopt;
   return result;
 }
 
 } // namespace
+
+std::string worker_pytorch_version() {
+  return first_pytorch_version.load();
+}
 
 forked_worker::forked_worker(const forked_worker_options& options) {
   static std::mutex one_at_a_time; // so that only one thread starts a server
@@ -164,14 +181,19 @@ bool forked_worker::request(const python_fork_server& server,
        waited += interval)
     if (options.timeout.count() > 0 && waited >= options.timeout)
       return true;
-  pid_ = receive_report(reports_.get()).value_or(-1);
-  return pid_ > 0;
+  auto report = receive_report<worker_start_report>(reports_.get());
+  if (!report)
+    return false;
+  static const auto first_report = *report;
+  first_pytorch_version = first_report.pytorch_version;
+  pid_ = report->pid;
+  return true;
 }
 
 const std::optional<std::string>&
 forked_worker::wait(std::chrono::milliseconds timeout) {
   if (!exit_text_ && becomes_readable(reports_.get(), timeout)) {
-    auto status = receive_report(reports_.get());
+    auto status = receive_report<int>(reports_.get());
     exit_text_ = status ? wait_status_text(*status) : "lost its parent process";
   }
   return exit_text_;

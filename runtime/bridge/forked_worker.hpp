@@ -58,4 +58,8 @@ private:
   std::optional<std::string> exit_text_;
 };
 
+/// Returns `torch.__version__` in the Python workers of this process; empty
+/// before the first has started. Thread-safe.
+std::string worker_pytorch_version();
+
 } // namespace caps

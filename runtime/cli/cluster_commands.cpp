@@ -140,7 +140,8 @@ void declare_join(CLI::App& app, join_options& options) {
   app.add_option("--listen", options.listen,
                  "ADDRESS:PORT to listen on for other hosts; port 0 selects "
                  "a free port [all addresses, a free port]");
-  app.add_flag("--once", options.once, "Exit after one run");
+  app.add_flag("--once", options.once,
+               "Exit after one run, with its exit code");
   app
     .add_option("--recordings", options.recordings,
                 "Directory for recording shards until the head collects them "

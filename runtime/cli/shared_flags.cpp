@@ -1,5 +1,6 @@
 #include "runtime/cli/shared_flags.hpp"
 
+#include "messages/base/options.hpp"
 #include "runtime/os/installed_files.hpp"
 
 namespace caps {
@@ -94,6 +95,19 @@ void add_scheduler_options(CLI::App& app, scheduler_options& options) {
       "With a job scheduler: port of the head [7470; under Slurm, offset "
       "by the job ID]")
     ->check(CLI::Range(1, 65535));
+  auto set_join_timeout = [&options](const std::string& text) {
+    try {
+      options.join_timeout = parse_duration(text);
+    } catch (const input_error& e) {
+      throw CLI::ValidationError("--join-timeout", e.what());
+    }
+  };
+  app
+    .add_option_function<std::string>(
+      "--join-timeout", set_join_timeout,
+      "With a job scheduler: how long to wait for it to start the program on "
+      "the other hosts [2min; for join, no limit]")
+    ->type_name("TIME");
 }
 
 } // namespace caps

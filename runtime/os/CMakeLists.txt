@@ -7,6 +7,7 @@ caps_sources(engine GROUP os
   fd_passing.cpp
   file_descriptors.cpp
   heartbeat.cpp
+  idle_timeout.cpp
   interrupt.cpp
   jobs.cpp
   limits.cpp

@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "runtime/os/idle_timeout.hpp"
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,9 +24,9 @@ constexpr heartbeat::duration heartbeat_gap_max = 1s;
 } // namespace
 
 heartbeat::heartbeat(int socket, std::function<void()> on_lost,
-                     failure_detector detector)
+                     failure_detector detector, pid_t peer)
   : socket_(socket), on_lost_(std::move(on_lost)),
-    detector_(std::move(detector)),
+    detector_(std::move(detector)), peer_(peer),
     thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
 heartbeat::~heartbeat() {
@@ -60,7 +61,8 @@ void heartbeat::work(const std::stop_token& stop) {
         || stop.stop_requested())
       return;
     auto now = clock::now();
-    silent += std::min(now - last, heartbeat_gap_max);
+    if (silent < 2 * beat_interval || !is_any_process_busy({peer_}))
+      silent += std::min(now - last, heartbeat_gap_max);
     last = now;
     if (beat())
       detector_.record_heartbeat(std::exchange(silent, duration{0}));

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <sys/types.h>
 #include <thread>
 
 namespace caps {
@@ -24,8 +25,11 @@ public:
   ///   out
   /// @param detector determines the timeout; time during which this process is
   ///   suspended does not count
+  /// @param peer the other process, or 0 if unknown. Its silence does not count
+  ///   while it is busy, as when it loads its libraries from a slow disk.
   explicit heartbeat(int socket, std::function<void()> on_lost = {},
-                     failure_detector detector = failure_detector{limit});
+                     failure_detector detector = failure_detector{limit},
+                     pid_t peer = 0);
 
   /// Stops and closes the socket.
   ~heartbeat();
@@ -47,6 +51,7 @@ private:
   int socket_;
   std::function<void()> on_lost_;
   failure_detector detector_;
+  pid_t peer_;
   std::atomic<duration> silent_for_{};
   std::atomic<bool> lost_{false};
   std::jthread thread_;

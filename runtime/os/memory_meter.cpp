@@ -97,9 +97,14 @@ std::vector<pid_t> worker_supervisors(const python_fork_server& server) {
 
 } // namespace
 
-std::set<pid_t> own_process_tree() {
+std::set<pid_t> process_tree_of(pid_t root) {
   std::set<pid_t> result;
-  add_process_tree(getpid(), result);
+  add_process_tree(root, result);
+  return result;
+}
+
+std::set<pid_t> own_process_tree() {
+  auto result = process_tree_of(getpid());
   if (auto server = current_python_fork_server())
     for (auto supervisor : worker_supervisors(*server)) {
       add_process_tree(supervisor, result);

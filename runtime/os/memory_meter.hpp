@@ -23,6 +23,9 @@ resident_memory resident_memory_of(pid_t pid);
 /// Largest resident memory of a process so far, in bytes.
 uint64_t peak_memory_bytes(pid_t pid = getpid());
 
+/// Returns a process and its descendants.
+std::set<pid_t> process_tree_of(pid_t root);
+
 /// Returns this process and its descendants. Their Python workers and the
 /// `python_fork_server` count as descendants, whoever has started the server.
 std::set<pid_t> own_process_tree();

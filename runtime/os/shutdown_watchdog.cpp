@@ -6,6 +6,8 @@
 
 #include <cstdio>
 
+#include "runtime/os/idle_timeout.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include <unistd.h>
 
 namespace caps {
@@ -34,10 +36,14 @@ void shutdown_watchdog::watch() {
   std::unique_lock lock{mutex_};
   changed_.wait(lock,
                 [this] { return disarmed_ || pending_exit_.has_value(); });
-  // Wait in slices, so that a pause of the process does not use up the limit.
-  constexpr int slices = 10;
-  for (int i = 0; i < slices; ++i)
-    if (changed_.wait_for(lock, limit_ / slices, [this] { return disarmed_; }))
+  // After a failure or an interrupt, a busy thread may be in an endless loop.
+  idle_timeout timeout{limit_, [this] {
+                         return pending_exit_->code == exit_code::success
+                                && is_any_process_busy(own_process_tree());
+                       }};
+  while (!timeout.has_expired())
+    if (changed_.wait_for(lock, idle_timeout::sample_interval,
+                          [this] { return disarmed_; }))
       return;
   auto text = fmt::format("the run has ended, but its actors did not shut down "
                           "within {} s; forcing exit\n",

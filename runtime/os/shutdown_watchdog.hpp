@@ -17,7 +17,9 @@ namespace caps {
 /// the objects it guards, so that it is destroyed last.
 class shutdown_watchdog {
 public:
-  /// @param limit maximum duration of the teardown
+  /// @param limit maximum duration of the teardown. After a successful run,
+  /// only
+  ///   its idle time counts; see `idle_timeout`.
   explicit shutdown_watchdog(std::chrono::milliseconds limit
                              = std::chrono::seconds{10});
 

@@ -122,12 +122,15 @@ run_end execution::run(const std::filesystem::path& out,
 }
 
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec) {
-  return std::make_unique<heartbeat>(STDIN_FILENO, [i = spec.process] {
-    print_diagnostic(
-      "process {}: error: no heartbeat from the launching process for {} s\n",
-      i, heartbeat::limit.count());
-    ::_exit(static_cast<int>(exit_code::lost));
-  });
+  return std::make_unique<heartbeat>(
+    STDIN_FILENO,
+    [i = spec.process] {
+      print_diagnostic(
+        "process {}: error: no heartbeat from the launching process for {} s\n",
+        i, heartbeat::limit.count());
+      ::_exit(static_cast<int>(exit_code::lost));
+    },
+    failure_detector{heartbeat::limit}, ::getppid());
 }
 
 void write_exit_reason(const launch_spec& spec,
@@ -176,9 +179,12 @@ exit_code run_launched_worker(const run_plan& plan,
 exit_code join_head(const job& job, const scheduler_options& options) {
   host_service_settings service_settings;
   service_settings.once = true;
-  service_settings.connect_timeout = std::chrono::minutes{2};
+  service_settings.connect_timeout
+    = options.join_timeout.value_or(job_join_timeout);
   service_settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
+  // Only the head exits with the run's outcome. A scheduler would react to a
+  // failure here by killing the head, which is still writing the results.
   join_job(job, options, service_settings);
   return *service_settings.interrupted ? exit_code::interrupted
                                        : exit_code::success;

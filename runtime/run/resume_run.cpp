@@ -24,6 +24,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/os/directory_lock.hpp"
 #include <algorithm>
 #include <optional>
@@ -166,6 +167,7 @@ exit_code resume_run(const resume_options& options,
              ? exit_code::success
              : join_head(*scheduler_job, options);
   auto hosts = hosts_of(options, scheduler_job);
+  auto early_listener = scheduler_job ? postpone_hosts(*hosts) : nullptr;
   auto others = options.settings;
   auto length = take_length_settings(others);
   if (!others.empty())
@@ -275,6 +277,7 @@ exit_code resume_run(const resume_options& options,
   return run_and_report(
     plan, settings, reports,
     [&](const run_services& services, memory_meter& memory) {
+      early_listener.reset();
       if (on_real_clock)
         return training.run(reports.out, services, memory,
                             options.metrics_port);

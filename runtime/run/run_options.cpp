@@ -71,6 +71,8 @@ std::optional<hosts_file> hosts_of(const placement_options& options,
                       "remove --processes or --hosts");
   auto result = job ? hosts_of(*job, options.cluster_folder)
                     : read_hosts_file(options.hosts);
+  if (job)
+    result.join_timeout = options.join_timeout.value_or(job_join_timeout);
   if (options.head_only)
     result.head.reset();
   result.term = options.term;

@@ -24,6 +24,7 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/cluster/hosts/cluster_head.hpp"
 #include <unistd.h>
 
 namespace caps {
@@ -66,6 +67,7 @@ exit_code run_with_launch_spec(const run_options& options,
   settings.setup = &setup;
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job);
+  auto early_listener = job ? postpone_hosts(*hosts) : nullptr;
   check_pinned_files(spec.policy); // reading a scenario executes its code
   auto loaded = load_run(
     options,
@@ -128,6 +130,7 @@ exit_code run_with_launch_spec(const run_options& options,
   auto code = run_and_report(
     plan, settings, reports,
     [&](const run_services& services, memory_meter& memory) {
+      early_listener.reset();
       // Earlier results have been moved aside by now.
       if (options.view)
         page.emplace(out, options.json);

@@ -12,8 +12,7 @@
 # - A source file includes its own header first, so that header is known to be
 #   self-contained.
 # - Code below runtime/ does not sleep, read the wall clock or draw random
-#   numbers that do not derive from the scenario's seed. The exception is the
-#   wait for the lock of a privacy ledger file, which no simulation has.
+#   numbers that do not derive from the scenario's seed.
 # - Only runtime/os and _worker/linux.py use interfaces that only Linux has.
 cmake_minimum_required(VERSION 3.25)
 
@@ -117,8 +116,7 @@ function(check_file layer file)
     message(SEND_ERROR "${file} does not include ${own_header} first")
   endif()
   file(STRINGS ${ROOT}/${file} calls REGEX "${nondeterministic}")
-  if(calls AND NOT layer STREQUAL "runtime"
-     AND NOT file STREQUAL "actors/node/privacy_ledger.cpp")
+  if(calls AND NOT layer STREQUAL "runtime")
     message(SEND_ERROR "${file} has '${calls}': take time and randomness from "
       "the node context")
   endif()

@@ -306,12 +306,12 @@ inline auto fields(const deadline_tick&) {
 }
 
 inline run_identity sample(of<run_identity>, const sample_actors&) {
-  return {"1.0", 1ull << 63, 12, {"mine 0123", "yours 4567"}};
+  return {"1.0", 1ull << 63, 12, {"mine 0123", "yours 4567"}, "2.5.1"};
 }
 
 inline auto fields(const run_identity& x) {
-  const auto& [version, layout, data, plugins] = x;
-  return std::tuple{version, layout, data, plugins};
+  const auto& [version, layout, data, plugins, pytorch] = x;
+  return std::tuple{version, layout, data, plugins, pytorch};
 }
 
 inline process_joined sample(of<process_joined>, const sample_actors& actors) {

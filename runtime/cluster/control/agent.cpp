@@ -9,6 +9,8 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include "runtime/os/idle_timeout.hpp"
+#include <algorithm>
 #include <optional>
 
 namespace caps {
@@ -26,7 +28,7 @@ struct agent_state {
 
   struct pending_stop {
     stop_request request;
-    caf::actor_clock::time_point deadline;
+    idle_timeout grace;
     caf::typed_response_promise<shard_offer> reply;
   };
 
@@ -49,6 +51,9 @@ struct agent_state {
   }
 
   agent_reply launch(launch_request request) {
+    if (config.head_timeout.count() > 0)
+      config.head_timeout
+        = std::max(config.head_timeout, request.failure_timeout);
     try {
       auto scenario_file = config.delegate->prepare(request);
       launcher.launch(std::move(request), scenario_file);
@@ -62,14 +67,17 @@ struct agent_state {
   begin_stop(const stop_request& request) {
     for (auto process : request.starting)
       launcher.kill(process);
-    stop = {request, self->clock().now() + request.grace,
-            self->make_response_promise<shard_offer>()};
+    auto is_finishing = [has_succeeded = request.outcome == 0] {
+      return has_succeeded && is_any_process_busy(own_process_tree());
+    };
+    stop = pending_stop{request, idle_timeout{request.grace, is_finishing},
+                        self->make_response_promise<shard_offer>()};
     return stop->reply;
   }
 
   void poll() {
     self->delayed_send(self, agent_poll_interval, caf::tick_atom::value);
-    if (stop && self->clock().now() > stop->deadline)
+    if (stop && stop->grace.has_expired())
       launcher.kill_all();
     for (auto& x : launcher.take_exited()) {
       config.delegate->on_process_exited(x);

@@ -34,7 +34,8 @@ public:
 struct agent_config {
   /// Must outlive the agent.
   agent_delegate* delegate = nullptr;
-  /// Time without a request after which the head is lost; zero for none.
+  /// Time without a request after which the head is lost; zero for none. A run
+  /// with a longer `launch_request::failure_timeout` extends it.
   caf::timespan head_timeout{0};
   worker_launcher::settings launcher{};
 };

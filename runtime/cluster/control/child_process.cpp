@@ -76,14 +76,14 @@ child_process::child_process(const std::vector<std::string>& arguments,
   there = {};
   pause_ = suspend_forwarder{pid_};
   heartbeat_ = std::make_unique<heartbeat>(
-    here.release(), std::function<void()>{}, std::move(detector));
+    here.release(), std::function<void()>{}, std::move(detector), pid_);
 }
 
 child_process::child_process(pid_t pid, int heartbeat_fd,
                              failure_detector detector)
   : pid_(pid), pause_(pid),
     heartbeat_(std::make_unique<heartbeat>(
-      heartbeat_fd, std::function<void()>{}, std::move(detector))) {}
+      heartbeat_fd, std::function<void()>{}, std::move(detector), pid)) {}
 
 child_process::~child_process() {
   if (pid_ > 0)

@@ -40,12 +40,15 @@ struct launch_request {
 
 /// Waits for the agent's processes to exit, and kills those that do not.
 struct stop_request {
+  /// After a successful run, only idle time counts; see `idle_timeout`.
   caf::timespan grace{0};
   /// Processes that get no grace period, because they are still starting.
   std::vector<uint32_t> starting{};
   /// Identify the recording shard to offer; `recording` is empty for none.
   std::string recording{};
   uint32_t process = 0;
+  /// The `exit_code` of the run; success for a host that leaves it.
+  uint8_t outcome = 0;
 };
 
 /// Reads a chunk of the offered shard.
@@ -106,7 +109,7 @@ typename Inspector::result_type inspect(Inspector& f, launch_request& x) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stop_request& x) {
-  return f(x.grace, x.starting, x.recording, x.process);
+  return f(x.grace, x.starting, x.recording, x.process, x.outcome);
 }
 
 template <class Inspector>

@@ -16,6 +16,8 @@
 #include <string>
 #include <vector>
 
+#include "runtime/os/idle_timeout.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -35,14 +37,16 @@ constexpr size_t fork_request_bytes_max = size_t{64} << 10;
   throw error(fmt::format("cannot {}: {}", message, std::strerror(errno)));
 }
 
-/// Counts short waits, so that the time during which this process is suspended
-/// does not count toward the timeout.
-bool receive_pid(int channel, pid_t& pid) {
-  constexpr int poll_ms = 100;
-  constexpr int polls_max = 100;
+/// Forking takes long if the server holds a large dataset.
+bool receive_pid(int channel, pid_t server, pid_t& pid) {
+  idle_timeout timeout{std::chrono::seconds{10}, [server] {
+                         return is_any_process_busy(process_tree_of(server));
+                       }};
   pollfd answer{channel, POLLIN, 0};
-  for (int i = 0; i < polls_max; ++i)
-    if (::poll(&answer, 1, poll_ms) > 0)
+  while (!timeout.has_expired())
+    if (::poll(&answer, 1,
+               static_cast<int>(idle_timeout::sample_interval.count()))
+        > 0)
       return ::recv(channel, &pid, sizeof pid, 0) == sizeof pid && pid > 0;
   throw fork_timeout_error("the fork server did not answer within 10 s");
 }
@@ -153,7 +157,7 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
   pid_t copy = -1;
   if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
       || !send_fds(channel_.get(), fork_request, files)
-      || !receive_pid(channel_.get(), copy))
+      || !receive_pid(channel_.get(), pid_, copy))
     throw error("cannot fork a worker process");
   detector.expect_fast_start();
   return child_process{copy, here.release(), std::move(detector)};

@@ -93,9 +93,41 @@ private:
   std::vector<uint32_t> all_;
 };
 
+/// The restarted processes that are alive, but have not joined the run yet.
+/// Thread-safe.
+class loading_processes {
+public:
+  void update(const process_group::events& events) {
+    std::lock_guard lock{mutex_};
+    for (auto process : events.restarts)
+      launch_times_[process] = std::chrono::steady_clock::now();
+    for (const auto& loss : events.losses)
+      launch_times_.erase(loss.message.process);
+  }
+
+  void mark_joined(uint32_t process) {
+    std::lock_guard lock{mutex_};
+    launch_times_.erase(process);
+  }
+
+  /// Ignores recent launches, or a process that fails at every start would
+  /// keep the run waiting forever.
+  bool any() {
+    std::lock_guard lock{mutex_};
+    return std::ranges::any_of(launch_times_, [](const auto& entry) {
+      return std::chrono::steady_clock::now() - entry.second > 10s;
+    });
+  }
+
+private:
+  std::mutex mutex_;
+  std::map<uint32_t, std::chrono::steady_clock::time_point> launch_times_;
+};
+
 /// Describes how the head's actors reach the nodes.
 remote_actors workers_of(const run_plan& plan, const placement& placement,
-                         data_plane& plane, released_processes& released) {
+                         data_plane& plane, released_processes& released,
+                         loading_processes& loading) {
   remote_actors result;
   result.node_proxy = [&plane, &placement](node_id, node_id to) {
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
@@ -107,6 +139,7 @@ remote_actors workers_of(const run_plan& plan, const placement& placement,
                                            failure_detector::adaptive_max)
         + result.transfer_allowance;
   result.released = [&released](uint32_t process) { released.add(process); };
+  result.is_process_loading = [&loading] { return loading.any(); };
   return result;
 }
 
@@ -126,16 +159,17 @@ caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
 
 /// @param config the result of `snapshot_exchange`
 caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
-                     const process_group& all, data_plane& plane,
-                     const actor_handles& actors, run_observer& observer,
-                     hub_config config) {
+                     process_group& all, loading_processes& loading,
+                     data_plane& plane, const actor_handles& actors,
+                     run_observer& observer, hub_config config) {
   for (size_t i = 0; i < all.size(); ++i)
     config.processes.push_back({all.name_of(i),
                                 plane.make_proxy(to_hub, to_host, i),
                                 all.node_placement().nodes_of(i)});
   config.identity = identity_of(plan);
-  if (config.snapshot_for) // the nodes' states cross the links first
-    config.join_timeout += transfer_allowance(plan) * plan.training.nodes;
+  config.warn = std::bind_front(&process_group::warn, &all);
+  config.on_connected
+    = std::bind_front(&loading_processes::mark_joined, &loading);
   config.snapshot_bytes_max = snapshot_share_bytes_max(plan);
   config.coordinator = actors.coordinator;
   config.membership = caf::actor_cast<membership_actor>(actors.membership);
@@ -197,11 +231,14 @@ void apply_events(process_group::events all, bool is_elastic, data_plane& plane,
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
                       process_group& all, hub_handle& hub, data_plane& plane,
-                      released_processes& released) {
+                      released_processes& released,
+                      loading_processes& loading) {
   bool stopping = false;
   while (!watch.wait_for(0ms)) {
-    apply_events(all.poll(process_poll_interval, watch.started() && !stopping),
-                 all.is_elastic(), plane, hub, watch);
+    auto changes
+      = all.poll(process_poll_interval, watch.started() && !stopping);
+    loading.update(changes);
+    apply_events(std::move(changes), all.is_elastic(), plane, hub, watch);
     // No node waits for the nodes of these leaving hosts any more.
     for (auto process : released.take()) {
       all.dismiss(process);
@@ -224,12 +261,12 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
 
 /// Stops all processes. Those still starting up get no grace period.
 void stop_processes(process_group& all, const data_plane& plane,
-                    std::chrono::milliseconds grace) {
+                    exit_code outcome, std::chrono::milliseconds grace) {
   std::vector<uint32_t> starting;
   for (uint32_t i = 0; i < all.size(); ++i)
     if (plane.is_opening(i))
       starting.push_back(i);
-  all.finish(grace, starting);
+  all.finish(outcome, grace, starting);
 }
 
 } // namespace
@@ -256,6 +293,7 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
   // Objects that actors reference must outlive the actor system.
   std::unique_ptr<snapshot_assembler> assembler;
   released_processes released;
+  loading_processes loading;
   local_actors local{{}, &watch};
   local.finish_requested = settings.finish_requested;
   if (auto recording = services.events) {
@@ -273,13 +311,13 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
     auto hub = std::make_shared<hub_handle>();
     data_plane plane{system, head_data_plane_settings(
                                plan, all, std::move(streams), hub, watch)};
-    auto owner
-      = process.spawn(workers_of(plan, all.node_placement(), plane, released));
+    auto owner = process.spawn(
+      workers_of(plan, all.node_placement(), plane, released, loading));
     const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};
       hub->hub = owner.adopt(
-        spawn_hub(system, plan, all, plane, actors, watch,
+        spawn_hub(system, plan, all, loading, plane, actors, watch,
                   snapshot_exchange(all.node_placement(), assembler.get(),
                                     settings.from)));
     }
@@ -292,11 +330,12 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
                                              plane, actors))}};
     std::erase_if(receivers, [](const auto& entry) { return !entry.second; });
     plane.start(std::move(receivers));
-    auto end = supervise_run(watch, settings, all, *hub, plane, released);
+    auto end
+      = supervise_run(watch, settings, all, *hub, plane, released, loading);
     caf::anon_send(hub->hub,
                    run_over{static_cast<int32_t>(end.code), end.text});
     auto grace = worker_exit_grace + transfer_allowance(plan);
-    stop_processes(all, plane, watch.started() ? grace : 0ms);
+    stop_processes(all, plane, end.code, watch.started() ? grace : 0ms);
     return end;
   });
 }

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <future>
 #include <map>
 #include <optional>
@@ -19,7 +20,8 @@ namespace {
 
 constexpr std::chrono::milliseconds agent_heartbeat_interval{250};
 
-/// Only for an agent that is stuck but still answers heartbeats.
+/// Only for an agent that is stuck but still answers heartbeats. The grace
+/// period of its processes, which grows with the model, is added.
 constexpr std::chrono::minutes agent_request_timeout{5};
 
 /// Outstanding chunk requests; pipelining hides the round-trip time.
@@ -54,7 +56,8 @@ struct host_monitor_state {
   /// A failed request, or an `error` from `f`, closes the monitor.
   template <class Reply, class Request, class F>
   void ask(Request x, F f) {
-    self->request(config.agent, agent_request_timeout, std::move(x))
+    self
+      ->request(config.agent, agent_request_timeout + stop_grace, std::move(x))
       .then(
         [this, f](const Reply& reply) {
           detector.record_heartbeat(std::exchange(silent, {}));
@@ -143,7 +146,9 @@ struct host_monitor_state {
 
   void stop(stop_request request) {
     // The agent sends no heartbeats while it recovers a shard.
-    detector = failure_detector{heartbeat::limit};
+    detector = failure_detector{std::max<caf::timespan>(
+      {heartbeat::limit, config.session.failure_timeout, request.grace})};
+    stop_grace = request.grace;
     ask<shard_offer>(std::move(request), [this](const shard_offer& offer) {
       if (config.shard.empty() || offer.path.empty())
         return release();
@@ -169,6 +174,7 @@ struct host_monitor_state {
   host_monitor_config config;
   failure_detector detector;
   caf::timespan silent{0};
+  caf::timespan stop_grace{0};
   std::string revocations_sent;
   /// The incarnation of each process that the agent runs.
   std::map<uint32_t, uint32_t> running;

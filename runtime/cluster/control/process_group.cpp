@@ -27,8 +27,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Time for a process to load the scenario and dataset and to connect.
-constexpr auto process_start_timeout = 90s;
+/// Delay of the first note on a process that is still loading; then it doubles.
+constexpr auto first_loading_note = 30s;
 
 /// Time for the process of a leaving host to exit.
 constexpr auto leave_grace = 5s;
@@ -205,6 +205,7 @@ const host_spec* process_group::host_of(size_t process) const {
 void process_group::attach(size_t process,
                            std::unique_ptr<byte_stream> stream) {
   boost::asio::post(io_, [this, process, x = std::move(stream)]() mutable {
+    members_[process].is_loading = false;
     if (members_[process].is_running)
       events_.arrivals.push_back({process, std::move(x)});
   });
@@ -236,7 +237,7 @@ void process_group::wait(std::chrono::milliseconds timeout) {
 
 void process_group::launch(size_t process) {
   auto& x = members_[process];
-  x.is_running = x.was_launched = true;
+  x.is_running = x.is_loading = x.was_launched = true;
   x.launch_time = clock::now();
   auto request = request_;
   request.threads = x.host.threads;
@@ -266,13 +267,14 @@ process_group::start(placement placement) {
   for (uint32_t i = 0; i < size(); ++i)
     members_[i].monitor ? launch(i) : lose({i, "has not joined yet"});
   std::vector<std::unique_ptr<byte_stream>> result(size());
-  auto deadline = clock::now() + process_start_timeout;
+  auto note_delay = first_loading_note;
   for (size_t i = 0; i < size(); ++i)
     while (members_[i].is_running && result[i] == nullptr) {
-      if (clock::now() > deadline)
-        throw error(fmt::format("{} did not start its process within {}",
-                                name_of(i), to_text(process_start_timeout)),
-                    exit_code::lost);
+      if (clock::now() - members_[i].launch_time > note_delay) {
+        print_diagnostic("note: {} is alive, and has been loading for {} s\n",
+                         name_of(i), note_delay.count());
+        note_delay *= 2;
+      }
       wait(100ms);
       for (auto& x : std::exchange(events_.arrivals, {}))
         result[x.process] = std::move(x.stream);
@@ -297,6 +299,7 @@ process_group::events process_group::poll(std::chrono::milliseconds timeout,
       auto verb = x.was_launched ? "restarting" : "starting";
       print_diagnostic("note: {} {}\n", verb, name_of(i));
       launch(i);
+      events_.restarts.push_back(static_cast<uint32_t>(i));
     }
   wait(timeout);
   return std::exchange(events_, {});
@@ -310,6 +313,8 @@ void process_group::stop(size_t process, stop_request request, bool leave) {
     return;
   request.recording = x.was_launched ? shards_.run : "";
   request.process = static_cast<uint32_t>(process);
+  if (x.is_loading)
+    request.starting.push_back(request.process);
   caf::anon_send(x.monitor, std::move(request), release_request{leave});
 }
 
@@ -317,12 +322,16 @@ void process_group::dismiss(size_t process) {
   stop(process, {leave_grace}, true);
 }
 
-void process_group::finish(std::chrono::milliseconds grace,
+void process_group::finish(exit_code outcome, std::chrono::milliseconds grace,
                            const std::vector<uint32_t>& starting) {
   // A host that reconnects meanwhile gets another monitor.
   auto awaited = members_;
   for (size_t i = 0; i < size(); ++i)
-    stop(i, {grace, starting}, false);
+    stop(i,
+         {.grace = grace,
+          .starting = starting,
+          .outcome = static_cast<uint8_t>(outcome)},
+         false);
   for (size_t i = 0; i < size(); ++i)
     while (awaited[i].monitor && members_[i].monitor == awaited[i].monitor)
       wait(100ms);

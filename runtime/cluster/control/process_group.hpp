@@ -56,8 +56,10 @@ public:
     uint32_t incarnation = 0;
   };
 
-  /// What happened since the last `poll`. Arrivals precede losses.
+  /// What happened since the last `poll`. Restarts and arrivals precede losses.
   struct events {
+    /// The processes that were launched again.
+    std::vector<uint32_t> restarts;
     /// The streams to restarted processes.
     std::vector<arrival> arrivals;
     /// Once per incarnation, which is then excluded even if it resumes.
@@ -100,10 +102,10 @@ public:
 
   // -- the run ----------------------------------------------------------------
 
-  /// Launches the processes whose host is connected and waits for them. The
-  /// first `poll` reports the others as lost.
+  /// Launches the processes whose host is connected and waits for them, for as
+  /// long as they send heartbeats. The first `poll` reports the others as lost.
   /// @returns the stream to each process; null for lost ones
-  /// @throws error if a process is lost and cannot be restarted, or is too slow
+  /// @throws error if a process is lost and cannot be restarted
   std::vector<std::unique_ptr<byte_stream>> start(placement placement);
 
   /// Waits for events, up to `timeout`.
@@ -116,8 +118,9 @@ public:
 
   /// Waits up to `grace` for the processes to exit, kills the rest, and
   /// downloads the recording shards. A missing shard is a warning.
+  /// @param outcome that of the run, for the hosts
   /// @param starting processes that get no grace period
-  void finish(std::chrono::milliseconds grace,
+  void finish(exit_code outcome, std::chrono::milliseconds grace,
               const std::vector<uint32_t>& starting);
 
   /// Returns the specifications of the processes whose host never joined.
@@ -146,6 +149,8 @@ private:
     /// Why the last host was disconnected.
     std::string close_reason{};
     bool is_running = false;
+    /// Whether the latest incarnation has not opened its stream yet.
+    bool is_loading = false;
     bool was_launched = false;
     uint32_t incarnation = 0;
     clock::time_point launch_time{};

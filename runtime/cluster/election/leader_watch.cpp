@@ -27,7 +27,7 @@ election_view leader_watch::await_head(const std::atomic<bool>* interrupted,
                                        bool until_finished) const {
   for (;; std::this_thread::sleep_for(leader_poll_interval / 10)) {
     auto result = view();
-    if (result.head || (until_finished && result.finished)
+    if (result.head || (until_finished && result.outcome)
         || (interrupted != nullptr && *interrupted))
       return result;
   }
@@ -55,7 +55,7 @@ void leader_watch::refresh() {
       next.head = parse_endpoint(leader.value, "the leader's address in etcd");
   }
   if (!next.head)
-    next.finished = parse_run_commit(election_.committed()).outcome.has_value();
+    next.outcome = parse_run_commit(election_.committed()).outcome;
   std::lock_guard lock{mutex_};
   view_ = std::move(next);
 }

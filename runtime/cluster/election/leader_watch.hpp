@@ -2,6 +2,7 @@
 
 #include "runtime/cluster/election/leader_election.hpp"
 
+#include "messages/base/errors.hpp"
 #include <atomic>
 #include <cstdint>
 #include <mutex>
@@ -16,8 +17,8 @@ struct election_view {
   int64_t term = 0;
   /// The address of that term's leader, while it leads and listens.
   std::optional<endpoint> head;
-  /// Whether a leader has committed the outcome of the run.
-  bool finished = false;
+  /// The outcome of the run, once a leader has committed it.
+  std::optional<exit_code> outcome{};
 };
 
 /// Follows an election from a thread, so that readers never wait for etcd.

@@ -42,21 +42,21 @@ fs::path identity_or_default(const fs::path& identity) {
 
 /// Serves runs in a scheduler job. The job's first host is reserved for the
 /// user to start the head on.
-void serve_job(const job& job, const join_options& options,
-               const host_service_settings& settings) {
-  if (!job.is_head()) {
-    join_job(job, options, settings);
-    return;
-  }
+exit_code serve_job(const job& job, const join_options& options,
+                    const host_service_settings& settings) {
+  if (!job.is_head())
+    return join_job(job, options, settings);
   print_diagnostic("host {} is the head of this job: start a run here\n",
                    job.own);
   // Stay alive: Kubernetes restarts a pod that exits.
   while (options.kubernetes && !*settings.interrupted)
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  return exit_code::success;
 }
 
 /// Serves the runs of a head with a fixed address, or of the elected heads.
-void serve_head(const join_options& options, host_service_settings settings) {
+exit_code serve_head(const join_options& options,
+                     host_service_settings settings) {
   if (options.head.empty() == options.rendezvous.empty())
     throw input_error("join: expected HEAD:PORT, --slurm, --mpi, --kubernetes "
                       "or --rendezvous; specify exactly one");
@@ -84,12 +84,12 @@ void serve_head(const join_options& options, host_service_settings settings) {
     if (election) {
       auto view = election->await_head(settings.interrupted, settings.once);
       if (!view.head)
-        return;
+        return view.outcome.value_or(exit_code::success);
       settings.head = *view.head;
     }
     enroll_this_host(settings, token, options.keep_identity);
   }
-  serve_runs(settings);
+  return serve_runs(settings);
 }
 
 /// Sends one authenticated request to the head and returns the reply.
@@ -164,10 +164,13 @@ exit_code join_cluster(const join_options& options) {
   if (!options.listen.empty())
     settings.listen = parse_endpoint(options.listen, "--listen");
   settings.once = options.once;
+  settings.connect_timeout
+    = options.join_timeout.value_or(std::chrono::nanoseconds{0});
   settings.recordings = options.recordings;
   settings.interrupted = &watch_interrupts(false);
   ignore_sigpipe();
   auto has_head = !options.head.empty() || !options.rendezvous.empty();
+  auto outcome = exit_code::success;
   if (auto scheduler_job = job_of(options, has_head)) {
     if (!options.token_file.empty() || !options.identity.empty())
       throw input_error("--token-file and --identity cannot be used in a "
@@ -176,11 +179,11 @@ exit_code join_cluster(const join_options& options) {
     if (!options.permissions.empty())
       settings.policy
         = make_host_policy(options.permissions, {options.cluster_folder});
-    serve_job(*scheduler_job, options, settings);
+    outcome = serve_job(*scheduler_job, options, settings);
   } else {
-    serve_head(options, settings);
+    outcome = serve_head(options, settings);
   }
-  return *settings.interrupted ? exit_code::interrupted : exit_code::success;
+  return *settings.interrupted ? exit_code::interrupted : outcome;
 }
 
 } // namespace caps

@@ -138,7 +138,9 @@ public:
         break;
       if (clock::now() > deadline)
         throw error(fmt::format("timed out after {} waiting for {}; run "
-                                "`caps_runtime join {}` on each missing host",
+                                "`caps_runtime join {}` on each missing host, "
+                                "or raise join_timeout in the hosts file "
+                                "(under a scheduler, --join-timeout)",
                                 to_text(hosts_.join_timeout), missing,
                                 hosts_.listen.text()),
                     exit_code::lost);
@@ -217,6 +219,18 @@ void check_placement(const run_plan& plan, const hosts_file& hosts) {
   if (plan.scenario.network.connections > 1)
     throw input_error("network.connections: real hosts use one TCP connection "
                       "per pair; remove this key, or simulate the run");
+}
+
+std::unique_ptr<tls_listener> postpone_hosts(const hosts_file& hosts) {
+  tls_listener::settings settings;
+  settings.tls
+    = std::make_shared<tls_context>(load_head_identity(hosts.identity));
+  settings.decide = [](const connection_request&) {
+    return refused_temporarily("the head is still loading the scenario");
+  };
+  settings.log = [](const std::string&) {};
+  settings.socket = listen_on(hosts.listen);
+  return std::make_unique<tls_listener>(std::move(settings));
 }
 
 run_end run_on_hosts(const run_plan& plan, const run_settings& settings,

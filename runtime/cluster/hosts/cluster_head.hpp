@@ -7,8 +7,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "runtime/cluster/transport/listener.hpp"
 #include <filesystem>
 #include <functional>
+#include <memory>
 
 namespace caps {
 
@@ -16,6 +18,12 @@ namespace caps {
 /// @throws input_error if the nodes cannot be placed, or if hosts may be late
 ///   although membership is not elastic
 void check_placement(const run_plan& plan, const hosts_file& hosts);
+
+/// Listens at the head's address, and tells hosts to try again later. The other
+/// hosts of a scheduler job thus wait for a head that loads for a long time,
+/// but not for one that has failed. Destroy the result before `run_on_hosts`.
+/// @throws error if the identity or the address is unusable
+std::unique_ptr<tls_listener> postpone_hosts(const hosts_file& hosts);
 
 /// Runs a plan on a cluster, with this process as the head. Waits for the hosts
 /// to connect and places the nodes on them.

@@ -60,6 +60,8 @@ struct session_outcome {
   bool lost_run = false;
   /// Whether this host has been released from an ongoing run.
   bool left = false;
+  /// The outcome of the run, as the head has told it.
+  exit_code code = exit_code::lost;
 };
 
 /// This host's files and log in one session with a head.
@@ -104,6 +106,10 @@ public:
 
   fs::path find_shard(const stop_request& x) override {
     outcome_.lost_run = false;
+    outcome_.code = static_cast<exit_code>(x.outcome);
+    if (outcome_.code != exit_code::success)
+      log(fmt::format(
+        "the run ended with exit code {}; the head has the reason", x.outcome));
     warn_on_error("", [&] { shard_ = shard_path(x.recording, x.process); });
     return close_shard() ? shard_ : "";
   }
@@ -193,7 +199,7 @@ public:
     : settings_(settings), own_(load_identity(settings.identity)),
       listener_(listen_on(settings.listen)) {}
 
-  void serve() {
+  exit_code serve() {
     std::string last_error;
     auto connect_timeout = settings_.connect_timeout;
     auto give_up = connect_timeout == connect_timeout.zero()
@@ -213,11 +219,13 @@ public:
         auto once = settings_.once && settings_.election == nullptr;
         outcome = serve_session(head);
         if (outcome.left || (outcome.had_run && once))
-          return;
+          return outcome.code;
         // The run that this service was started for is unlikely to start now.
         if (once)
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const postponed_error& e) {
+        if (give_up != clock::time_point::max()) // the head is alive
+          give_up = clock::now() + connect_timeout;
         if (last_error != e.what())
           print_diagnostic("{}\n", last_error = e.what());
       } catch (const retryable_error&) {
@@ -238,6 +246,7 @@ public:
       if (!outcome.lost_run)
         std::this_thread::sleep_for(dial_interval);
     }
+    return committed_outcome_;
   }
 
 private:
@@ -249,6 +258,7 @@ private:
     auto view
       = settings_.election->await_head(settings_.interrupted, settings_.once);
     term_ = view.term;
+    committed_outcome_ = view.outcome.value_or(exit_code::success);
     settings_.head = view.head.value_or(endpoint{});
     return view.head.has_value();
   }
@@ -315,13 +325,14 @@ private:
   /// without an election.
   int64_t term_ = 0;
   int64_t joined_term_ = 0;
+  exit_code committed_outcome_ = exit_code::success;
 };
 
 } // namespace
 
-void serve_runs(const host_service_settings& settings) {
-  if (!interrupted(settings))
-    host_service{settings}.serve();
+exit_code serve_runs(const host_service_settings& settings) {
+  return interrupted(settings) ? exit_code::success
+                               : host_service{settings}.serve();
 }
 
 } // namespace caps

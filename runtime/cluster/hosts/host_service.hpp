@@ -3,6 +3,7 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/cluster/transport/socket.hpp"
 
+#include "messages/base/errors.hpp"
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -29,14 +30,17 @@ struct host_service_settings {
   size_t threads = 1;
   /// Exit after the first run or, with `election`, once the run has finished.
   bool once = false;
-  /// Timeout for the first connection to the head; 0 waits forever.
+  /// Time without an answer of the head after which the service gives up its
+  /// first connection; 0 waits forever.
   std::chrono::nanoseconds connect_timeout{0};
   const std::atomic<bool>* interrupted = nullptr;
 };
 
 /// Connects to a head and launches a worker process for each of its runs, until
 /// interrupted. Logs to standard error.
+/// @returns with `once`, the outcome of the run, or `lost` if the head has not
+///   told it; otherwise, and after leaving a run, success
 /// @throws error if the service cannot start, or its certificate is revoked
-void serve_runs(const host_service_settings& settings);
+exit_code serve_runs(const host_service_settings& settings);
 
 } // namespace caps

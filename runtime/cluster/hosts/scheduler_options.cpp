@@ -22,9 +22,10 @@ std::optional<job> job_of(const scheduler_options& options,
   auto count = int{options.slurm} + int{!options.mpi.empty()}
                + int{options.kubernetes.has_value()};
   if (count == 0) {
-    if (options.head_port != 0 || options.cluster_folder != "cluster")
-      throw input_error(
-        "--cluster and --port require --slurm, --mpi or --kubernetes");
+    if (options.head_port != 0 || options.cluster_folder != "cluster"
+        || options.join_timeout)
+      throw input_error("--join-timeout, --cluster and --port require --slurm, "
+                        "--mpi or --kubernetes");
     return std::nullopt;
   }
   if (count > 1 || has_explicit_hosts)
@@ -43,8 +44,8 @@ std::optional<job> job_of(const scheduler_options& options,
   return result;
 }
 
-void join_job(const job& job, const scheduler_options& options,
-              host_service_settings service_settings) {
+exit_code join_job(const job& job, const scheduler_options& options,
+                   host_service_settings service_settings) {
   scratch_directory scratch;
   service_settings.head = job.head;
   service_settings.identity = scratch.path() / "identity";
@@ -52,7 +53,7 @@ void join_job(const job& job, const scheduler_options& options,
                        service_settings.identity);
   service_settings.threads
     = job.threads > 0 ? job.threads : options.thread_count();
-  serve_runs(service_settings);
+  return serve_runs(service_settings);
 }
 
 } // namespace caps

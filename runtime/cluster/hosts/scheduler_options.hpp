@@ -4,11 +4,15 @@
 #include "runtime/cluster/hosts/scheduler_job.hpp"
 #include "runtime/os/common_options.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
 
 namespace caps {
+
+/// How long the processes of a job wait for each other to be started.
+inline constexpr std::chrono::minutes job_join_timeout{2};
 
 /// Selects the scheduler (Slurm, MPI or Kubernetes) that has started this
 /// program on every host.
@@ -22,6 +26,8 @@ struct scheduler_options : common_options {
   std::filesystem::path cluster_folder = "cluster";
   /// 0 for the default.
   uint16_t head_port = 0;
+  /// Replaces `job_join_timeout`.
+  std::optional<std::chrono::nanoseconds> join_timeout{};
 };
 
 /// Returns the job that this process belongs to, if a scheduler is selected.
@@ -33,7 +39,8 @@ std::optional<job> job_of(const scheduler_options& options,
 
 /// Serves runs as a worker host of a job. Fills in the head's address, the
 /// thread count and a temporary identity in `service_settings`.
-void join_job(const job& job, const scheduler_options& options,
-              host_service_settings service_settings);
+/// @returns the result of `serve_runs`
+exit_code join_job(const job& job, const scheduler_options& options,
+                   host_service_settings service_settings);
 
 } // namespace caps

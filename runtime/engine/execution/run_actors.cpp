@@ -195,6 +195,7 @@ void run_actors::spawn_coordination(const actor_services& services,
     rules.evaluator = actors_.evaluator;
     rules.proposal_timeout = remote.proposal_timeout;
     rules.released = remote.released;
+    rules.is_process_loading = remote.is_process_loading;
     install_snapshot_hooks(services, rules);
     config.membership = system_.spawn(membership, std::move(rules));
   }

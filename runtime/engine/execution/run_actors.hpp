@@ -58,6 +58,7 @@ struct remote_actors {
   /// At the head: see `membership_config`.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
   std::function<void(uint32_t process)> released{};
+  std::function<bool()> is_process_loading{};
 };
 
 /// Creates the nodes' environment for one execution of `plan`.

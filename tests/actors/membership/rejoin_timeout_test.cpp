@@ -31,6 +31,10 @@ TEST_CASE("each outage of a parameter server gets the full rejoin timeout",
   settings.nodes = {{0, {}}, {1, {}}}; // null handles discard messages
   settings.servers = {1};
   settings.observer = &observer;
+  // A process that is still loading gets further minutes.
+  auto loads_slowly = GENERATE(false, true);
+  settings.is_process_loading
+    = [&] { return loads_slowly && scheduler.clock().now() - start < 200s; };
   auto service = system.spawn(membership, std::move(settings));
   std::chrono::nanoseconds failed_at{0};
   auto head = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
@@ -47,7 +51,7 @@ TEST_CASE("each outage of a parameter server gets the full rejoin timeout",
   caf::anon_send_exit(service, caf::exit_reason::user_shutdown);
   caf::anon_send_exit(head, caf::exit_reason::user_shutdown);
   scheduler.run_ready();
-  CHECK(failed_at == 50s + 1min);
+  CHECK(failed_at == 50s + (loads_slowly ? 3min : 1min));
 }
 
 } // namespace rejoin_timeout_test

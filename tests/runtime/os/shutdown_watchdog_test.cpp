@@ -59,6 +59,21 @@ TEST_CASE("a stalled shutdown exits with the run's code",
         == 3);
 }
 
+TEST_CASE("a successful run may stay busy for longer than the limit",
+          "[shutdown_watchdog]") {
+  auto shut_down = [](bool is_stuck) {
+    shutdown_watchdog leaving{300ms};
+    leaving.bound([] { return run_end{}; });
+    if (is_stuck)
+      wait_for_ever();
+    auto end = std::chrono::steady_clock::now() + 700ms;
+    while (std::chrono::steady_clock::now() < end) {}
+    return 7;
+  };
+  CHECK(code_of_process([&] { return shut_down(false); }) == 7);
+  CHECK(code_of_process([&] { return shut_down(true); }) == 0);
+}
+
 TEST_CASE("the watchdog does not affect a timely shutdown",
           "[shutdown_watchdog]") {
   CHECK(code_of_process([] {

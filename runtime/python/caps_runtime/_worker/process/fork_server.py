@@ -170,8 +170,9 @@ def _supervise(worker: int, request: ForkRequest) -> NoReturn:
         linux.kill_group_on_hangup(request.lifeline_fd, worker)
         # Lets the client find its workers to measure their memory; see os/memory_meter.cpp.
         linux.set_process_name(f"caps:{request.client}")
+        pytorch_version = getattr(sys.modules.get("torch"), "__version__", "").encode()
         with contextlib.suppress(ConnectionError):
-            os.write(request.reports_fd, struct.pack("i", worker))
+            os.write(request.reports_fd, struct.pack("i59sx", worker, pytorch_version))
         os.write(request.reports_fd, struct.pack("i", os.waitpid(worker, 0)[1]))
     finally:
         os._exit(0)

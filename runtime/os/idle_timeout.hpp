@@ -1,0 +1,35 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <set>
+
+#include <sys/types.h>
+
+namespace caps {
+
+/// Whether a thread of these processes, other than the caller, is computing or
+/// waiting for a core or a disk. A stopped or deadlocked process is not.
+bool is_any_process_busy(const std::set<pid_t>& processes);
+
+/// A time limit that ends a wait for something stuck, but not for something
+/// slow: it counts only the time in which the awaited work is not busy.
+class idle_timeout {
+public:
+  /// @param is_busy is sampled up to ten times per second; null for never
+  idle_timeout(std::chrono::nanoseconds limit, std::function<bool()> is_busy);
+
+  /// Call this at least every `sample_interval`. A longer gap, as when this
+  /// process is suspended, counts as one interval.
+  bool has_expired();
+
+  static constexpr std::chrono::milliseconds sample_interval{100};
+
+private:
+  std::chrono::nanoseconds left_;
+  std::function<bool()> is_busy_;
+  std::chrono::steady_clock::time_point sampled_at_
+    = std::chrono::steady_clock::now();
+};
+
+} // namespace caps
