@@ -1,7 +1,10 @@
 #pragma once
 
+#include "models/optim/sgd_dynamics.hpp"
+
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace caps {
@@ -48,6 +51,12 @@ struct objective_traits {
   /// Whether steps use a running mean of the duals, which needs two steps to
   /// follow an exchange.
   bool averages_duals = false;
+  /// The outer optimizer with which a server applies stale pseudo-gradients:
+  /// `outer_optimizer_choice::dynamics`.
+  std::optional<sgd_dynamics> outer{};
+  /// An asynchronous federated server divides an upload that is tau rounds old
+  /// by (1 + tau) to this power.
+  double staleness_exponent = 0;
 };
 
 /// The objective of peers that average their models with the mixing weights.

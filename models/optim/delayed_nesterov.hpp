@@ -38,6 +38,10 @@ public:
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
 
+  std::optional<sgd_dynamics> dynamics() const override {
+    return sgd_dynamics{learning_rate(), options_.momentum, options_.delay};
+  }
+
   bool needs_whole_tensors() const noexcept override { return false; }
 
   void visit_state(state_visitor& visitor) override;

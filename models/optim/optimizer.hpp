@@ -2,6 +2,7 @@
 
 #include "messages/base/options.hpp"
 #include "messages/base/registry.hpp"
+#include "models/optim/sgd_dynamics.hpp"
 #include "models/tensor/parameter_layout.hpp"
 #include "models/tensor/state.hpp"
 #include "models/tensor/tensor_mask.hpp"
@@ -31,6 +32,10 @@ public:
 
   /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }
+
+  /// Describes a variant of SGD, for the warnings of unstable runs. Unset for
+  /// other rules, which are not checked.
+  virtual std::optional<sgd_dynamics> dynamics() const { return {}; }
 
   /// Whether the parameters may be sharded only between tensors. Only an
   /// element-wise optimizer may return false.

@@ -54,6 +54,10 @@ void outer_optimizer_choice::check() const {
   make(std::make_shared<parameter_layout>(), at::kFloat);
 }
 
+std::optional<sgd_dynamics> outer_optimizer_choice::dynamics() const {
+  return make(std::make_shared<parameter_layout>(), at::kFloat)->dynamics();
+}
+
 bool outer_optimizer_choice::needs_whole_tensors() const {
   return make(std::make_shared<parameter_layout>(), at::kFloat)
     ->needs_whole_tensors();

@@ -25,6 +25,9 @@ public:
   /// See `optimizer::needs_whole_tensors`. Throws as `check` does.
   bool needs_whole_tensors() const;
 
+  /// See `optimizer::dynamics`. Throws as `check` does.
+  std::optional<sgd_dynamics> dynamics() const;
+
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions tensor_options) const;

@@ -44,6 +44,15 @@ bool per_tensor_optimizer::is_plain() const noexcept {
   });
 }
 
+std::optional<sgd_dynamics> per_tensor_optimizer::dynamics() const {
+  std::optional<sgd_dynamics> result;
+  for (const auto& part : members_)
+    if (auto own = part.rule->dynamics();
+        own && own->momentum >= result.value_or(sgd_dynamics{}).momentum)
+      result = own;
+  return result;
+}
+
 bool per_tensor_optimizer::needs_whole_tensors() const noexcept {
   return std::ranges::any_of(
     members_, [](const member& x) { return x.rule->needs_whole_tensors(); });

@@ -30,6 +30,9 @@ public:
 
   bool is_plain() const noexcept override;
 
+  /// Those of the tensor with the highest momentum.
+  std::optional<sgd_dynamics> dynamics() const override;
+
   bool needs_whole_tensors() const noexcept override;
 
   bool skips_tensors() const noexcept override { return true; }

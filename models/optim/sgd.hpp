@@ -44,6 +44,10 @@ public:
     return options_.momentum == 0 && options_.weight_decay == 0;
   }
 
+  std::optional<sgd_dynamics> dynamics() const override {
+    return sgd_dynamics{learning_rate(), options_.momentum};
+  }
+
   bool needs_whole_tensors() const noexcept override { return false; }
 
   void visit_state(state_visitor& visitor) override;

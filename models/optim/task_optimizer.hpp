@@ -37,6 +37,8 @@ struct task_optimizer {
   /// Returns it for a run of `length` scheduler steps.
   /// @throws input_error if the scheduler fails within them
   std::function<scheduled_optimizer(int64_t length)> for_length{};
+  /// The highest initial momentum of a torch.optim.SGD in it; 0 without one.
+  double sgd_momentum = 0;
 };
 
 struct task_optimizers {

@@ -239,8 +239,12 @@ described_optimizer(const worker_message& description, const std::string& field,
                           x.at("state_vectors"),
                           x.at("state_names")};
   return task_optimizer{
-    x.at("name"), x.at("state_vectors"), x.at("couples_tensors"), unit,
-    std::bind_front(tabulate_schedule, std::move(recipe), unit)};
+    x.at("name"),
+    x.at("state_vectors"),
+    x.at("couples_tensors"),
+    unit,
+    std::bind_front(tabulate_schedule, std::move(recipe), unit),
+    x.at("sgd_momentum")};
 }
 
 } // namespace

@@ -42,7 +42,9 @@ public:
   std::optional<objective_traits>
   objective(const node_setting&) const override {
     objective_traits result{.weighting = common_options().weighting,
-                            .favors_fast_nodes = true};
+                            .favors_fast_nodes = true,
+                            .outer = common_options().outer.dynamics(),
+                            .staleness_exponent = exponent_};
     if (exponent_ > 0)
       result.non_iid_bias = "clients whose uploads are staler count less; set "
                             "protocol.staleness_exponent = 0";

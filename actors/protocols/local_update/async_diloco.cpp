@@ -67,7 +67,8 @@ struct async_diloco_protocol : parameter_server_protocol {
   objective(const node_setting& node) const override {
     return objective_traits{.weighting = serving.weighting,
                             .favors_fast_nodes = true,
-                            .staleness = node.nodes - serving.servers - 1};
+                            .staleness = node.nodes - serving.servers - 1,
+                            .outer = outer.dynamics()};
   }
 
   bool elastic_membership() const override { return true; }

@@ -1,7 +1,6 @@
 #include "runtime/engine/planning/stability_checks.hpp"
 
 #include "runtime/engine/planning/key_checks.hpp"
-#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -13,6 +12,19 @@
 namespace caps {
 
 namespace {
+
+// A pseudo-gradient is at most about the distance to the minimum, whatever the
+// curvature. So stability depends on the gain: the multiple of it by which the
+// server moves before the same worker's next upload. These limits are
+// empirical, from the model of test_compressor_defaults.py.
+constexpr double stable_gain = 1.1;
+/// Nesterov's look-ahead makes up for a lag of one momentum update.
+constexpr double stable_gain_at_short_lag = 2.1;
+/// Its own momentum carries a client beyond the minimum.
+constexpr double stable_gain_with_client_momentum = 0.6;
+
+/// Above this, momentum more than doubles the steps.
+constexpr double harmless_momentum = 0.5;
 
 /// Whether an edge exchanges after more than half of the first steps.
 bool has_frequent_exchanges(const run_plan& plan) {
@@ -39,10 +51,14 @@ std::string dual_instability(const run_plan& plan) {
 }
 
 bool has_high_momentum(const run_plan& plan) {
-  const auto& own = plan.optimizers.inner;
-  return own ? own->name == "SGD" && own->state_vectors > 0
-             : resolved_value(plan.scenario, "optimizer", "momentum", 0.0) > 0.5
-                 && plan.scenario.optimizer.name() == "sgd";
+  if (const auto& own = plan.optimizers.inner)
+    return own->sgd_momentum > harmless_momentum;
+  const auto& training = plan.training;
+  auto rule
+    = training.optimizer->make(training.describe_model().layout, at::kFloat)
+        ->dynamics();
+  // A delayed momentum is itself a remedy for staleness.
+  return rule && rule->delay == 1 && rule->momentum > harmless_momentum;
 }
 
 /// The stable learning rates depend on the curvature of the loss, which is
@@ -57,20 +73,11 @@ std::string momentum_instability(const run_plan& plan, int64_t staleness) {
                                            : "set optimizer.momentum = 0");
 }
 
-/// A pseudo-gradient is at most about the distance to the minimum, whatever the
-/// curvature. So stability depends on the `gain`: the multiple of it by which
-/// the server moves before the worker's next push.
-std::string outer_instability(const run_plan& plan, int64_t staleness) {
-  auto outer = protocol_choice(plan.scenario, "outer");
-  if (plan.optimizers.outer || (outer != "sgd" && outer != "delayed_nesterov"))
-    return {};
-  auto number = [&](std::string_view key, double absent) {
-    return resolved_value(plan.scenario, "protocol", key, absent);
-  };
-  auto lag = static_cast<double>(staleness) / number("outer_delay", 1);
-  auto gain = number("outer_lr", 1) * lag / (1 - number("outer_momentum", 0));
-  // Nesterov's look-ahead makes up for a lag of one momentum update.
-  if (gain < (lag <= 1 ? 2.1 : 1.1))
+/// For a server that takes an outer step with each pseudo-gradient.
+std::string outer_instability(const sgd_dynamics& outer, int64_t staleness) {
+  auto lag = static_cast<double>(staleness) / static_cast<double>(outer.delay);
+  auto gain = outer.learning_rate * lag / (1 - outer.momentum);
+  if (gain < (lag <= 1 ? stable_gain_at_short_lag : stable_gain))
     return {};
   return fmt::format(
     "the outer steps overshoot with pseudo-gradients that are up to {} updates "
@@ -81,27 +88,39 @@ std::string outer_instability(const run_plan& plan, int64_t staleness) {
 }
 
 /// The same for a federated server that steps whenever its buffer is full.
-std::string buffer_instability(const run_plan& plan,
-                               const federated_rounds& rounds) {
-  const auto& x = plan.scenario;
-  if (plan.optimizers.outer || protocol_choice(x, "outer") != "sgd")
+std::string buffer_instability(const run_plan& plan, const sgd_dynamics& outer,
+                               double staleness_exponent) {
+  if (outer.delay > 1)
     return {};
-  auto number = [&](std::string_view key) {
-    return resolved_value(x, "protocol", key, 0.0);
-  };
-  auto lag = static_cast<double>(rounds.concurrency_of(x.nodes) - 1)
-             / static_cast<double>(rounds.uploads_of(x.nodes));
-  auto gain = number("outer_lr") * lag
-              / std::pow(1 + lag, number("staleness_exponent"))
-              / (1 - number("outer_momentum"));
-  // Momentum carries a client beyond the minimum.
-  auto gain_max = has_high_momentum(plan) ? 0.6 : 1.1;
+  const auto& rounds = plan.facts.rounds.value();
+  auto clients = plan.scenario.nodes;
+  auto lag = static_cast<double>(rounds.concurrency_of(clients) - 1)
+             / static_cast<double>(rounds.uploads_of(clients));
+  auto gain = outer.learning_rate * lag / std::pow(1 + lag, staleness_exponent)
+              / (1 - outer.momentum);
+  auto gain_max
+    = has_high_momentum(plan) ? stable_gain_with_client_momentum : stable_gain;
   if (gain < gain_max)
     return {};
   constexpr double margin = 0.7;
   return fmt::format("the server's steps overshoot with uploads that are "
                      "{:.1f} rounds old; set protocol.outer_lr = {:.2g}",
-                     lag, number("outer_lr") * margin * gain_max / gain);
+                     lag, outer.learning_rate * margin * gain_max / gain);
+}
+
+std::string declared_instability(const run_plan& plan,
+                                 const objective_traits& declared) {
+  if (declared.averages_duals)
+    return dual_instability(plan);
+  if (!plan.training.protocol->servers().workers_update)
+    return momentum_instability(plan, declared.staleness);
+  // A task's outer optimizer replaces the declared one.
+  if (!declared.outer || plan.optimizers.outer)
+    return {};
+  if (plan.facts.rounds && plan.facts.rounds->asynchronous)
+    return buffer_instability(plan, *declared.outer,
+                              declared.staleness_exponent);
+  return outer_instability(*declared.outer, declared.staleness);
 }
 
 } // namespace
@@ -113,16 +132,7 @@ void warn_of_instability(run_plan& plan) {
   auto declared = method.objective(setting_of(plan, plan.nodes.front(), 0));
   if (!declared)
     return;
-  std::string cause;
-  if (declared->averages_duals)
-    cause = dual_instability(plan);
-  else if (plan.facts.rounds && plan.facts.rounds->asynchronous)
-    cause = buffer_instability(plan, *plan.facts.rounds);
-  else if (declared->staleness > 0)
-    cause = method.servers().workers_update
-              ? outer_instability(plan, declared->staleness)
-              : momentum_instability(plan, declared->staleness);
-  if (!cause.empty())
+  if (auto cause = declared_instability(plan, *declared); !cause.empty())
     plan.warn_of_scenario(fmt::format("{} may be unstable: {}",
                                       plan.scenario.protocol.name(), cause));
 }

@@ -204,6 +204,25 @@ def test_which_runs_warn_of_instability(box, protocol, settings, warns):
     assert bool(stabilizing(box, *settings_of(protocol, "momentum", ()), *settings)) == warns
 
 
+@pytest.mark.parametrize("momentum, warns", [(0.3, False), (0.9, True)])
+def test_the_warning_reads_the_momentum_of_a_task(sandbox, momentum, warns):
+    (sandbox.path / "s.toml").write_text(
+        'task.python = "own.py:task"\nprotocol.name = "async_sgd"\nnodes.count = 4'
+    )
+    (sandbox.path / "own.py").write_text(f"""
+import torch, caps_runtime as caps
+def task():
+    return caps.Task(
+        torch.nn.Linear(1, 2),
+        [(torch.ones(1), 0)] * 256,
+        optimizer=lambda model: torch.optim.SGD(
+            [dict(params=[model.bias]), dict(params=[model.weight], momentum={momentum})], lr=0.1
+        ),
+    )
+""")
+    assert ("may be unstable" in sandbox.command("check", "s.toml", "--trust")) == warns
+
+
 @pytest.mark.parametrize(
     "protocol, optimizer, most_bytes",
     [

@@ -98,10 +98,17 @@ class TaskOptimizer:
         return result
 
     def describe(self) -> dict[str, Any]:
+        sgd_momenta = [
+            float(group.get("momentum", 0))
+            for member in self._unused.members
+            if isinstance(member, torch.optim.SGD)
+            for group in member.param_groups
+        ]
         return {
             "name": " and ".join(type(x).__name__ for x in self._unused.members),
             "rate": self._reference(self._unused)[1],
             "is_plain": self._is_plain(self._unused),
+            "sgd_momentum": max(sgd_momenta, default=0.0),
             "interval": self._interval if self._make_scheduler else None,
         }
 
