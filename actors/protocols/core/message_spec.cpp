@@ -29,7 +29,11 @@ const field_spec* declaration_of(const std::string& name,
   auto i = std::ranges::find(fields, name, &field_spec::name);
   if (i != fields.end())
     return &*i;
-  if (std::ranges::none_of(fields, &field_spec::is_of_struct))
+  // A member may travel under its name with a suffix, such as ":text".
+  auto member = name.substr(0, name.find(':'));
+  if (std::ranges::none_of(fields, [&](const field_spec& field) {
+        return std::ranges::count(field.names_in_struct, member) > 0;
+      }))
     throw error(fmt::format("message field '{}' is not declared", name));
   return nullptr;
 }

@@ -21,8 +21,9 @@ struct field_spec {
   /// Whether each extent may be anything up to that in `shape`.
   bool is_bounded = false;
   bool is_optional = false;
-  /// The message is a struct, which declares the fields that are not listed.
-  bool is_of_struct = false;
+  /// If the message is a struct, the names of all its fields. They are allowed
+  /// without a declaration of their own.
+  std::vector<std::string> names_in_struct{};
 };
 
 /// Declares a field with the dtype and shape of `example`.

@@ -41,6 +41,13 @@ named_values other_fields(struct_fields fields, const named_values& values) {
   return result;
 }
 
+std::vector<std::string> names_in(struct_fields fields) {
+  std::vector<std::string> result;
+  for (const auto& field : fields)
+    result.emplace_back(field.name);
+  return result;
+}
+
 std::string name_at(struct_fields fields, void* object, const void* member) {
   // CAPS_MESSAGE has checked that every member is listed.
   auto address

@@ -125,6 +125,8 @@ bool is_declined(struct_fields fields, const named_values& values);
 /// Returns the values that are none of `fields`.
 named_values other_fields(struct_fields fields, const named_values& values);
 
+std::vector<std::string> names_in(struct_fields fields);
+
 std::string name_at(struct_fields fields, void* object, const void* member);
 
 } // namespace typed
@@ -167,7 +169,7 @@ field_spec field_with_shape(T M::* member, std::vector<int64_t> shape,
           .shape = std::move(shape),
           .type = type,
           .is_optional = is_optional,
-          .is_of_struct = true};
+          .names_in_struct = typed::names_in(typed::fields_of<M>)};
 }
 
 /// Declares that a tensor of a message has the shape and dtype of `example`.

@@ -92,6 +92,7 @@ private:
   template <class M>
   std::vector<field_spec> model_fields() const {
     std::vector fields{field_like(&M::weights, weights())};
+    fields.front().is_optional = false; // a codec's repair skips this check
     if (node().averages_buffers())
       fields.push_back(field_like(&M::buffers, buffers()));
     return fields;

@@ -209,6 +209,12 @@ private:
     return weight;
   }
 
+  static void check_view(node_id from, int64_t number) {
+    if (number < 0)
+      throw error(
+        fmt::format("node {} sent the invalid view {}", from, number));
+  }
+
   /// Adds a message to `received`, or to its sender's account.
   void take_share(const incoming<mass_share>& arrival,
                   std::vector<push_sum_mass>& received) {
@@ -216,6 +222,7 @@ private:
       arrival->x,
       weight_of(arrival, std::numeric_limits<double>::denorm_min())};
     auto sent_in = arrival->view.value_or(0);
+    check_view(arrival.from, sent_in);
     auto& from = sender_of(arrival.from);
     if (sent_in >= from.newest_sum) { // else that sum included it
       count_gap(from, arrival);
@@ -248,6 +255,8 @@ private:
 
   void take_running_sum(const incoming<running_sum>& sum) {
     auto& from = sender_of(sum.from);
+    check_view(sum.from, sum->view);
+    check_view(sum.from, sum->since_view);
     if (sum->view <= from.newest)
       return; // overtaken; the next view brings another one
     mass_sum sent;

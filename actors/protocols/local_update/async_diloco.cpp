@@ -7,6 +7,8 @@
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -97,6 +99,9 @@ public:
 private:
   void begin_round(const incoming<round_assignment>& assigned) {
     auto steps = assigned->local_steps.value_or(local_steps_);
+    if (steps < 1)
+      throw error(
+        fmt::format("the server sent the invalid local_steps {}", steps));
     train(servers_.round_length(steps), &async_diloco_worker::push);
   }
 

@@ -1,6 +1,8 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/protocols/core/role.hpp"
+#include "actors/protocols/gossip/ad_psgd.hpp"
+#include "actors/protocols/gossip/push_sum.hpp"
 #include "tests/actors/protocols/fake_network.hpp"
 
 #include <chrono>
@@ -177,6 +179,46 @@ TEST_CASE("an undeclared continuation fails where it is named",
     Contains("typed_role_test.cpp:")
       && Contains("declared: answer, take, try_take, take_all, renamed"));
   CHECK(network.now < 1h);
+}
+
+struct forged_request {
+  using reply = no_fields;
+  std::optional<at::Tensor> weights{};
+  std::optional<int64_t> extra{};
+};
+CAPS_NAMED_MESSAGE(forged_request, "pair_request", weights, extra)
+
+struct forged_sum {
+  double y = 0;
+  int64_t view = 0;
+  int64_t since_view = 0;
+};
+CAPS_NAMED_MESSAGE(forged_sum, "running_sum", y, view, since_view)
+
+/// Node 0 runs `begin` against a node of a built-in protocol.
+void confront(const protocol_factory& victim, asker::script begin) {
+  auto make = [&](test::fake_node& node) -> std::unique_ptr<role_base> {
+    if (node.id() == 0)
+      return std::make_unique<asker>(node.context, begin);
+    return std::unique_ptr<role_base>{
+      static_cast<role_base*>(victim.make(node.context).release())};
+  };
+  test::fake_network{2, make}.run();
+}
+
+TEST_CASE("built-in roles refuse malformed messages", "[typed_role]") {
+  auto no_weights = [](asker& self) { self.request(1, forged_request{}, {}); };
+  CHECK_THROWS_WITH(confront(*ad_psgd(), no_weights),
+                    Contains("no field 'weights'"));
+  auto extra_field = [](asker& self) {
+    self.request(1, forged_request{self.weights(), 1}, {});
+  };
+  CHECK_THROWS_WITH(confront(*ad_psgd(), extra_field),
+                    Contains("'extra' is not declared"));
+  auto negative_view
+    = [](asker& self) { self.send(1, forged_sum{.view = -1}); };
+  CHECK_THROWS_WITH(confront(*push_sum(), negative_view),
+                    Contains("node 0 sent the invalid view -1"));
 }
 
 } // namespace typed_role_test
