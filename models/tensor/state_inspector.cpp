@@ -54,4 +54,11 @@ bool is_inspector(const state_visitor& visitor) {
   return dynamic_cast<const state_inspector*>(&visitor) != nullptr;
 }
 
+void visit_readable(state_visitor& visitor, std::string_view name,
+                    std::string& text) {
+  visitor.bytes(name, text);
+  if (auto* inspector = dynamic_cast<state_inspector*>(&visitor))
+    inspector->fields_.back().text = text;
+}
+
 } // namespace caps

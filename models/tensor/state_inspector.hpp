@@ -20,6 +20,8 @@ public:
     at::Tensor value;
     /// Whether `value` holds bytes that are not numbers.
     bool is_opaque = false;
+    /// Set if those bytes are a readable string.
+    std::optional<std::string> text{};
 
     /// The name with the neighbor, as in "dual[2]".
     std::string label() const;
@@ -44,6 +46,8 @@ public:
   const std::vector<field>& fields() const noexcept { return fields_; }
 
 private:
+  friend void visit_readable(state_visitor&, std::string_view, std::string&);
+
   void add(std::string_view name, at::Tensor value, bool is_opaque = false);
 
   /// The prefix of each open scope.
@@ -54,5 +58,9 @@ private:
 
 /// Whether `visitor` is a `state_inspector`.
 bool is_inspector(const state_visitor& visitor);
+
+/// Visits a string that an inspector displays as text, unlike other bytes.
+void visit_readable(state_visitor& visitor, std::string_view name,
+                    std::string& text);
 
 } // namespace caps

@@ -3,6 +3,7 @@
 #include "messages/base/errors.hpp"
 #include "models/tensor/flat_buffer.hpp"
 #include "models/tensor/state.hpp"
+#include "models/tensor/state_inspector.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -15,7 +16,8 @@
 
 namespace caps {
 
-// Overloads that map common types onto the primitives of `state_visitor`.
+// Overloads that map common types onto the primitives of `state_visitor`. An
+// inspector gets only the elements of a container, without its size or keys.
 
 void visit_value(state_visitor& visitor, std::string_view name, bool& value);
 
@@ -54,24 +56,36 @@ void visit_value(state_visitor& visitor, std::string_view name,
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<int64_t, int64_t>& value);
 
+/// Visits an optional, calling `element(name, value)` if it is set.
+template <class T, class F>
+void visit_optional(state_visitor& visitor, std::string_view name,
+                    std::optional<T>& value, F element) {
+  auto present = value.has_value();
+  if (is_inspector(visitor)) {
+    if (present)
+      element(name, *value);
+    return;
+  }
+  visitor.enter(name);
+  visit_value(visitor, "present", present);
+  if (present)
+    element("value", value ? *value : value.emplace());
+  else
+    value.reset();
+  visitor.leave();
+}
+
 /// Visits an optional value, or an optional component with `visit_state`.
 template <class T>
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::optional<T>& value) {
-  auto present = value.has_value();
-  visitor.enter(name);
-  visit_value(visitor, "present", present);
-  if (present) {
-    if (!value)
-      value.emplace();
-    if constexpr (requires { value->visit_state(visitor); })
-      visit_nested(visitor, "value", *value);
-    else
-      visit_value(visitor, "value", *value);
-  } else {
-    value.reset();
-  }
-  visitor.leave();
+  visit_optional(visitor, name, value,
+                 [&visitor](std::string_view key, T& element) {
+                   if constexpr (requires { element.visit_state(visitor); })
+                     visit_nested(visitor, key, element);
+                   else
+                     visit_value(visitor, key, element);
+                 });
 }
 
 /// Visits a variable-length list, calling `element(name, value)` for each
@@ -81,7 +95,8 @@ void visit_list(state_visitor& visitor, std::string_view name, List& list,
                 const typename List::value_type& fresh, F element) {
   auto size = static_cast<int64_t>(list.size());
   visitor.enter(name);
-  visitor.integer("size", size);
+  if (!is_inspector(visitor))
+    visitor.integer("size", size);
   if (size < 0)
     throw input_error("snapshot field '" + std::string{name}
                       + "' has a negative size");
@@ -106,7 +121,8 @@ void visit_map(state_visitor& visitor, std::string_view name, Map& map,
   std::ranges::transform(map, keys.begin(), &Map::value_type::first);
   auto there = keys;
   visitor.enter(name);
-  visitor.integers("keys", keys);
+  if (!is_inspector(visitor))
+    visitor.integers("keys", keys);
   if (keys != there)
     map.clear();
   for (auto key : keys) {

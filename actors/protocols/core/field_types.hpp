@@ -165,14 +165,10 @@ void read_field(const named_values& values, std::string_view name, T& value) {
 template <class T>
 void visit_field(state_visitor& visitor, std::string_view name, T& value) {
   if constexpr (optional_field<T>) {
-    auto present = value.has_value();
-    visitor.enter(name);
-    visit_value(visitor, "present", present);
-    if (present)
-      visit_field(visitor, "value", value ? *value : value.emplace());
-    else
-      value.reset();
-    visitor.leave();
+    visit_optional(visitor, name, value,
+                   [&visitor](std::string_view key, auto& element) {
+                     typed::visit_field(visitor, key, element);
+                   });
   } else if constexpr (integer_list<T>) {
     auto wide = typed::widen(value);
     visitor.integers(name, wide);
@@ -182,7 +178,7 @@ void visit_field(state_visitor& visitor, std::string_view name, T& value) {
     visit_value(visitor, name, wide);
     value = static_cast<float>(wide);
   } else if constexpr (std::same_as<T, std::string>) {
-    visitor.bytes(name, value);
+    visit_readable(visitor, name, value);
   } else if constexpr (std::same_as<T, model_buffers>) {
     visit_value(visitor, name, value.value);
   } else if constexpr (std::same_as<T, compressed_payload>) {

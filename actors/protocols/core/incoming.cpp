@@ -24,6 +24,10 @@ void message_origin::read(const message& source, typed::struct_fields fields,
 }
 
 void message_origin::visit_origin(state_visitor& visitor) {
+  // The name must differ from those of the content, which an inspector lists
+  // in the same scope.
+  if (is_inspector(visitor))
+    return visit_value(visitor, "@from", from);
   visit_value(visitor, "from", from);
   visit_value(visitor, "step", step);
   visit_value(visitor, "version", version);

@@ -51,7 +51,10 @@ struct incoming : message_origin {
 
   void visit_state(state_visitor& visitor) {
     visit_origin(visitor);
-    visit_value(visitor, "content", content);
+    if (!is_inspector(visitor))
+      return visit_value(visitor, "content", content);
+    for (const auto& field : typed::fields_of<M>)
+      field.type->visit(visitor, field.name, field.locate(&content));
   }
 
   M content{};

@@ -39,6 +39,12 @@ void visit_value(state_visitor& visitor, std::string_view name, List& list) {
 template <std::integral Key, class T>
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<Key, T>& map) {
+  if (is_inspector(visitor)) {
+    visitor.enter(name);
+    for (auto& [key, element] : map)
+      visit_state_element(visitor, std::to_string(key), element);
+    return visitor.leave();
+  }
   visit_map(visitor, name, map, [&](T& element) {
     visit_state_element(visitor, "value", element);
   });

@@ -93,7 +93,9 @@ tensor_file read_node_tensors(rerun_states& states, const run_plan& plan,
   tensor_file result;
   for (const auto& field : own_protocol_state(owner)) {
     result.tensors.push_back({field.label(), field.value});
-    if (field.neighbor_id)
+    if (field.text)
+      result.metadata[field.label()] = "text";
+    else if (field.neighbor_id)
       result.metadata[field.label()] = std::to_string(*field.neighbor_id);
   }
   return result;

@@ -45,10 +45,12 @@ class NodeState:
         return result
 
     def protocol(self) -> dict[str, Any]:
-        """The metadata holds the neighbor of each field such as "dual[2]"."""
+        """The metadata holds the neighbor of each field such as "dual[2]", and marks strings."""
         result: dict[str, Any] = {}
         for label, x in self._by_parameter(dict(self.tensors)).items():
-            if neighbor := self._metadata.get(label):
+            if self._metadata.get(label) == "text":
+                result[label] = x.numpy().tobytes().decode(errors="replace")
+            elif neighbor := self._metadata.get(label):
                 result.setdefault(label.removesuffix(f"[{neighbor}]"), {})[int(neighbor)] = x
             else:
                 result[label] = x

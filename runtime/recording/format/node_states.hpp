@@ -38,6 +38,8 @@ struct node_state {
   /// snapshot.
   bool exact = false;
   std::vector<state_tensor> parts;
+  /// The printable strings of a protocol's state, by name.
+  std::map<std::string, std::string> texts{};
 };
 
 /// The components of a node's state that can be inspected.

@@ -157,8 +157,13 @@ std::shared_ptr<run_forks> rerun_states::forks() {
 /// Any event may change it, so it is not cached.
 node_state rerun_states::declared_state(node_id id, int64_t position) {
   auto& node = node_at(id, position);
-  return {id, position, node.step(), true,
-          widen_parts(copy_numbers(own_protocol_state(node)))};
+  auto fields = own_protocol_state(node);
+  node_state result{id, position, node.step(), true,
+                    widen_parts(copy_numbers(fields))};
+  for (const auto& field : fields)
+    if (field.text)
+      result.texts[field.label()] = printable(*field.text);
+  return result;
 }
 
 std::shared_ptr<const state_history> rerun_states::history() {

@@ -3,12 +3,14 @@
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/gossip/ad_psgd.hpp"
 #include "actors/protocols/gossip/push_sum.hpp"
+#include "actors/protocols/presets/state_containers.hpp"
 #include "tests/actors/protocols/fake_network.hpp"
 
 #include <chrono>
 #include <limits>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -85,6 +87,58 @@ TEST_CASE("values that do not fit a struct are refused", "[typed_role]") {
   CHECK_THROWS_WITH(from_fields<share>(values), Contains("cannot hold"));
   values.erase("origin");
   CHECK_THROWS_WITH(from_fields<share>(values), Contains("no field 'origin'"));
+}
+
+struct remark {
+  std::string text{};
+  std::optional<double> loss{};
+};
+CAPS_MESSAGE(remark, text, loss)
+
+struct containers {
+  std::vector<at::Tensor> momenta{};
+  std::map<node_id, std::deque<double>> losses{};
+  std::deque<incoming<remark>> queue{};
+  std::optional<ids> chosen{};
+
+  void visit_state(state_visitor& visitor) {
+    state_list declared;
+    declared.add("momenta", momenta);
+    declared.add("losses", losses);
+    declared.add("queue", queue);
+    declared.add("chosen", chosen);
+    declared.visit(visitor);
+  }
+};
+
+TEST_CASE("containers are restored, and show only their elements",
+          "[typed_role]") {
+  containers saved{.momenta = {at::Tensor{}, at::ones({2})},
+                   .chosen = ids{4, 5}};
+  saved.losses[3] = {0.5, 0.25};
+  saved.queue.emplace_back(
+    message{.from = 7, .values = to_fields(remark{"late", 2})});
+  state_writer writer;
+  saved.visit_state(writer);
+
+  containers restored;
+  restored.losses[1] = {9};
+  restored.queue.resize(3);
+  state_reader reader{writer.contents(), "the role"};
+  restored.visit_state(reader);
+  reader.finish();
+
+  state_inspector inspector;
+  restored.visit_state(inspector);
+  std::ostringstream shown;
+  for (const auto& field : inspector.fields())
+    if (field.text)
+      shown << field.name << '=' << *field.text << ' ';
+    else
+      shown << field.name << '=' << field.value.sum().item<double>() << ' ';
+  CHECK(shown.str()
+        == "momenta.1=2 losses.3.0=0.5 losses.3.1=0.25 queue.0.@from=7 "
+           "queue.0.text=late queue.0.loss=2 chosen=9 ");
 }
 
 /// Node 0 runs `begin`. The others train as they are asked, or decline 0 steps.

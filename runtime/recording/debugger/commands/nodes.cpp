@@ -114,6 +114,12 @@ answer show_state(session& s, state_kind kind, int64_t node, words& in) {
     return show_layer(state, in.word("layer"), s.place().start());
   auto listed = list_parts(state.parts, kind != state_kind::declared
                                           && kind != state_kind::optimizer);
+  if (state.parts.empty() && !state.texts.empty())
+    listed.text.clear();
+  for (const auto& [name, text] : state.texts) {
+    listed.text += fmt::format("{} = '{}'\n", name, text);
+    listed.json["texts"][name] = text;
+  }
   answer result;
   result.text = fmt::format("{} of node {}: {}\n{}", to_text(kind), node,
                             origin_text(state, s.place().start()), listed.text);
