@@ -202,7 +202,7 @@ public:
     auto& next = numbered(branch);
     restart_guards();
     if (&next != current_) {
-      next.debugger.exact(&current().states() != &current_->snapshots);
+      next.debugger.exact(current().is_exact());
       next.debugger.breakpoints() = current().breakpoints();
       align(next);
       previous_ = std::exchange(current_, &next);

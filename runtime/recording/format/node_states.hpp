@@ -101,6 +101,13 @@ struct message_contents {
   std::vector<std::pair<std::string, std::string>> encoded{};
 };
 
+/// A message that a node expects.
+struct expected_message {
+  int64_t sender = 0;
+  /// The start of the wait, in nanoseconds since the run began.
+  int64_t since = 0;
+};
+
 /// Interface for looking up node states in a recorded run. Implementations read
 /// snapshots or re-execute the recording.
 class node_states {
@@ -127,6 +134,14 @@ public:
   /// @throws input_error if the implementation does not re-execute the run, or
   ///   the event is not a protocol's message
   virtual message_contents message_at(int64_t event);
+
+  /// Returns the message that a node has awaited the longest at a position,
+  /// even if it never arrives. Unset if there is none, if the node computes
+  /// meanwhile, or if the implementation does not re-execute the run.
+  virtual std::optional<expected_message> expected_by(int64_t /* node */,
+                                                      int64_t /* position */) {
+    return {};
+  }
 
   /// Returns a simulator of variants of the run, valid as long as this object.
   /// @throws input_error if the implementation does not re-execute the run

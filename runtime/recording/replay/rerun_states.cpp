@@ -224,6 +224,17 @@ message_contents rerun_states::message_at(int64_t event) {
   return result;
 }
 
+std::optional<expected_message> rerun_states::expected_by(int64_t id,
+                                                          int64_t position) {
+  auto& owner = node_at(id, position);
+  auto pending = owner.waits();
+  if (pending.empty()
+      || dynamic_cast<role_base&>(*owner.current_protocol()).has_computation())
+    return {};
+  auto oldest = std::ranges::min_element(pending, {}, &waiting::since);
+  return expected_message{oldest->from, oldest->since.count()};
+}
+
 node& rerun_states::node_at(int64_t node, int64_t position) {
   auto id = static_cast<node_id>(file_.node(node).id);
   position = std::clamp<int64_t>(position, 0, file_.last());
@@ -526,6 +537,12 @@ std::shared_ptr<run_forks> states_on_demand::forks() {
 
 std::shared_ptr<const state_history> states_on_demand::history() {
   return with_states([](rerun_states& states) { return states.history(); });
+}
+
+std::optional<expected_message>
+states_on_demand::expected_by(int64_t id, int64_t position) {
+  return with_states(
+    [&](rerun_states& states) { return states.expected_by(id, position); });
 }
 
 message_contents states_on_demand::message_at(int64_t event) {

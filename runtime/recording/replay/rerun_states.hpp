@@ -57,6 +57,9 @@ public:
 
   message_contents message_at(int64_t event) override;
 
+  std::optional<expected_message> expected_by(int64_t id,
+                                              int64_t position) override;
+
   std::shared_ptr<run_forks> forks() override;
 
   /// Returns a node after event `position`, for reading until the next call.
@@ -172,6 +175,9 @@ public:
   std::shared_ptr<const state_history> history() override;
 
   message_contents message_at(int64_t event) override;
+
+  std::optional<expected_message> expected_by(int64_t id,
+                                              int64_t position) override;
 
   std::shared_ptr<run_forks> forks() override;
 

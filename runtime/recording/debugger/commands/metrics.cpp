@@ -78,12 +78,19 @@ answer plot_command(session& s, words& in) {
   } else {
     all = read_series(s.file(), name, axis, nodes);
   }
-  if (all.empty())
+  if (all.empty() && (is_state || name != "waited"))
     throw input_error(fmt::format("no values of {} were recorded{}", name,
                                   nodes.empty() ? "" : " for these nodes"));
   answer result;
   result.json["metric"] = name;
   result.json["axis"] = label_of(axis);
+  if (all.empty()) {
+    result.text
+      = fmt::format("nothing to plot: {} waited\n",
+                    nodes.empty() ? "no node" : "none of these nodes");
+    result.json["series"] = nlohmann::ordered_json::array();
+    return result;
+  }
   auto json = nlohmann::ordered_json::array();
   for (const auto& one : all) {
     auto points = nlohmann::ordered_json::array();

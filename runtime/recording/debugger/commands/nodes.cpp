@@ -258,8 +258,28 @@ current_activity activity_at_cursor(session& s, size_t index) {
     if (span->waited_for >= 0)
       result.waits_for
         = s.file().nodes()[static_cast<size_t>(span->waited_for)].id;
+    // The timeline knows only the messages that have arrived.
+    if (!result.waits_for
+        && (span->activity == node_activity::idle
+            || span->activity == node_activity::waiting))
+      if (auto expected = s.states().expected_by(s.file().nodes()[index].id,
+                                                 s.place().position()))
+        result = {"waiting", expected->sender,
+                  std::max(span->begin, expected->since)};
   }
   return result;
+}
+
+/// Says how to see the waits that a failed run never ended; may be empty.
+std::string hint_at_open_waits(session& s, const current_activity& now) {
+  if (now.name != "idle" || !now.since || s.is_exact())
+    return {};
+  auto ended = nlohmann::json::parse(s.file().meta("ended").value_or(""),
+                                     nullptr, false);
+  if (ended.is_object() && ended["status"] == "ok")
+    return {};
+  return "an idle node may await a message that never arrives; 'exact on' "
+         "shows that\n";
 }
 
 answer show_summary(session& s, const recorded_node& node) {
@@ -285,6 +305,7 @@ answer show_summary(session& s, const recorded_node& node) {
     "  {}{}{}\n", now.name,
     now.waits_for ? fmt::format(" for node {}", *now.waits_for) : "",
     now.since ? fmt::format(" since {}", time_text(*now.since)) : "");
+  result.text += hint_at_open_waits(s, now);
   result.json["activity"] = now.name;
   result.json["for"]
     = now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr;
@@ -303,10 +324,13 @@ answer nodes_command(session& s, words&) {
   auto progress = s.place().nodes();
   table nodes{{"node", "role", "step", "activity", "for", "since", "last event",
                "kind", "at", "neighbors"}};
+  std::string hint;
   for (size_t i = 0; i < progress.size(); ++i) {
     const auto& node = s.file().nodes()[i];
     auto event = find_event(s.file(), progress[i].sequence);
     auto now = activity_at_cursor(s, i);
+    if (hint.empty())
+      hint = hint_at_open_waits(s, now);
     nodes.add(
       {node.id, node.role, progress[i].step, now.name,
        now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr,
@@ -317,7 +341,7 @@ answer nodes_command(session& s, words&) {
        fmt::format("{}", fmt::join(node.neighbors, " "))});
   }
   answer result;
-  result.text = nodes.text();
+  result.text = nodes.text() + hint;
   result.json["position"] = s.place().position();
   result.json["nodes"] = nodes.json();
   return result;

@@ -9,9 +9,13 @@ namespace caps {
 round_index::round_index(recording_file& file, const event_index& events)
   : events_(events) {
   auto roles = recorded_roles(file);
-  if (roles.training_role != "client")
-    return;
   const auto& nodes = file.nodes();
+  if (roles.training_role != "client") {
+    for (size_t i = 0; i < nodes.size(); ++i)
+      if (nodes[i].id >= roles.training_nodes)
+        parameter_servers_.insert(i);
+    return;
+  }
   std::map<int64_t, size_t> aggregator_by_id;
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (nodes[i].id < roles.training_nodes)

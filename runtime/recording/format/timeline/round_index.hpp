@@ -26,6 +26,11 @@ public:
 
   bool is_aggregator(size_t node) const { return dispatches_.contains(node); }
 
+  /// Whether `node` is a server in a run without federated rounds.
+  bool is_parameter_server(size_t node) const {
+    return parameter_servers_.contains(node);
+  }
+
   /// Whether an aggregator stops waiting at `event`: it starts or completes a
   /// round, or sends to another aggregator.
   bool ends_wait(uint32_t event) const { return wait_ends_.contains(event); }
@@ -42,6 +47,7 @@ private:
 
   const event_index& events_;
   std::optional<size_t> server_;
+  std::set<size_t> parameter_servers_;
   /// By client.
   std::map<size_t, size_t> aggregators_;
   /// By aggregator: the events whose messages made clients compute.

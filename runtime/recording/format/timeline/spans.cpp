@@ -42,6 +42,9 @@ void node_spans::add_event(uint32_t event) {
     return;
   if (!current.travels() && current.cause < last_crash_)
     return; // a computation or timer that the crash abandoned
+  auto takes_step = std::exchange(step_, current.step) < current.step;
+  if (takes_step)
+    last_step_ = event;
   if (std::exchange(is_down_, false))
     add(current.time, event, node_activity::down);
   if (kind == event_kind::crash || kind == event_kind::down) {
@@ -54,7 +57,8 @@ void node_spans::add_event(uint32_t event) {
     ++computations_;
     add(current.time, event, node_activity::computing);
     last_computation_ = event;
-  } else if (rounds_->ends_wait(event)) {
+  } else if (rounds_->ends_wait(event)
+             || (takes_step && rounds_->is_parameter_server(node_))) {
     wait_until(event);
   }
 }
@@ -71,17 +75,18 @@ void node_spans::follow() {
     end_ = events[own.front()].time;
     last_ = own.front();
   }
-  if (last_span_open_)
-    all_.pop_back();
+  all_.resize(closed_);
   for (; seen_ < own.size(); ++seen_)
     add_event(own[seen_]);
-  // Append a provisional span for the current activity.
+  // Append provisional spans for the current activity.
   auto end = end_;
   auto last = last_;
-  auto count = all_.size();
+  closed_ = all_.size();
+  // No computation follows the wait in a node's last step.
+  if (!rounds_->server() && events[last_step_].travels())
+    wait_until(last_step_);
   add(events.end(), static_cast<uint32_t>(events.size()),
       is_down_ ? node_activity::down : node_activity::idle);
-  last_span_open_ = all_.size() > count;
   end_ = end;
   last_ = last;
 }

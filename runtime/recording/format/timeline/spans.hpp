@@ -11,14 +11,13 @@ namespace caps {
 
 /// A node's activity during a span of its timeline.
 enum class node_activity : uint8_t {
-  /// Neither computing nor known to be waiting: not started, finished, not
-  /// sampled for the next round, or only responding, like a parameter server.
+  /// Neither computing nor known to be waiting: not started, finished, or not
+  /// sampled for the next round.
   idle,
   /// Computing a gradient.
   computing,
-  /// Waiting for the message that starts its next computation or, at a
-  /// federated
-  /// server or site, completes its round.
+  /// Waiting for the message that starts its next computation, or completes its
+  /// last step, a server's update, or the round of a federated server or site.
   waiting,
   /// Crashed, stopped or lost with its process.
   down,
@@ -82,8 +81,11 @@ private:
   int64_t computations_ = 0;
   int64_t compute_time_ = 0;
   bool is_down_ = false;
-  /// Whether the last span in `all_` is provisional and may be extended.
-  bool last_span_open_ = false;
+  /// The node's step count, and the event that last raised it.
+  int32_t step_ = 0;
+  uint32_t last_step_ = 0;
+  /// The spans after this many are provisional: later events may change them.
+  size_t closed_ = 0;
 };
 
 /// Returns the first span that ends after `time`.

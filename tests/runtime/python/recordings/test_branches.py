@@ -168,3 +168,11 @@ def test_the_prompt_offers_to_run_from_the_start_and_survives_ctrl_c(box):
         press("branch 1\r", "[1] #20 ")
     box.train("pdmm", SYNC, out="sync")
     assert events(box, "offered") == events(box, "sync") != events(box, "out")
+
+
+def test_exact_mode_names_a_message_that_never_arrives(box):
+    settings = "protocol.name=sync_sgd", 'fault=[{node=3, kind="crash", at="35ms"}]'
+    box.train("pdmm", *settings, out="lost", code=5)
+    assert "'exact on'" in box.command("replay", "lost", "--at=50ms", "--command=nodes")
+    shown = script(box, "goto 50ms", "exact on", "show 0", run="lost")[-1]
+    assert (shown["activity"], shown["for"], shown["since"]) == ("waiting", 3, 40e6)

@@ -266,6 +266,19 @@ def test_who_waits_for_the_straggler(straggling):
         assert cursor.command("print max(waited) as w, min(test_loss)")["rows"][0]["w"] == 0.04
 
 
+def test_a_server_waits_and_so_does_a_last_step(train):
+    scenario = {**BUILT_IN, "node": [{"id": 2, "slowdown": 5}]}
+    with train(scenario, {"protocol.name": "sync_sgd"}, None).replay(threads=1) as cursor:
+        cursor.goto(time=0.38)
+        assert "waiting for node 2 since 350ms" in cursor.command("show 3").text
+        assert "waiting for node 3 since 360ms" in cursor.command("show 0").text
+
+
+def test_a_run_without_waits_has_none_to_plot(train):
+    with train(BUILT_IN, {"nodes.count": 1}, None).replay(threads=1) as cursor:
+        assert "no node waited" in cursor.command("plot waited").text
+
+
 def test_help_abbreviates_generated_names(straggling):
     with straggling.replay(threads=1) as cursor:
         text = cursor.command("help conditions").text
