@@ -40,6 +40,8 @@ std::string to_string(error_code code) {
       return "node crashed";
     case error_code::fault:
       return "fault";
+    case error_code::refused_change:
+      return "refused change";
   }
   return "unknown error";
 }

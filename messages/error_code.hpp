@@ -36,6 +36,8 @@ enum class error_code : uint8_t {
   node_crashed,
   /// An exception escaped a handler or compute job.
   fault,
+  /// A protocol's state does not fit the options that a fork has set.
+  refused_change,
 };
 
 /// Returns the display name of `code`.

@@ -363,7 +363,10 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         node_failure{event_of(self, failure)});
       auto& end = self->state.end;
       if (end.code == exit_code::success) // the first failure is the cause
-        end = {exit_code_of(failure.code), failure.text};
+        end = {.code = exit_code_of(failure.code),
+               .text = failure.text,
+               .has_refused_change = static_cast<error_code>(failure.code)
+                                     == error_code::refused_change};
       stop(self);
       finished(self, failure.stamp);
     },

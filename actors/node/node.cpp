@@ -241,8 +241,13 @@ void node::apply_config_change() {
   parts_.messenger.links().change(own.links, own.new_link);
   parts_.training.change_optimizer();
   parts_.status.guarded([this] {
-    parts_.protocol.change(parts_.environment->protocol, protocol_context_,
-                           device());
+    auto misfit = parts_.protocol.change(parts_.environment->protocol,
+                                         protocol_context_, device());
+    if (!misfit.empty())
+      parts_.status.fail(
+        error_code::refused_change,
+        fmt::format("node {} cannot change these protocol options mid-run: {}",
+                    id(), misfit));
   });
   if (next.crash_at != own.crash_at) {
     own.crash_at = next.crash_at;

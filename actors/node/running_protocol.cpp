@@ -40,10 +40,10 @@ void running_protocol::make(factory_ptr factory, node_context& node) {
   factory_ = std::move(factory);
 }
 
-void running_protocol::change(const factory_ptr& factory, node_context& node,
-                              c10::Device device) {
+std::string running_protocol::change(const factory_ptr& factory,
+                                     node_context& node, c10::Device device) {
   if (factory == factory_)
-    return;
+    return {};
   state_writer memory;
   (*this)->visit_state(memory);
   auto before = node.stream(); // constructors may draw from it
@@ -54,11 +54,11 @@ void running_protocol::change(const factory_ptr& factory, node_context& node,
     next->visit_state(reader);
     reader.finish();
   } catch (const input_error& e) {
-    throw error(fmt::format("cannot change these protocol options mid-run: {}",
-                            e.what()));
+    return e.what();
   }
   instance_ = std::move(next);
   factory_ = factory;
+  return {};
 }
 
 } // namespace caps

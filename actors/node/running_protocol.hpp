@@ -21,9 +21,10 @@ public:
 
   /// If the factory differs from the current one, creates a new instance and
   /// transfers the state to it.
-  /// @throws error if the state cannot be saved or is incompatible
-  void change(const factory_ptr& factory, node_context& node,
-              c10::Device device);
+  /// @returns why the state does not fit the new instance; empty if it does
+  /// @throws error if the state cannot be saved
+  [[nodiscard]] std::string change(const factory_ptr& factory,
+                                   node_context& node, c10::Device device);
 
   /// Destroys the instance.
   void reset() noexcept { instance_.reset(); }

@@ -128,6 +128,8 @@ struct run_end {
   /// The nodes that were lost or have left, ascending. No final metric of the
   /// run includes them.
   std::vector<node_id> excluded_nodes{};
+  /// Whether the cause is `error_code::refused_change`.
+  bool has_refused_change = false;
 };
 
 /// The `status` of a run in summary.json.

@@ -219,6 +219,12 @@ void declare_fork(CLI::App& app, fork_options& options) {
   app.add_flag("--from-start", options.from_start,
                "Re-execute from the first event instead of the last run "
                "snapshot before the fork");
+  // Hidden options, used by the debugger's `fork`.
+  app.add_option("--approved-code", options.approved_code)
+    ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+    ->allow_extra_args(false)
+    ->group("");
+  app.add_option("--outcome-fd", options.outcome_fd)->group("");
   add_force_option(app, options.force);
   add_threads_option(app, options);
   app.add_flag("--quiet", options.quiet, "Print only errors");

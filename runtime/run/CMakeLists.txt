@@ -2,6 +2,7 @@
 caps_sources(runtime GROUP run
   execution.cpp
   final_diagnosis.cpp
+  fork_outcome.cpp
   fork_run.cpp
   json_channel.cpp
   optional_outputs.cpp

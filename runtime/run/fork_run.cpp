@@ -16,6 +16,7 @@
 #include "runtime/recording/replay/run_extension.hpp"
 #include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
+#include "runtime/run/fork_outcome.hpp"
 #include "runtime/run/reported_run.hpp"
 #include "runtime/run/resource_estimate.hpp"
 #include "runtime/scenario/access_policy.hpp"
@@ -35,6 +36,12 @@ namespace caps {
 namespace {
 
 namespace fs = std::filesystem;
+
+/// Refuses settings that only a fork at the start accepts.
+class late_change_error final : public input_error {
+public:
+  using input_error::input_error;
+};
 
 /// Returns the directory for a fork's timing traces. It is a sibling of the
 /// output directory, because the traces are written first.
@@ -93,6 +100,10 @@ public:
     reports_.force = options.force;
     reports_.quiet = options.quiet;
     reports_.json = options.json;
+    if (options.outcome_fd >= 0)
+      reports_.on_training = [&options] {
+        fork_outcome{.has_run = true}.write_to(options.outcome_fd);
+      };
     if (parent_.clock == "real") {
       traces_ = fork_trace_directory(reports_.out, options.force);
       are_traces_new_ = !fs::exists(traces_);
@@ -140,7 +151,7 @@ public:
       change_plan(point.after);
     } catch (const input_error& e) {
       remove_new_traces();
-      throw input_error(with_advice(e.what()));
+      refuse(e.what());
     }
     if (auto text = check_memory(plan_, 1))
       warn(*text);
@@ -150,16 +161,21 @@ public:
     }
     auto spec = fork_spec(file_, plan_, point.after, settings.from);
     reports_.prefix_length = spec.order_until;
-    return run_and_report(
-      plan_, settings, reports_,
-      [&](const run_services& services, memory_meter&) {
-        auto end = resimulation{file_, plan_, settings, spec}.run(services);
-        // Only a running protocol finds out that its state does not fit.
-        if (end.text.find("cannot change these protocol options")
-            != std::string::npos)
-          end.text += fork_at_start_advice;
-        return end;
-      });
+    auto execute = [&](const run_services& services, memory_meter&) {
+      auto end = resimulation{file_, plan_, settings, spec}.run(services);
+      // Only a running protocol finds out that its state does not fit.
+      if (end.has_refused_change)
+        throw late_change_error(end.text);
+      return end;
+    };
+    try {
+      return run_and_report(plan_, settings, reports_, execute);
+    } catch (const late_change_error&) {
+      // Another caller, such as the viewer, may have opened the run by now.
+      if (options_.outcome_fd >= 0)
+        remove_refused_run();
+      throw;
+    }
   }
 
 private:
@@ -232,18 +248,28 @@ private:
       fs::remove_all(traces_, ignored);
   }
 
-  /// Adds to a refusal whether a fork at the start accepts the settings.
-  std::string with_advice(const std::string& refusal) const {
+  /// Keeps files in the output directory that are not results.
+  void remove_refused_run() const {
+    output_directory{reports_.out, true}.commit();
+    std::error_code not_empty;
+    if (fs::is_directory(fs::symlink_status(reports_.out)))
+      fs::remove(reports_.out, not_empty);
+    remove_new_traces();
+  }
+
+  /// Throws an error that tells whether a fork at the start would succeed.
+  [[noreturn]] void refuse(const std::string& reason) const {
     if (options_.settings.empty())
-      return refusal;
+      throw input_error(reason);
     try {
       plan_fork_at_start(parent_, options_.settings, registry_);
-      return refusal + std::string{fork_at_start_advice};
     } catch (const error& e) {
-      return refusal == e.what()
-               ? refusal
-               : refusal + "; a fork at the start fails too: " + e.what();
+      throw input_error(reason == e.what()
+                          ? reason
+                          : reason
+                              + "; a fork at the start fails too: " + e.what());
     }
+    throw late_change_error(reason);
   }
 
   const fork_options& options_;
@@ -258,9 +284,8 @@ private:
   bool are_traces_new_ = false;
 };
 
-} // namespace
-
-exit_code fork_run(const fork_options& options, const components& registry) {
+exit_code execute_fork(const fork_options& options,
+                       const components& registry) {
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -276,6 +301,40 @@ exit_code fork_run(const fork_options& options, const components& registry) {
   return after == 0 && !options.settings.empty()
            ? builder.run_from_start(settings)
            : builder.run_after(after, settings);
+}
+
+/// Runs a fork in the debugger's child process, which has no terminal. It opens
+/// the recording anew, so it must not trust more than the approved code.
+exit_code fork_for_debugger(const fork_options& options, components registry) {
+  if (!options.trust)
+    registry.policy = [&options](const resource& named) {
+      return std::ranges::count(options.approved_code, named.name) > 0
+             || refuse_code(named);
+    };
+  try {
+    return execute_fork(options, registry);
+  } catch (const late_change_error& e) {
+    fork_outcome{.needs_start = true, .failure = e.what()}.write_to(
+      options.outcome_fd);
+    return e.code();
+  } catch (const error& e) {
+    auto outcome = fork_outcome::read_from(options.outcome_fd);
+    outcome.failure = e.what();
+    outcome.write_to(options.outcome_fd);
+    return e.code();
+  }
+}
+
+} // namespace
+
+exit_code fork_run(const fork_options& options, const components& registry) {
+  if (options.outcome_fd >= 0)
+    return fork_for_debugger(options, registry);
+  try {
+    return execute_fork(options, registry);
+  } catch (const late_change_error& e) {
+    throw input_error(fmt::format("{}{}", e.what(), fork_at_start_advice));
+  }
 }
 
 } // namespace caps

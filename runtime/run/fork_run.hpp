@@ -23,6 +23,10 @@ struct fork_options : common_options {
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
+  /// From the debugger: the names of the code that its user has approved.
+  std::vector<std::string> approved_code{};
+  /// From the debugger: the descriptor for a `fork_outcome`; otherwise -1.
+  int outcome_fd = -1;
 };
 
 /// Ends the error of a fork whose settings are valid only at the start.

@@ -170,7 +170,7 @@ public:
   output_committer(output_directory& folder, const report_options& options,
                    size_t nodes)
     : folder_(folder), resumes_(options.original != nullptr),
-      caught_up_(options.caught_up) {
+      caught_up_(options.caught_up), on_training_(options.on_training) {
     if (!caught_up_)
       return;
     retained_files_ = weight_file_names(nodes);
@@ -218,6 +218,8 @@ private:
     is_training_ = true;
     if (!caught_up_)
       folder_.commit();
+    if (on_training_)
+      on_training_();
   }
 
   bool has_caught_up() const {
@@ -228,6 +230,7 @@ private:
   output_directory& folder_;
   bool resumes_;
   std::function<bool(int64_t)> caught_up_;
+  std::function<void()> on_training_;
   std::vector<std::string> retained_files_;
   const recorder* recording_ = nullptr;
   /// Whether the nodes run, and any restored history has been reported.

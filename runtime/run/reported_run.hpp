@@ -50,6 +50,8 @@ struct report_options {
   /// May be null.
   external_observer* extra_observer = nullptr;
   metrics_csv::listener on_row{};
+  /// Called when the nodes begin to run; may be empty.
+  std::function<void()> on_training{};
 };
 
 /// Returns the warnings of `plan`, followed by those of `options`.

@@ -9,7 +9,7 @@ using caps::error_code;
 
 namespace {
 
-constexpr auto last_code = error_code::fault;
+constexpr auto last_code = error_code::refused_change;
 
 } // namespace
 

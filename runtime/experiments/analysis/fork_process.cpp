@@ -26,42 +26,35 @@ constexpr auto fork_poll_interval = std::chrono::milliseconds{20};
 class fork_output {
 public:
   int descriptor() const noexcept { return file_.get(); }
-  const std::string& last_error() const noexcept { return last_error_; }
 
-  /// Prints the new lines, but holds back the latest error.
+  /// Prints the new lines.
   void relay() {
-    constexpr std::string_view marker = "error: ";
     std::array<char, 4096> part;
     for (ssize_t count = 0;
          (count = ::pread(file_.get(), part.data(), part.size(), offset_)) > 0;
          offset_ += count)
       pending_.append(part.data(), static_cast<size_t>(count));
     for (size_t end = 0; (end = pending_.find('\n')) != std::string::npos;
-         pending_.erase(0, end + 1)) {
-      auto line = printable(pending_.substr(0, end));
-      if (!line.starts_with(marker)) {
-        print_diagnostic("{}\n", line);
-        continue;
-      }
-      if (!last_error_.empty())
-        print_diagnostic("{}{}\n", marker, last_error_);
-      last_error_ = line.substr(marker.size());
-    }
+         pending_.erase(0, end + 1))
+      print_diagnostic("{}\n", printable(pending_.substr(0, end)));
   }
 
 private:
   unique_fd file_ = make_memory_file("output of a fork");
   off_t offset_ = 0;
   std::string pending_;
-  std::string last_error_;
 };
 
 std::vector<std::string>
 fork_command_line(const std::filesystem::path& recording,
-                  const branch_request& request,
-                  const common_options& options) {
-  std::vector<std::string> result{"caps_runtime", "fork", recording.string(),
-                                  "--trust"};
+                  const branch_request& request, const common_options& options,
+                  const std::set<std::string>& approved_code, int outcome_fd) {
+  std::vector<std::string> result{"caps_runtime", "fork", recording.string()};
+  if (options.trust)
+    result.emplace_back("--trust");
+  for (const auto& name : approved_code)
+    result.push_back("--approved-code=" + name);
+  result.push_back(fmt::format("--outcome-fd={}", outcome_fd));
   result.push_back(fmt::format("--at={}", request.after));
   result.push_back("--out=" + request.out.string());
   result.push_back(fmt::format("--threads={}", options.thread_count()));
@@ -75,26 +68,23 @@ fork_command_line(const std::filesystem::path& recording,
 
 } // namespace
 
-fork_process_result run_fork_process(const std::filesystem::path& recording,
-                                     const branch_request& request,
-                                     const common_options& options,
-                                     const std::atomic<bool>* canceled) {
-  // A refused fork leaves an earlier recording in place.
-  auto written_at = [&] {
-    std::error_code missing; // gives the earliest time
-    return std::filesystem::last_write_time(request.out / "run.caps", missing);
-  };
-  auto before = written_at();
+fork_outcome run_fork_process(const std::filesystem::path& recording,
+                              const branch_request& request,
+                              const common_options& options,
+                              const std::set<std::string>& approved_code,
+                              const std::atomic<bool>* canceled) {
   fork_output output;
-  child_process child{fork_command_line(recording, request, options),
-                      std::vector<int>{}, failure_detector{heartbeat::limit},
-                      output.descriptor()};
+  auto outcome_file = make_memory_file("outcome of a fork");
+  child_process child{fork_command_line(recording, request, options,
+                                        approved_code, outcome_file.get()),
+                      std::vector<int>{outcome_file.get()},
+                      failure_detector{heartbeat::limit}, output.descriptor()};
   while (!child.ended()) {
     if (canceled != nullptr && *canceled) {
       child.interrupt();
       child.finish(fork_stop_grace);
       std::string text = "canceled";
-      if (written_at() > before)
+      if (fork_outcome::read_from(outcome_file.get()).has_run)
         text += fmt::format("; 'caps_runtime resume {}' continues the fork",
                             request.out.string());
       throw error(text, exit_code::interrupted);
@@ -103,8 +93,9 @@ fork_process_result run_fork_process(const std::filesystem::path& recording,
     std::this_thread::sleep_for(fork_poll_interval);
   }
   output.relay();
-  fork_process_result result{written_at() > before, output.last_error()};
-  if (!result.has_recording && result.failure.empty())
+  auto result = fork_outcome::read_from(outcome_file.get());
+  result.failure = printable(result.failure);
+  if (!result.has_run && result.failure.empty())
     result.failure
       = fmt::format("the fork {} and left no recording in {}",
                     child.ended().value_or(""), request.out.string());

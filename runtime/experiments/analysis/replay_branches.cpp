@@ -18,6 +18,7 @@
 #include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/fork_run.hpp"
 #include "runtime/run/resource_estimate.hpp"
+#include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -162,8 +163,8 @@ public:
       request.out = default_output_directory(
         parent.file.meta("scenario_name").value_or("run") + "-fork");
     reject_open_folder(request.out);
-    ask_before_recorded_code();
-    run_or_offer_start(request);
+    reject_replaced_recording();
+    run_or_offer_start(request, approve_recorded_code());
     auto& branch = add(request.out / "run.caps");
     restart_guards();
     // The fork may have had to begin earlier than requested.
@@ -284,40 +285,62 @@ private:
                       out.string(), branch.id));
   }
 
-  /// The fork's process has no terminal, so this one applies the policy.
-  void ask_before_recorded_code() {
+  /// The fork's process opens the recording by its path.
+  void reject_replaced_recording() const {
+    auto& opened = current_->file;
+    recording_file on_disk{opened.path()};
+    for (const auto* key : {"started", "scenario", "changes"})
+      if (on_disk.meta(key) != opened.meta(key))
+        throw error(
+          fmt::format(
+            "{}: another run has replaced this recording; open it again",
+            opened.path().string()),
+          exit_code::bad_input);
+  }
+
+  /// Returns the names of the recorded code once the user has approved them.
+  /// The fork's process has no terminal, so it cannot ask.
+  std::set<std::string> approve_recorded_code() {
+    std::set<std::string> approved;
     if (options_.trust)
-      return;
+      return approved;
+    auto asking = registry_;
+    asking.policy = [&](const resource& named) {
+      auto is_allowed
+        = registry_.policy ? registry_.policy(named) : refuse_code(named);
+      if (is_allowed && named.type == resource::kind::code)
+        approved.insert(named.name);
+      return is_allowed;
+    };
     auto& file = current_->file;
     try {
-      auto loaded = load_recorded(current_->scenario_text, file.path().string(),
-                                  registry_);
+      auto loaded
+        = load_recorded(current_->scenario_text, file.path().string(), asking);
       make_changes(file, changes_of(file),
-                   with_sources_of(registry_, loaded.scenario));
+                   with_sources_of(asking, loaded.scenario));
     } catch (const input_error& e) {
       throw error(e.what(), e.code()); // not the fault of the command's words
     }
+    return approved;
   }
 
   /// Runs the fork, or one at the start if only that is possible and the user
   /// agrees. A fork that diverges is not an error: it can be debugged.
-  void run_or_offer_start(branch_request request) {
+  void run_or_offer_start(branch_request request,
+                          const std::set<std::string>& approved_code) {
     auto outcome = run_fork_process(current_->file.path(), request, options_,
-                                    user_.canceled);
+                                    approved_code, user_.canceled);
     auto& failure = outcome.failure;
-    auto needs_start = failure.ends_with(fork_at_start_advice);
-    if (needs_start && user_.agrees) {
-      failure.resize(failure.size() - fork_at_start_advice.size());
+    if (outcome.needs_start && user_.agrees) {
       print_diagnostic("{}\n", failure);
       if (!user_.agrees("Run it from the start as the other branch?"))
         throw error("canceled", exit_code::interrupted);
       request.after = 0;
-      if (outcome.has_recording
-          && std::ranges::count(request.flags, std::string{"--force"}) == 0)
-        request.flags.emplace_back("--force");
-      return run_or_offer_start(std::move(request));
+      return run_or_offer_start(std::move(request), approved_code);
     }
-    if (needs_start || !outcome.has_recording)
+    if (outcome.needs_start)
+      failure += fork_at_start_advice;
+    if (!outcome.has_run)
       throw error(failure, exit_code::bad_input);
     if (!failure.empty())
       print_diagnostic("error: {}\n", failure);

@@ -50,11 +50,11 @@ def script(box, *commands, run="out", flags=(), code=0):
 
 
 @contextmanager
-def prompt(box):
+def prompt(box, run="out"):
     """Yields a function that types keys at a terminal, and waits for texts in their order."""
     ours, theirs = pty.openpty()
     process = subprocess.Popen(
-        ["setsid", "--ctty", EXECUTABLE, "replay", "out", "--threads=1"],
+        ["setsid", "--ctty", EXECUTABLE, "replay", run, "--threads=1"],
         cwd=box.path,
         env=box.environment | {"XDG_STATE_HOME": str(box.path), "TERM": "dumb"},
         stdin=theirs,
@@ -131,8 +131,10 @@ def test_a_fork_at_the_start_can_change_the_protocol(box):
     script(box, f"fork --at start {' '.join(settings)} --out anew", "exact on", "show 4 weights")
     assert events(box, "anew") == events(box, "served")
     # Only the running protocol refuses this change.
-    [refusal] = script(box, "fork --at 20 protocol.compressor=top_k", run="served", code=2)
+    line = "fork --at 20 protocol.compressor=top_k --out refused"
+    [refusal] = script(box, line, run="served", code=2)
     assert ADVICE in refusal["error"]
+    assert not (box.path / "refused").exists()
 
 
 @pytest.mark.parametrize(
@@ -154,6 +156,22 @@ def test_a_script_stops_at_a_refused_fork(box, arguments, message):
 def test_a_fork_runs_recorded_code_only_with_consent(box):
     box.train("ring", out="task")
     assert "--trust" in script(box, "fork --at 5", run="task", code=2)[0]["error"]
+    with prompt(box, "task") as press:
+        press("fork --at 5\r", "[y/N] ")
+        press("y\r", "[2] #")
+    # The child process checks again, in case the file was replaced after the question.
+    with open(box.path / "outcome", "w+") as outcome:
+        flags = "--at=5", "--approved-code=other.py:task", "--outcome-fd=1"
+        command = [EXECUTABLE, "fork", "task", *flags]
+        subprocess.run(command, cwd=box.path, env=box.environment, stdout=outcome, check=False)
+        assert "would execute its code" in json.load(outcome)["failure"]
+
+
+def test_a_replaced_recording_is_not_forked(box):
+    box.train("pdmm", out="replaced")
+    with prompt(box, "replaced") as press:
+        box.train("pdmm", SYNC, out="replaced", flags=["--force"])
+        press("fork --at 5\r", "another run has replaced")
 
 
 def test_the_prompt_offers_to_run_from_the_start_and_survives_ctrl_c(box):

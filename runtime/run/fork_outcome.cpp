@@ -1,0 +1,35 @@
+#include "runtime/run/fork_outcome.hpp"
+
+#include "messages/base/errors.hpp"
+#include "messages/base/files.hpp"
+#include "runtime/os/file_descriptors.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <cerrno>
+#include <cstring>
+
+#include <unistd.h>
+
+namespace caps {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(fork_outcome, has_run, needs_start, failure)
+
+void fork_outcome::write_to(int file) const {
+  auto text = nlohmann::json(*this).dump(
+    -1, ' ', false, nlohmann::json::error_handler_t::replace);
+  if (::pwrite(file, text.data(), text.size(), 0) != std::ssize(text)
+      || ::ftruncate(file, std::ssize(text)) != 0)
+    throw error(fmt::format("cannot report the fork's outcome: {}",
+                            std::strerror(errno)));
+}
+
+fork_outcome fork_outcome::read_from(int file) {
+  auto fields = nlohmann::json::parse(
+    text_of_file(fmt::format("{}/{}", descriptor_directory, file)), nullptr,
+    false);
+  return fields.is_object() ? fields.get<fork_outcome>() : fork_outcome{};
+}
+
+} // namespace caps

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+namespace caps {
+
+/// What `caps_runtime fork` tells the debugger that has started it. They share
+/// a memory file, so the outcome so far survives a killed fork.
+struct fork_outcome {
+  /// Whether the output directory holds a new run, which may have failed.
+  bool has_run = false;
+  /// Whether the settings were refused, but are valid at the start.
+  bool needs_start = false;
+  /// An error that the fork has not printed; may be empty.
+  std::string failure{};
+
+  /// Replaces the outcome in the file with this descriptor.
+  /// @throws error if it cannot be written
+  void write_to(int file) const;
+
+  /// Returns the default values if the file holds no outcome.
+  static fork_outcome read_from(int file);
+};
+
+} // namespace caps
