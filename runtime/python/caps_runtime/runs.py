@@ -59,6 +59,8 @@ class Run:
         import pandas as pd
 
         file = self._file("metrics.csv", "training has not started")
+        if tuple(map(int, pd.__version__.split(".")[:2])) >= (3, 1):
+            return pd.read_csv(file)  # exact by default; the option below is deprecated
         return pd.read_csv(file, float_precision="round_trip")
 
     @cached_property
