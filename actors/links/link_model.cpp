@@ -62,10 +62,10 @@ void link_model::check() const {
   check_time("jitter", jitter);
   check_time("reorder_delay", reorder_delay);
   if (!trace.empty() && (latency.count() != 0 || jitter.count() != 0))
-    throw input_error(
-      fmt::format("trace = \"{}\" replaces latency and jitter, but latency is "
-                  "{} and jitter {}; set both to 0s",
-                  trace, to_text(latency), to_text(jitter)));
+    throw input_error(fmt::format(
+      "trace = \"{}\" replaces latency and jitter, but latency is "
+      "{} and jitter {}; set both to 0s, or set trace = \"\" beside them",
+      trace, to_text(latency), to_text(jitter)));
   if (reorder > 0 && reorder_delay.count() == 0)
     throw input_error(fmt::format("reorder is {}, but reorder_delay is 0s, so "
                                   "no message would be held back",

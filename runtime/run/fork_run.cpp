@@ -150,7 +150,6 @@ public:
     try {
       change_plan(point.after);
     } catch (const input_error& e) {
-      remove_new_traces();
       refuse(e.what());
     }
     if (auto text = check_memory(plan_, 1))
@@ -233,6 +232,7 @@ private:
       return;
     plan_ = make_calibrated_plan(std::move(plan_), file_, traces_, registry_,
                                  &setup_);
+    simulated_parent_ = plan_.scenario;
     reports_.origin += fmt::format("; real clock up to the fork, then virtual "
                                    "clock with the timing traces in {}",
                                    traces_.string());
@@ -258,18 +258,21 @@ private:
   }
 
   /// Throws an error that tells whether a fork at the start would succeed.
-  [[noreturn]] void refuse(const std::string& reason) const {
-    if (options_.settings.empty())
-      throw input_error(reason);
+  [[noreturn]] void refuse(std::string reason) const {
+    auto works_at_start = !options_.settings.empty();
     try {
-      plan_fork_at_start(parent_, options_.settings, registry_);
+      if (works_at_start)
+        plan_fork_at_start(simulated_parent_.value_or(parent_),
+                           options_.settings, registry_);
     } catch (const error& e) {
-      throw input_error(reason == e.what()
-                          ? reason
-                          : reason
-                              + "; a fork at the start fails too: " + e.what());
+      works_at_start = false;
+      if (reason != e.what())
+        reason += fmt::format("; a fork at the start fails too: {}", e.what());
     }
-    throw late_change_error(reason);
+    remove_new_traces();
+    if (works_at_start)
+      throw late_change_error(reason);
+    throw input_error(reason);
   }
 
   const fork_options& options_;
@@ -278,6 +281,8 @@ private:
   setup_phase& setup_;
   run_plan plan_;
   scenario parent_;
+  /// A real-clock parent with its measured times.
+  std::optional<scenario> simulated_parent_;
   report_options reports_;
   /// The directory of the timing traces; empty unless the clock was real.
   fs::path traces_;

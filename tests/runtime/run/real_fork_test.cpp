@@ -127,6 +127,8 @@ TEST_CASE("the fork of a real-clock run can slow down a link", "[real_fork]") {
     return summary_in(sandbox / folder)["virtual_seconds"].get<double>();
   };
   CHECK(seconds("slow") > seconds("usual") + 1);
+  got = fork(sandbox, "out/run.caps", at, "no", {"--set", "link.latency=20ms"});
+  CHECK_THAT(got.err, contains("or set trace = ") && !contains("--at start"));
 }
 
 TEST_CASE("a real-clock run cannot be forked after its stop event",

@@ -690,11 +690,11 @@ await test("plays a run or fork that had no events when it opened", async () => 
       async (route) => {
         const run = await (await route.fetch()).json();
         const empty = { events: 0, end: 0, pace: 1, opening: 0, state: 1 };
-        await route.fulfill({ json: { ...run, ...empty } });
+        await route.fulfill({ json: { ...run, ...empty, metrics: [] } });
       },
       { times: 1 },
     );
-  const page = await open("#event=300", { from });
+  const page = await open("#event=300&metric=norm", { from });
   await waitForText(page, "event 300 of");
   const late = await open("", { from });
   await hideEvents(late);
@@ -709,6 +709,7 @@ await test("plays a run or fork that had no events when it opened", async () => 
   await hideEvents(page);
   await Promise.all([waitForSeek(page), page.click("[role=dialog] .play")]);
   assert.equal(await speedOf(page), speed);
+  await page.waitForSelector('.chart[aria-label="norm"]');
   await page.context().close();
   await from.end();
 });

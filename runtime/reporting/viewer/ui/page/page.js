@@ -1,5 +1,5 @@
-"use strict";(()=>{var Ke,E,vn,ko,ne,fn,yn,_n,Et,Be,Re,wn,Lt,Rt,Nt,So,je={},qe=[],Mo=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,Xe=Array.isArray;function Z(t,e){
-for(var n in e)t[n]=e[n];return t}function $t(t){t&&t.parentNode&&t.parentNode.removeChild(t)}function Co(t,e,n){var r,o,i,s={};for(i in e)i=="key"?r=e[i]:i=="r\
+"use strict";(()=>{var Ke,E,vn,ko,ne,fn,yn,_n,Et,Be,Re,wn,$t,Rt,Nt,So,je={},qe=[],Mo=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,Xe=Array.isArray;function Z(t,e){
+for(var n in e)t[n]=e[n];return t}function Lt(t){t&&t.parentNode&&t.parentNode.removeChild(t)}function Co(t,e,n){var r,o,i,s={};for(i in e)i=="key"?r=e[i]:i=="r\
 ef"?o=e[i]:s[i]=e[i];if(arguments.length>2&&(s.children=arguments.length>3?Ke.call(arguments,2):n),typeof t=="function"&&t.defaultProps!=null)for(i in t.defaultProps)
 s[i]===void 0&&(s[i]=t.defaultProps[i]);return Ve(t,s,r,o,null)}function Ve(t,e,n,r,o){var i={type:t,props:e,key:n,ref:r,__k:null,__:null,__b:0,__e:null,__c:null,
 constructor:void 0,__v:o??++vn,__i:-1,__u:0};return o==null&&E.vnode!=null&&E.vnode(i),i}function I(t){return t.children}function Ue(t,e){this.props=t,this.context=e}function le(t,e){if(e==null)return t.__?le(t.__,t.__i+1):null;for(var n;e<t.__k.length;e++)
@@ -20,11 +20,11 @@ return r}function Sn(t,e,n){var r,o;if(typeof t.type=="function"){for(r=t.__k,o=
 1;o>=0||i<e.length;)if((u=e[s=o>=0?o--:i++])!=null&&(2&u.__u)==0&&a==u.key&&c==u.type)return s}return-1}function gn(t,e,n){e[0]=="-"?t.setProperty(e,n??""):t[e]=
 n==null?"":typeof n!="number"||Mo.test(e)?n:n+"px"}function We(t,e,n,r,o){var i,s;e:if(e=="style")if(typeof n=="string")t.style.cssText=n;else{if(typeof r=="str\
 ing"&&(t.style.cssText=r=""),r)for(e in r)n&&e in n||gn(t.style,e,"");if(n)for(e in n)r&&n[e]==r[e]||gn(t.style,e,n[e])}else if(e[0]=="o"&&e[1]=="n")i=e!=(e=e.replace(
-wn,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?r?n[Re]=r[Re]:(n[Re]=Lt,t.addEventListener(
+wn,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?r?n[Re]=r[Re]:(n[Re]=$t,t.addEventListener(
 e,i?Nt:Rt,i)):t.removeEventListener(e,i?Nt:Rt,i);else{if(o=="http://www.w3.org/2000/svg")e=e.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(e!="width"&&
 e!="height"&&e!="href"&&e!="list"&&e!="form"&&e!="tabIndex"&&e!="download"&&e!="rowSpan"&&e!="colSpan"&&e!="role"&&e!="popover"&&e in t)try{t[e]=n??"";break e}catch{}
 typeof n=="function"||(n==null||n===!1&&e[4]!="-"?t.removeAttribute(e):t.setAttribute(e,e=="popover"&&n==1?"":n))}}function bn(t){return function(e){if(this.l){
-var n=this.l[e.type+t];if(e[Be]==null)e[Be]=Lt++;else if(e[Be]<n[Re])return;return n(E.event?E.event(e):e)}}}function At(t,e,n,r,o,i,s,a,c,u){var d,m,p,f,g,b,h,
+var n=this.l[e.type+t];if(e[Be]==null)e[Be]=$t++;else if(e[Be]<n[Re])return;return n(E.event?E.event(e):e)}}}function At(t,e,n,r,o,i,s,a,c,u){var d,m,p,f,g,b,h,
 v,y,x,_,w,k,T,N,S,C=e.type;if(e.constructor!==void 0)return null;128&n.__u&&(c=!!(32&n.__u),i=[a=e.__e=n.__e]),(d=E.__b)&&d(e);e:if(typeof C=="function"){m=s.length;
 try{if(y=e.props,x=C.prototype&&C.prototype.render,_=(d=C.contextType)&&r[d.__c],w=d?_?_.props.value:d.__:r,n.__c?v=(p=e.__c=n.__c).__=p.__E:(x?e.__c=p=new C(y,
 w):(e.__c=p=new Ue(y,w),p.constructor=C,p.render=No),_&&_.sub(p),p.state||(p.state={}),p.__n=r,f=p.__d=!0,p.__h=[],p._sb=[]),x&&p.__s==null&&(p.__s=p.state),x&&
@@ -37,7 +37,7 @@ g,b,h)})}if(p.context=w,p.props=y,p.__P=t,p.__e=!1,k=E.__r,T=0,x)p.state=p.__s,p
 p._sb=[];else do p.__d=!1,k&&k(e),d=p.render(p.props,p.state,p.context),p.state=p.__s;while(p.__d&&++T<25);p.state=p.__s,p.getChildContext!=null&&(r=Z(Z({},r),p.
 getChildContext())),x&&!f&&p.getSnapshotBeforeUpdate!=null&&(h=p.getSnapshotBeforeUpdate(g,b)),N=d!=null&&d.type===I&&d.key==null?Tn(d.props.children):d,a=kn(t,
 Xe(N)?N:[N],e,n,r,o,i,s,a,c,u),p.base=e.__e,e.__u&=-161,p.__h.length&&s.push(p),v&&(p.__E=p.__=null)}catch(j){if(s.length=m,e.__v=null,c||i!=null){if(j.then){for(e.
-__u|=c?160:128;a&&a.nodeType==8&&a.nextSibling;)a=a.nextSibling;i!=null&&(i[i.indexOf(a)]=null),e.__e=a}else if(i!=null)for(S=i.length;S--;)$t(i[S])}else e.__e=
+__u|=c?160:128;a&&a.nodeType==8&&a.nextSibling;)a=a.nextSibling;i!=null&&(i[i.indexOf(a)]=null),e.__e=a}else if(i!=null)for(S=i.length;S--;)Lt(i[S])}else e.__e=
 n.__e;e.__k==null&&(e.__k=n.__k||[]),j.then||Mn(e),E.__e(j,e,n)}}else i==null&&e.__v==n.__v?(e.__k=n.__k,e.__e=n.__e):a=e.__e=Ro(n.__e,e,n,r,o,i,s,c,u);return(d=
 E.diffed)&&d(e),128&e.__u?void 0:a}function Mn(t){t&&(t.__c&&(t.__c.__e=!0),t.__k&&t.__k.some(Mn))}function Cn(t,e,n){for(var r=0;r<n.length;r++)It(n[r],n[++r],
 n[++r]);E.__c&&E.__c(e,t),t.some(function(o){try{t=o.__h,o.__h=[],t.some(function(i){i.call(o)})}catch(i){E.__e(i,o.__v)}})}function Tn(t){return typeof t!="obj\
@@ -49,23 +49,23 @@ o,y,v.is&&v),a&&(E.__m&&E.__m(e,i),a=!1),i=null}if(y==null)h===v||a&&t.data==v||
 u=="value"&&"defaultValue"in v||u=="checked"&&"defaultChecked"in v||We(t,u,null,f,o);for(u in v)f=v[u],u=="children"?p=f:u=="dangerouslySetInnerHTML"?d=f:u=="va\
 lue"?g=f:u=="checked"?b=f:a&&typeof f!="function"||h[u]===f||We(t,u,f,h[u],o);if(d)a||m&&(d.__html==m.__html||d.__html==t.innerHTML)||(t.innerHTML=d.__html),e.__k=
 [];else if(m&&(t.innerHTML=""),kn(e.type=="template"?t.content:t,Xe(p)?p:[p],e,n,r,y=="foreignObject"?"http://www.w3.org/1999/xhtml":o,i,s,i?i[0]:n.__k&&le(n,0),
-a,c),i!=null)for(u=i.length;u--;)$t(i[u]);a&&y!="textarea"||(u="value",y=="progress"&&g==null?t.removeAttribute("value"):g!=null&&(g!==t[u]||y=="progress"&&!g||
+a,c),i!=null)for(u=i.length;u--;)Lt(i[u]);a&&y!="textarea"||(u="value",y=="progress"&&g==null?t.removeAttribute("value"):g!=null&&(g!==t[u]||y=="progress"&&!g||
 y=="option"&&g!=h[u])&&We(t,u,g,h[u],o),u="checked",b!=null&&b!=t[u]&&We(t,u,b,h[u],o))}return t}function It(t,e,n){try{if(typeof t=="function"){var r=typeof t.
 __u=="function";r&&t.__u(),r&&e==null||(t.__u=t(e))}else t.current=e}catch(o){E.__e(o,n)}}function Pn(t,e,n){var r,o;if(E.unmount&&E.unmount(t),(r=t.ref)&&(r.current&&
 r.current!=t.__e||It(r,null,e)),(r=t.__c)!=null){if(r.componentWillUnmount)try{r.componentWillUnmount()}catch(i){E.__e(i,e)}r.base=r.__P=r.__n=null}if(r=t.__k)for(o=
-0;o<r.length;o++)r[o]&&Pn(r[o],e,n||typeof t.type!="function");n||$t(t.__e),t.__c=t.__=t.__e=void 0}function No(t,e,n){return this.constructor(t,n)}function ce(t,e,n){
+0;o<r.length;o++)r[o]&&Pn(r[o],e,n||typeof t.type!="function");n||Lt(t.__e),t.__c=t.__=t.__e=void 0}function No(t,e,n){return this.constructor(t,n)}function ce(t,e,n){
 var r,o,i,s;e==document&&(e=document.documentElement),E.__&&E.__(t,e),o=(r=typeof n=="function")?null:n&&n.__k||e.__k,i=[],s=[],At(e,t=(!r&&n||e).__k=Co(I,null,
 [t]),o||je,je,e.namespaceURI,!r&&n?[n]:o?null:e.firstChild?Ke.call(e.childNodes):null,i,!r&&n?n:o?o.__e:e.firstChild,r,s),Cn(i,t,s),t.props.children=null}Ke=qe.slice,E={__e:function(t,e,n,r){for(var o,i,s;e=e.__;)if((o=e.__c)&&!o.__)try{if((i=o.constructor)&&i.getDerivedStateFromError!=null&&(o.setState(i.getDerivedStateFromError(
 t)),s=o.__d),o.componentDidCatch!=null&&(o.componentDidCatch(t,r||{}),s=o.__d),s)return o.__E=o}catch(a){t=a}throw t}},vn=0,ko=function(t){return t!=null&&t.constructor===
 void 0},Ue.prototype.setState=function(t,e){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Z({},this.state),typeof t=="function"&&(t=t(Z({},n),this.
 props)),t&&Z(n,t),t!=null&&this.__v&&(e&&this._sb.push(e),hn(this))},Ue.prototype.forceUpdate=function(t){this.__v&&(this.__e=!0,t&&this.__h.push(t),hn(this))},
 Ue.prototype.render=I,ne=[],yn=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,_n=function(t,e){return t.__v.__b-e.__v.__b},
-Ge.__r=0,Et=Math.random().toString(8),Be="__d"+Et,Re="__a"+Et,wn=/(PointerCapture)$|Capture$/i,Lt=0,Rt=bn(!1),Nt=bn(!0),So=0;var ue=(o=>(o[o.idle=0]="idle",o[o.computing=1]="computing",o[o.waiting=2]="waiting",o[o.down=3]="down",o))(ue||{}),B="state ",Ft=class extends Error{};async function P(t,e){
+Ge.__r=0,Et=Math.random().toString(8),Be="__d"+Et,Re="__a"+Et,wn=/(PointerCapture)$|Capture$/i,$t=0,Rt=bn(!1),Nt=bn(!0),So=0;var ue=(o=>(o[o.idle=0]="idle",o[o.computing=1]="computing",o[o.waiting=2]="waiting",o[o.down=3]="down",o))(ue||{}),B="state ",Ft=class extends Error{};async function P(t,e){
 let n=new URLSearchParams(location.search).get("token")??"",r;try{r=await fetch(`/api/1/${t}`,{method:"POST",headers:{authorization:`Bearer ${n}`},body:JSON.stringify(
 e)})}catch{throw new Ft("Cannot reach the server. Restart caps_runtime view.")}if(r.ok)return await r.json();let o=await r.text(),i=o.trim();try{i=JSON.parse(o).
 error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
-for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.view,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,Lo=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
-r),1e3)],speed:e/En/Lo}}function Le({metrics:t,ended:e,nodes:n}){let r=e?.status==="diverged",o=n[0]?.role==="client"&&!r,i=(...a)=>a.find(c=>t.includes(c))??[],
+for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.view,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,$o=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
+r),1e3)],speed:e/En/$o}}function $e({metrics:t,ended:e,nodes:n}){let r=e?.status==="diverged",o=n[0]?.role==="client"&&!r,i=(...a)=>a.find(c=>t.includes(c))??[],
 s=[i(...o?["train_loss"]:[],"loss","train_loss","steps"),r?i("norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","waited")].flat();return s.
 length>0?s:t.slice(0,2)}var Ye=class{constructor(e){this.state=e}#e=new Set;set(e){let n=new Set;for(let r of Object.keys(e))this.state[r]!==e[r]&&n.add(r);if(n.
 size!==0){this.state={...this.state,...e};for(let r of[...this.#e])r(n)}}subscribe(e){return this.#e.add(e),()=>this.#e.delete(e)}redraw(e,n){let r=!1,o=()=>{r||
@@ -75,40 +75,40 @@ let{recording:n}=this.store.state,r=()=>{let{run:o}=this.store.state;return o.fi
 o=>setTimeout(o,100));this.store.state.recording===n&&await this.cursor.go(`goto ${e}`)}#t(){let{state:e}=this.store.state.run;this.#e||e===2||(this.#e=!0,setTimeout(
 ()=>{this.#i().catch(this.cursor.onError).finally(()=>{this.#e=!1,this.#t()})},e===0?Rn.reading:Rn.growing))}async#i(){let{recording:e,run:n}=this.store.state,r=await P(
 "growth",{recording:e}),i=r.state===2||r.edition!==n.edition?await P("run",{recording:e}):null,{state:s}=this.store;if(s.recording!==e||s.run!==n)return;let a=s.
-metrics.join()===Le(n).join(),c=Ne(n);if(i)this.store.set({run:i,revision:s.revision+1});else{let f=r.events===n.events&&r.end===n.end;Object.assign(n,r),f||this.
+metrics.join()===$e(n).join(),c=Ne(n);if(i)this.store.set({run:i,revision:s.revision+1});else{let f=r.events===n.events&&r.end===n.end;Object.assign(n,r),f||this.
 store.set({revision:s.revision+1})}let{speed:u,window:d}=Ne(i??n);s.speed===c.speed&&this.store.set({speed:u});let m=s.window.join();m===c.window.join()&&m!==d.
-join()&&this.store.set({window:d});let p=Le(i??n);a&&p.join()!==s.metrics.join()&&this.store.set({metrics:p}),this.#n&&r.state!==0&&(this.#n=!1,s.event===this.cursor.
+join()&&this.store.set({window:d});let p=$e(i??n);a&&p.join()!==s.metrics.join()&&this.store.set({metrics:p}),this.#n&&r.state!==0&&(this.#n=!1,s.event===this.cursor.
 start&&!s.playing&&r.state===1&&this.store.set({following:!0})),this.store.state.following&&this.#r()}#r(){let{run:e,window:n,following:r}=this.store.state,o=n[1]-
-n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.cursor.window([e.end-o*.85,e.end+o*.15])}};var ye,F,Dt,Nn,et=0,On=[],D=E,Ln=D.__b,$n=D.__r,An=D.diffed,In=D.__c,Fn=D.unmount,Dn=D.__;function tt(t,e){D.__h&&D.__h(F,t,et||e),et=0;var n=F.__H||(F.__H={__:[],
+n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.cursor.window([e.end-o*.85,e.end+o*.15])}};var ye,F,Dt,Nn,et=0,On=[],D=E,$n=D.__b,Ln=D.__r,An=D.diffed,In=D.__c,Fn=D.unmount,Dn=D.__;function tt(t,e){D.__h&&D.__h(F,t,et||e),et=0;var n=F.__H||(F.__H={__:[],
 __h:[]});return t>=n.__.length&&n.__.push({}),n.__[t]}function M(t){return et=1,nt(Wn,t)}function nt(t,e,n){var r=tt(ye++,2);if(r.t=t,!r.__c&&(r.__=[n?n(e):Wn(void 0,
 e),function(a){var c=r.__N?r.__N[0]:r.__[0],u=r.t(c,a);c!==u&&(r.__N=[u,r.__[1]],r.__c.setState({}))}],r.__c=F,!F.__f)){var o=function(a,c,u){if(!r.__c.__H)return!0;
 var d=!1,m=r.__c.props!==a;if(r.__c.__H.__.some(function(f){if(f.__N){d=!0;var g=f.__[0];f.__=f.__N,f.__N=void 0,g!==f.__[0]&&(m=!0)}}),i){var p=i.call(this,a,c,
 u);return d?p||m:p}return!d||m};F.__f=!0;var i=F.shouldComponentUpdate,s=F.componentWillUpdate;F.componentWillUpdate=function(a,c,u){if(this.__e){var d=i;i=void 0,
 o(a,c,u),i=d}s&&s.call(this,a,c,u)},F.shouldComponentUpdate=o}return r.__N||r.__}function A(t,e){var n=tt(ye++,3);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,F.__H.__h.push(
-n))}function Hn(t,e){var n=tt(ye++,4);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,F.__h.push(n))}function ee(t){return et=5,rt(function(){return{current:t}},[])}function rt(t,e){var n=tt(ye++,7);return Ot(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function $o(){for(var t;t=On.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(Ze),e.__h.some(zt),e.__h=[]}catch(n){e.__h=[],D.__e(n,t.__v)}}}D.__b=function(t){F=
-null,Ln&&Ln(t)},D.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),Dn&&Dn(t,e)},D.__r=function(t){$n&&$n(t),ye=0;var e=(F=t.__c).__H;e&&(Dt===F?(e.__h=[],
+n))}function Hn(t,e){var n=tt(ye++,4);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,F.__h.push(n))}function ee(t){return et=5,rt(function(){return{current:t}},[])}function rt(t,e){var n=tt(ye++,7);return Ot(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function Lo(){for(var t;t=On.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(Ze),e.__h.some(zt),e.__h=[]}catch(n){e.__h=[],D.__e(n,t.__v)}}}D.__b=function(t){F=
+null,$n&&$n(t)},D.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),Dn&&Dn(t,e)},D.__r=function(t){Ln&&Ln(t),ye=0;var e=(F=t.__c).__H;e&&(Dt===F?(e.__h=[],
 F.__h=[],e.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(e.__h.some(Ze),e.__h.some(zt),e.__h=[],ye=0)),Dt=F},D.diffed=function(t){An&&An(t);var e=t.
-__c;e&&e.__H&&(e.__H.__h.length&&(On.push(e)!==1&&Nn===D.requestAnimationFrame||((Nn=D.requestAnimationFrame)||Ao)($o)),e.__H.__.some(function(n){n.u&&(n.__H=n.
+__c;e&&e.__H&&(e.__H.__h.length&&(On.push(e)!==1&&Nn===D.requestAnimationFrame||((Nn=D.requestAnimationFrame)||Ao)(Lo)),e.__H.__.some(function(n){n.u&&(n.__H=n.
 u,n.u=void 0)})),Dt=F=null},D.__c=function(t,e){e.some(function(n){try{n.__h.some(Ze),n.__h=n.__h.filter(function(r){return!r.__||zt(r)})}catch(r){e.some(function(o){
 o.__h&&(o.__h=[])}),e=[],D.__e(r,n.__v)}}),In&&In(t,e)},D.unmount=function(t){Fn&&Fn(t);var e,n=t.__c;n&&n.__H&&(n.__H.__.some(function(r){try{Ze(r)}catch(o){e=
 o}}),n.__H=void 0,e&&D.__e(e,n.__v))};var zn=typeof requestAnimationFrame=="function";function Ao(t){var e,n=function(){clearTimeout(r),zn&&cancelAnimationFrame(
 e),setTimeout(t)},r=setTimeout(n,35);zn&&(e=requestAnimationFrame(n))}function Ze(t){var e=F,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),F=e}function zt(t){
 var e=F;t.__c=t.__(),F=e}function Ot(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function Wn(t,e){return typeof e=="function"?e(t):
-e}function ot(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function $e(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
+e}function ot(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function Le(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
 startsWith(e))?.slice(e.length)}function pe(t,e){let n=0;for(let r=0;r<e;++r)Bn.has(t.kinds[r]??"")||++n;return Bn.has(t.kinds[e]??"")?-1:n%6}var Bn=new Set(["start","stop","evaluation_due","g\
 radient_ready","timer","crash","down","proposal","view"]),Ht,Vn=[];function Io(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).
 trim();return{text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e("computin\
 g"),waiting:e("waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.fontFamily}}
-function L(){return Ht??=Io(),Ht}function _e(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
+function $(){return Ht??=Io(),Ht}function _e(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
 "change",Un);function st(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",ot("theme",t.dataset.theme),
-Un()}function jn(){let t=$e("theme");t&&(document.documentElement.dataset.theme=t)}var qn=matchMedia("(prefers-reduced-motion: reduce)"),it=[[0,34,78],[50,65,109],
+Un()}function jn(){let t=Le("theme");t&&(document.documentElement.dataset.theme=t)}var qn=matchMedia("(prefers-reduced-motion: reduce)"),it=[[0,34,78],[50,65,109],
 [87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ae(t){let e=Math.min(Math.max(t,0),1)*(it.length-1),n=Math.
-min(Math.floor(e),it.length-2),r=it[n],o=it[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function $(t,...e){let[,n]=nt(o=>o+1,0),r=t.state;return A(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Gn(){let[,t]=nt(
+min(Math.floor(e),it.length-2),r=it[n],o=it[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function L(t,...e){let[,n]=nt(o=>o+1,0),r=t.state;return A(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Gn(){let[,t]=nt(
 e=>e+1,0);A(()=>_e(()=>t(0)),[])}function Kn(t){let[e,n]=M({width:0,height:0});return Hn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
 clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function we(t,e,n){let[r,o]=M({result:null,error:""});return A(()=>{let i=!0;if(!n)return;let s=setTimeout(
 ()=>{P("command",{recording:t,event:e,line:n}).then(a=>i&&o({result:a,error:""}),a=>i&&o({result:null,error:a.message}))},80);return()=>{i=!1,clearTimeout(s)}},
-[t,e,n]),n?r:{result:null,error:""}}function at(t,e){let{recording:n,event:r,playing:o}=$(t,"recording","event","playing"),[i,s]=M(r);return!o&&i!==r&&s(r),we(n,
-o?i:r,e)}function lt(t,e,n){let{recording:r,event:o,playing:i}=$(t,"recording","event","playing","pinned"),[s,a]=M({response:null,error:""});return A(()=>{if(i)
+[t,e,n]),n?r:{result:null,error:""}}function at(t,e){let{recording:n,event:r,playing:o}=L(t,"recording","event","playing"),[i,s]=M(r);return!o&&i!==r&&s(r),we(n,
+o?i:r,e)}function lt(t,e,n){let{recording:r,event:o,playing:i}=L(t,"recording","event","playing","pinned"),[s,a]=M({response:null,error:""});return A(()=>{if(i)
 return;let c=!0,u=setTimeout(()=>{let{first:d,nodes:m}=t.state.run;n(t.state,o<d?d+m.length-1:o).then(p=>c&&a({response:p,error:""}),p=>c&&a({response:null,error:p.
 message}))},80);return()=>{c=!1,clearTimeout(u)}},[r,o,i,e]),s}var Fo=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function Wt(t){return Fo.find(([,e])=>Math.abs(t)>=e)??["ns",1]}function R(t,e=0){let[n,r]=Wt(t),o=e>0?Math.
 min(6,Math.max(0,Math.ceil(Math.log10(r/e)))):-1,i=t/r,s=o<0?String(Number(i.toPrecision(4))):i.toFixed(o);return t===0?"0":`${s} ${n}`}function z(t){if(t==null)
@@ -141,7 +141,7 @@ stopPropagation(),onKeyDown:r=>{r.key==="Escape"&&(r.stopPropagation(),e())},chi
 I,{children:[l("button",{type:"button",class:"run-status",onClick:()=>n(!0),children:[r,s>0&&`, ${s} ${s===1?"warning":"warnings"}`]}),e&&l(oe,{label:"Run statu\
 s",close:a,children:[l("h2",{children:["Status: ",r]}),l("ul",{class:"run-warnings",children:[o&&l("li",{children:o}),i.map(c=>l("li",{children:c}))]}),l("butto\
 n",{type:"button",ref:c=>c?.focus(),onClick:a,children:"Close"})]})]})}function Ho(t){return t.problem?t.problem:t.state===0?`Loading: ${t.events} events so far\u2026`:t.state===1?"":t.ended?t.ended.text:"Incomplete recording: the \
-run did not finish."}function ar({store:t,open:e,tour:n}){let{run:r,recordings:o,recording:i,error:s,tour:a}=$(t,"run","revision","recording","recordings","erro\
+run did not finish."}function ar({store:t,open:e,tour:n}){let{run:r,recordings:o,recording:i,error:s,tour:a}=L(t,"run","revision","recording","recordings","erro\
 r","help","tour"),c=s||Ho(r);return l("header",{children:[o.length>1?l("select",{"aria-label":"Recording",value:i,onChange:u=>e(Number(u.currentTarget.value)),children:o.
 map((u,d)=>l("option",{value:d,title:u.file,children:J(o,d)}))}):l("h1",{title:r.file,children:r.name}),l("p",{class:"muted",children:Xn(r)}),r.scenario.target_note&&
 l("p",{class:"muted",title:r.scenario.target_note,children:r.scenario.target_note}),c&&l("p",{class:"status",role:"status",title:c,children:c}),l(ir,{ended:r.ended}),
@@ -149,15 +149,15 @@ n&&a===null&&l("button",{type:"button",class:"start-tour",onClick:n,children:"Ta
 st links (b)",onClick:()=>t.set({breakdown:!0}),children:"Time breakdown"}),l("button",{type:"button",class:"plain","aria-label":"Toggle dark mode",title:"Toggl\
 e dark mode",onClick:st,children:"\u25D0"}),l("button",{type:"button",class:"plain","aria-label":"Help",title:"Help (?)",onClick:()=>t.set({help:!t.state.help}),
 children:"?"})]})}var Wo=1.5;function Ie(t,e){let{speed:n,run:r}=t.state,o=n*Wo**e;t.set({speed:Math.min(Math.max(o,r.pace/1e3),Math.max(r.end,1))})}function lr({
-store:t,cursor:e,player:n}){let{playing:r,speed:o,run:i,following:s}=$(t,"playing","speed","run","revision","following"),a=(c,u,d,m="plain")=>l("button",{type:"\
+store:t,cursor:e,player:n}){let{playing:r,speed:o,run:i,following:s}=L(t,"playing","speed","run","revision","following"),a=(c,u,d,m="plain")=>l("button",{type:"\
 button",class:m,"aria-label":c,title:c,onClick:d,children:u});return l("div",{class:"playback",role:"toolbar","aria-label":"Playback",children:[a("Previous roun\
 d (shift \u2190)","\xAB",()=>void e.go("back round")),a("Previous event (\u2190)","\u2039",()=>void e.go("back")),l("button",{type:"button",class:"play",title:"\
 space",disabled:i.events===0,onClick:()=>n.toggle(),children:r?"Pause":"Play"}),a("Next event (\u2192)","\u203A",()=>void e.go("step")),a("Next round (shift \u2192)",
 "\xBB",()=>void e.go("step round")),l("span",{class:"speed",children:[a("Slower (,)","\u2212",()=>Ie(t,-1)),l("output",{"aria-label":"Speed",children:[R(Number(
 o.toPrecision(2))),"/s"]}),a("Faster (.)","+",()=>Ie(t,1))]}),l("span",{class:"space"}),i.state===1&&l("button",{type:"button",class:"live","aria-pressed":s,title:"\
-Follow the live run (l)",onClick:()=>Qe(t),children:"live"}),l(Bo,{store:t})]})}function Bo({store:t}){let{time:e,run:n}=$(t,"time","run","revision");return l("\
+Follow the live run (l)",onClick:()=>Qe(t),children:"live"}),l(Bo,{store:t})]})}function Bo({store:t}){let{time:e,run:n}=L(t,"time","run","revision");return l("\
 output",{class:"clock","aria-label":"Run time",children:[R(e,n.pace/10)," ",l("span",{class:"muted",children:["/ ",R(n.end)]})]})}var sr=16;function cr({store:t}){
-let{colorMetric:e,run:n,moment:r,edges:o,grouped:i}=$(t,"colorMetric","run","revision","moment","edges","grouped"),[s,a]=Q(r?.values??[]),c=n.kinds.map((d,m)=>[
+let{colorMetric:e,run:n,moment:r,edges:o,grouped:i}=L(t,"colorMetric","run","revision","moment","edges","grouped"),[s,a]=Q(r?.values??[]),c=n.kinds.map((d,m)=>[
 d,pe(n,m)]).filter(([,d])=>d>=0).slice(0,6),u=d=>{let m=n.nodes.findIndex(p=>p.id===d);m>=0&&t.set({node:m})};return l("div",{class:"legend",children:[l("select",
 {"aria-label":"Node color",value:e,onChange:d=>t.set({colorMetric:d.currentTarget.value}),children:[l("option",{value:"",children:"activity"}),n.metrics.map(d=>l(
 "option",{value:d,children:X(d)}))]}),e?l("span",{class:"scale",children:[Number.isFinite(s)?z(s):"no value yet"," ",l("i",{class:"ramp"})," ",Number.isFinite(a)?
@@ -175,12 +175,12 @@ t.slice(0,Vo).map(e=>l("tr",{children:[l("td",{children:e.name}),l("td",{class:"
 e.bytes))}),l("td",{class:"number",children:dr(e.utilization)})]}))]})}function qo({recording:t}){let[e,n]=M(null);return A(()=>{P("breakdown",{recording:t}).then(
 n,n)},[]),e===null?l("p",{class:"muted",children:"Analyzing\u2026"}):e instanceof Error?l("p",{class:"error",children:e.message}):l(I,{children:[e.findings.map(
 r=>l("p",{children:r})),e.overview.length>0&&l(Uo,{...e}),e.links.length>0&&l(jo,{...e}),e.notes.map(r=>l("p",{class:"muted",children:r}))]})}function pr({store:t}){
-let{breakdown:e,recording:n}=$(t,"breakdown","recording");if(!e)return null;let r=()=>t.set({breakdown:!1});return l(oe,{label:"Time breakdown",close:r,children:l(
+let{breakdown:e,recording:n}=L(t,"breakdown","recording");if(!e)return null;let r=()=>t.set({breakdown:!1});return l(oe,{label:"Time breakdown",close:r,children:l(
 "div",{class:"breakdown",children:[l("h2",{children:"Time breakdown"}),l(qo,{recording:n},n),l("button",{type:"button",autofocus:!0,onClick:r,children:"Close"})]})})}function me({role:t}){return t==="server"||t==="site"}function ie(t,e){return t.nodes.flatMap((n,r)=>n.role===e?r:[])}function ht(t){let e=new Map;for(let[r,o]of t.
 edges)t.nodes[o]?.role==="site"&&e.set(r,o);let n=new Map;return t.nodes.forEach((r,o)=>{if(me(r))return;let i=e.get(o)??-1;n.has(i)||n.set(i,[]),n.get(i)?.push(
 o)}),n}function gt(t){let e=ie(t,"server"),n=t.nodes.length>8?t.stragglers:[];return[...new Set([...e.slice(0,1),...n.slice(0,3).map(([r])=>r),...e,...ie(t,"sit\
 e"),...t.nodes.keys()])]}function bt(t,e){return t.stragglers.find(([n])=>n===e)?.[1]}var Go=8,Ko=6,Xo=1e3;function vt({recordings:t,recording:e}){let n=o=>t[o]?.name==="tour",r=t[e]?.fork?.parent;return[...t.keys()].filter(o=>o!==e&&n(o)===n(e)).
-sort((o,i)=>+(i===r)-+(o===r)).slice(0,Ko-1)}function jt(t,e){return fe(vt(t).indexOf(e)+1)}function fe(t){let{series:e}=L();return e[t%e.length]??""}function ke({
+sort((o,i)=>+(i===r)-+(o===r)).slice(0,Ko-1)}function jt(t,e){return fe(vt(t).indexOf(e)+1)}function fe(t){let{series:e}=$();return e[t%e.length]??""}function ke({
 run:t},e){return e.recordings.length===1&&t.nodes.length<=Go}function mr(t,e){return e.recordings.flatMap(n=>t[n]?.fork?.time??[])}function fr(t,e){let n=vt(t).
 filter(i=>!e.includes(i)),[r,o]=M({});return A(()=>{let i=!0,s=async c=>{let u=await P("growth",{recording:c});i&&(o(d=>({...d,[c]:u})),u.state!==2&&setTimeout(
 a,Xo,c))},a=c=>void s(c).catch(()=>{});return n.forEach(a),()=>{i=!1}},[n.join()]),{recordings:[t.recording,...n],end:Math.max(1,t.run.end,...n.map(i=>r[i]?.end??
@@ -216,7 +216,7 @@ n","aria-current":g===a,onClick:()=>t.set({node:g===a?null:g}),children:[m(fe(g)
 other:d[0]})]})}var Zo=22,ei=25;function xr({lines:t,band:e}){return[...t.map(n=>n.values),e?.low??[],e?.high??[]].flat().filter(n=>n!==null)}function kr({width:t,height:e},n,r,o,i){
 let[s,a]=[i?28:16,e-22],c=Math.min(8,(a-s)/Zo),u=Zn(n.length>0?n:[0],r,c),m=Math.max(5,...u.ticks.map(p=>p.label.length))*re+14;return{width:t,height:e,left:m,right:t-
 24,top:s,bottom:a,end:o,scale:u}}function Kt({left:t,right:e,end:n},r){return t+Math.min(Math.max(r,0),n)/n*(e-t)}function Sr({frame:t,series:e,branches:n,title:r,
-svg:o}){let{width:i,height:s,left:a,right:c,top:u,bottom:d,end:m,scale:p}=t,f=L(),g=w=>Kt(t,w),b=w=>d-p.position(w)*(d-u),h=(w,k)=>k.flatMap((T,N)=>T===null?[]:
+svg:o}){let{width:i,height:s,left:a,right:c,top:u,bottom:d,end:m,scale:p}=t,f=$(),g=w=>Kt(t,w),b=w=>d-p.position(w)*(d-u),h=(w,k)=>k.flatMap((T,N)=>T===null?[]:
 `${g(w[N]??0).toFixed(1)} ${b(T).toFixed(1)}`),v=(w,k="H")=>w.map((T,N)=>N===0?T:`${k}${T.split(" ")[k==="H"?0:1]}L${T}`).join(""),y=({label:w,color:k,emphasis:T,
 times:N,values:S})=>{let C=h(N,S);return l("g",{stroke:k,opacity:T==="faint"?.3:1,children:[l("title",{children:w}),l("path",{class:"line",d:C.length>0?`M${v(C)}`:
 "","stroke-width":T==="strong"?1.6:1.2}),C.length<ei&&l("path",{d:C.map(j=>`M${j}h0`).join(""),"stroke-width":5})]})},{band:x}=e,_=(w,k)=>!n.slice(0,k).some(T=>Math.
@@ -227,14 +227,14 @@ line}),l("text",{x:a-8,y:b(w)+4,children:k})])}),l("g",{class:"x-axis","text-anc
 L${v(h(x.times,x.low).reverse(),"V")}Z`,fill:x.color,opacity:.2}),l("g",{fill:"none","stroke-linejoin":"round","stroke-linecap":"round",children:[e.lines.map(y),
 e.nonFinite.map(({time:w,color:k})=>l("path",{class:"non-finite",d:`M${g(w)} ${u-13}l5 9h-10z`,fill:k}))]}),n.map((w,k)=>l("g",{class:"branch",children:[l("path",
 {d:`M${g(w)} ${u-3}V${d}`,stroke:f.text,"stroke-dasharray":"4 3"}),_(w,k)&&l("text",{x:g(w),y:u-6,"text-anchor":"middle",fill:f.text,children:"fork"})]}))]})}var ti=4;function ni({times:t,values:e},n){let r=null,o=Number.POSITIVE_INFINITY;return e.forEach((i,s)=>{let a=Math.abs((t[s]??0)-n);i!==null&&a<o&&([r,o]=[i,a])}),
-r}function Mr({store:t,cursor:e,frame:n,lines:r}){let{time:o,window:i,hover:s}=$(t,"time","window","hover"),[a,c]=M(null),[u,d]=M(!1),{left:m,right:p,top:f,bottom:g,
+r}function Mr({store:t,cursor:e,frame:n,lines:r}){let{time:o,window:i,hover:s}=L(t,"time","window","hover"),[a,c]=M(null),[u,d]=M(!1),{left:m,right:p,top:f,bottom:g,
 end:b}=n,h=_=>Kt(n,_)-m,v=_=>Math.min(Math.max(_.offsetX/(p-m),0),1)*b,y=(_,w)=>({left:h(Math.min(_,w)),width:Math.max(2,Math.abs(h(w)-h(_)))}),x=_=>{if(a===null)
 return;let w=v(_);if(c(null),Math.abs(h(w)-h(a))>=ti)return e.window([Math.min(w,a),Math.max(w,a)]);t.set({playing:!1}),e.scrub(w),e.show(w)};return l("div",{class:"\
 plot-area",style:{left:m,top:f,width:p-m,height:g-f},onPointerDown:_=>{_.button===0&&(_.currentTarget.setPointerCapture(_.pointerId),c(v(_)))},onPointerMove:_=>{
 d(!0),t.set({hover:v(_)})},onPointerUp:x,onPointerCancel:()=>c(null),onPointerLeave:()=>{d(!1),t.set({hover:null})},children:[(i[0]>0||i[1]<b)&&l("div",{class:"\
 window",style:y(...i)}),a!==null&&l("div",{class:"selection",style:y(a,s??a)}),s!==null&&l("div",{class:"hover",style:{left:h(s)}}),l("div",{class:"playhead",style:{
 translate:`${h(o)}px`}}),u&&s!==null&&a===null&&l("div",{class:"readout",style:s>b/2?{left:4}:{right:4},children:[l("span",{children:R(s)}),l("span",{}),[...r].
-reverse().map(_=>[l("span",{children:[l("i",{style:{background:_.color}})," ",_.label]}),l("span",{class:"number",children:z(ni(_,s))})])]})]})}var Cr=t=>t===B?"protocol state\u2026":X(t);function Tr({store:t,cursor:e}){let n=$(t,"run","revision","recordings","metrics","node","expanded");Gn();let{run:r,
+reverse().map(_=>[l("span",{children:[l("i",{style:{background:_.color}})," ",_.label]}),l("span",{class:"number",children:z(ni(_,s))})])]})]})}var Cr=t=>t===B?"protocol state\u2026":X(t);function Tr({store:t,cursor:e}){let n=L(t,"run","revision","recordings","metrics","node","expanded");Gn();let{run:r,
 metrics:o,expanded:i}=n,[s,a]=M(!1),[c,u]=M([]),d=fr(n,c),m=hr(d,o.some(y=>y.startsWith(B))),p=m[n.recording],g=(p instanceof Error?[]:p?.names??[]).map(y=>B+y),
 [b=B]=g;A(()=>{if(b===B||!o.includes(B))return;let y=o.map(x=>x===B?b:x);t.set({metrics:[...new Set(y)]})},[b,o]);let h=[...r.metrics,...g];g.length===0&&n.capabilities.
 exact&&r.events>0&&h.push(B);let v=h.filter(y=>!o.includes(y));return l(I,{children:[l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Add a me\
@@ -268,7 +268,7 @@ refresh()}show(e){let[n,r]=this.store.state.window;if(e>=n&&e<=r)return;let o=r-
 50,i=Math.min(Math.max(n-e,1e3),r+2*o),s=Math.min(Math.max(e,-o),r+o-i);this.store.set({window:[Math.floor(s),Math.ceil(s+i)]})}zoom(e,n=this.store.state.time){
 let[r,o]=this.store.state.window;this.window([n-(n-r)*e,n+(o-n)*e])}async why(e=this.store.state.event){let{recording:n,run:r}=this.store.state;if(e===null||e<r.
 first)return this.store.set({chain:[]});try{let o=await P("command",{recording:n,event:e,line:`why ${e} 200`}),i=o.answer.chain.map(s=>s.sequence);this.store.set(
-{chain:i}),se.set(e,o.answer.chain)}catch(o){this.onError(o)}}},se=new Map;function Pr({store:t,cursor:e}){let{recording:n,event:r,run:o,playing:i,chain:s,capabilities:a,pinned:c}=$(t,"recording","event","run","playing","chain","revisi\
+{chain:i}),se.set(e,o.answer.chain)}catch(o){this.onError(o)}}},se=new Map;function Pr({store:t,cursor:e}){let{recording:n,event:r,run:o,playing:i,chain:s,capabilities:a,pinned:c}=L(t,"recording","event","run","playing","chain","revisi\
 on","pinned"),{result:u,error:d}=we(n,r,i||o.events===0?"":"where");if(o.events===0)return l("section",{children:l("p",{class:"muted",children:o.state===2?`This\
  recording contains only metrics (recording.level = "${o.level}").`:"No events yet. Events of a multi-process run appear when it finishes."})});if(i)return l(ii,
 {store:t});let m=u?.answer.event;if(r<o.first||u&&!m)return l("section",{children:[l("h2",{children:"Start"}),l("p",{class:"muted",children:["Press ",l("kbd",{children:"\
@@ -280,7 +280,7 @@ event===r;return l("section",{"aria-live":"polite",children:[l("h2",{children:ct
 "","aria-pressed":f,onClick:()=>void e.why(f?null:r),children:["Causes ",l("kbd",{children:"w"})]})," ",a.fork&&l("button",{type:"button",onClick:()=>t.set({forking:!0}),
 children:["Fork ",l("kbd",{children:"f"})]})," ",l("button",{type:"button","aria-pressed":g,title:"Pin this event as a baseline for comparisons (p)",onClick:()=>Yt(
 t),children:"Pin"}),s.length>0&&l(li,{store:t,cursor:e})]})}function Yt(t){let{pinned:e,recording:n,event:r}=t.state,o=e?.recording===n&&e.event===r;t.set({pinned:o?
-null:{recording:n,event:r}})}function ii({store:t}){let{moment:e,run:n}=$(t,"moment"),r=o=>e?.nodes.filter(i=>i[0]===o).length??0;return l("section",{children:[
+null:{recording:n,event:r}})}function ii({store:t}){let{moment:e,run:n}=L(t,"moment"),r=o=>e?.nodes.filter(i=>i[0]===o).length??0;return l("section",{children:[
 l("h2",{children:R(e?.time??0,n.pace/10)}),l("p",{class:"muted",children:["event ",e?.event??0," of ",n.events]}),l("dl",{children:[l("dt",{children:"computing"}),
 l("dd",{children:r(1)}),l("dt",{children:"waiting"}),l("dd",{children:r(2)}),l("dt",{children:"idle"}),l("dd",{children:r(0)}),l("dt",{children:"down"}),l("dd",
 {children:r(3)})]})]})}function si({event:t}){let e=t.source>=0&&t.source!==t.destination,n=[["latency",e&&t.sent!==null?R(t.time-t.sent):null],["compute time",
@@ -293,11 +293,12 @@ Fields"}),u.length===0&&l("p",{class:"muted",children:a||(c?"None.":"Re-executin
 m)})])})]})}var Xt=30;function li({store:t,cursor:e}){let{chain:n,event:r}=t.state,o=n.at(-1),i=se.get(o)??[];return l("ol",{class:"chain","aria-label":"causes,\
  latest first",children:[i.slice(-Xt).reverse().map(s=>l("li",{children:l("button",{type:"button",class:"row","aria-current":s.sequence===r,onClick:()=>void e.go(
 `goto ${s.sequence}`),children:[l("span",{class:"time",children:R(s.time)}),l("span",{children:[s.source>=0&&s.source!==s.destination?`${s.source} \u2192 ${s.destination}`:
-s.destination," ",X(s.kind)]})]})})),i.length>Xt&&l("li",{class:"muted",children:["and ",i.length-Xt," earlier events"]})]})}function ci({run:t,node:e,time:n}){let r=c=>t.nodes[c??0]?.id??0,o=r(e??0),i=O(t,e??0),s=t.edges.find(([c])=>c===(e??0)),a=Math.ceil(n/1e6)+1;return[{name:"20% \
-message loss",setting:"link.message_loss=0.2"},{name:"20 ms latency on all links",setting:'link.latency="20ms"'},...s?[{name:"50 ms latency on one link",setting:`\
-edge=[{from=${r(s[0])}, to=${r(s[1])}, latency="50ms"}]`}]:[],{name:`${i} is four times slower`,setting:`node=[{id=${o}, slowdown=4}]`},{name:`${i} crashes`,setting:`\
-fault=[{node=${o}, at="${a}ms"}]`},{name:"different learning rate",setting:"optimizer.lr=0.01"}]}function Er({store:t,open:e}){let{forking:n}=$(t,"forking"),[r,
-o]=M(""),[i,s]=M(""),[a,c]=M(!1);if(!n)return null;let{recording:u,event:d,time:m}=t.state,p=()=>t.set({forking:!1}),f=async()=>{let g=r.split(`
+s.destination," ",X(s.kind)]})]})})),i.length>Xt&&l("li",{class:"muted",children:["and ",i.length-Xt," earlier events"]})]})}function ci({run:t,node:e,time:n}){let r=u=>t.nodes[u??0]?.id??0,o=r(e??0),i=O(t,e??0),s=t.edges.find(([u])=>u===(e??0)),a=Math.ceil(n/1e6)+1,c=t.clock==="real";
+return[{name:"20% message loss",setting:"link.message_loss=0.2"},{name:"20 ms latency on all links",setting:`link.latency="20ms"${c?`
+link.trace=""`:""}`},...s?[{name:"50 ms latency on one link",setting:`edge=[{from=${r(s[0])}, to=${r(s[1])}, latency="50ms"${c?', trace=""':""}}]`}]:[],{name:`${i}\
+ is four times slower`,setting:`node=[{id=${o}, slowdown=4}]`},{name:`${i} crashes`,setting:`fault=[{node=${o}, at="${a}ms"}]`},{name:"different learning rate",
+setting:"optimizer.lr=0.01"}]}function Er({store:t,open:e}){let{forking:n}=L(t,"forking"),[r,o]=M(""),[i,s]=M(""),[a,c]=M(!1);if(!n)return null;let{recording:u,
+event:d,time:m}=t.state,p=()=>t.set({forking:!1}),f=async()=>{let g=r.split(`
 `).map(b=>b.trim()).filter(Boolean);c(!0),s("");try{let h=await P("fork",{recording:u,event:d,settings:g});p(),await e(h.recording,d)}catch(b){s(b.message)}c(!1)};
 return l(oe,{label:"Fork",close:p,children:[l("h2",{children:"Fork this run"}),l("p",{children:["Start a new run from event ",d,", at ",R(m),", with these scena\
 rio overrides:"]}),l("textarea",{"aria-label":"Overrides, one per line",rows:4,autofocus:!0,spellcheck:!1,placeholder:"link.message_loss=0.2",value:r,onInput:g=>o(
@@ -342,22 +343,22 @@ wi;U.x=ki;U.y=Mi;var Ci={value:()=>{}};function Zt(){for(var t=0,e=arguments.len
 e: "+r);n[r]=[]}return new _t(n)}function _t(t){this._=t}function Ti(t,e){return t.trim().split(/^|\s+/).map(function(n){var r="",o=n.indexOf(".");if(o>=0&&(r=n.
 slice(o+1),n=n.slice(0,o)),n&&!e.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:r}})}_t.prototype=Zt.prototype={constructor:_t,on:function(t,e){
 var n=this._,r=Ti(t+"",n),o,i=-1,s=r.length;if(arguments.length<2){for(;++i<s;)if((o=(t=r[i]).type)&&(o=Pi(n[o],t.name)))return o;return}if(e!=null&&typeof e!="\
-function")throw new Error("invalid callback: "+e);for(;++i<s;)if(o=(t=r[i]).type)n[o]=Lr(n[o],t.name,e);else if(e==null)for(o in n)n[o]=Lr(n[o],t.name,null);return this},
+function")throw new Error("invalid callback: "+e);for(;++i<s;)if(o=(t=r[i]).type)n[o]=$r(n[o],t.name,e);else if(e==null)for(o in n)n[o]=$r(n[o],t.name,null);return this},
 copy:function(){var t={},e=this._;for(var n in e)t[n]=e[n].slice();return new _t(t)},call:function(t,e){if((o=arguments.length-2)>0)for(var n=new Array(o),r=0,o,
 i;r<o;++r)n[r]=arguments[r+2];if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(i=this._[t],r=0,o=i.length;r<o;++r)i[r].value.apply(e,n)},apply:function(t,e,n){
 if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(var r=this._[t],o=0,i=r.length;o<i;++o)r[o].value.apply(e,n)}};function Pi(t,e){for(var n=0,
-r=t.length,o;n<r;++n)if((o=t[n]).name===e)return o.value}function Lr(t,e,n){for(var r=0,o=t.length;r<o;++r)if(t[r].name===e){t[r]=Ci,t=t.slice(0,r).concat(t.slice(
+r=t.length,o;n<r;++n)if((o=t[n]).name===e)return o.value}function $r(t,e,n){for(var r=0,o=t.length;r<o;++r)if(t[r].name===e){t[r]=Ci,t=t.slice(0,r).concat(t.slice(
 r+1));break}return n!=null&&t.push({name:e,value:n}),t}var Se=0,De=0,Fe=0,Ar=1e3,wt,ze,xt=0,ge=0,kt=0,Oe=typeof performance=="object"&&performance.now?performance:Date,Ir=typeof window=="object"&&window.requestAnimationFrame?
 window.requestAnimationFrame.bind(window):function(t){setTimeout(t,17)};function Fr(){return ge||(Ir(Ei),ge=Oe.now()+kt)}function Ei(){ge=0}function en(){this._call=
 this._time=this._next=null}en.prototype=nn.prototype={constructor:en,restart:function(t,e,n){if(typeof t!="function")throw new TypeError("callback is not a func\
 tion");n=(n==null?Fr():+n)+(e==null?0:+e),!this._next&&ze!==this&&(ze?ze._next=this:wt=this,ze=this),this._call=t,this._time=n,tn()},stop:function(){this._call&&
 (this._call=null,this._time=1/0,tn())}};function nn(t,e,n){var r=new en;return r.restart(t,e,n),r}function Ri(){Fr(),++Se;for(var t=wt,e;t;)(e=ge-t._time)>=0&&t.
-_call.call(void 0,e),t=t._next;--Se}function $r(){ge=(xt=Oe.now())+kt,Se=De=0;try{Ri()}finally{Se=0,Li(),ge=0}}function Ni(){var t=Oe.now(),e=t-xt;e>Ar&&(kt-=e,
-xt=t)}function Li(){for(var t,e=wt,n,r=1/0;e;)e._call?(r>e._time&&(r=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:wt=n);ze=t,tn(r)}function tn(t){
-if(!Se){De&&(De=clearTimeout(De));var e=t-ge;e>24?(t<1/0&&(De=setTimeout($r,Math.ceil(t-Oe.now()-kt)+1)),Fe&&(Fe=clearInterval(Fe))):(Fe||(xt=Oe.now(),Fe=setInterval(
-Ni,Ar)),Se=1,Ir($r))}}function Or(t,e){var n,r=1;t==null&&(t=0),e==null&&(e=0);function o(){var i,s=n.length,a,c=0,u=0;for(i=0;i<s;++i)a=n[i],c+=a.x,u+=a.y;for(c=(c/s-t)*r,u=(u/s-e)*
+_call.call(void 0,e),t=t._next;--Se}function Lr(){ge=(xt=Oe.now())+kt,Se=De=0;try{Ri()}finally{Se=0,$i(),ge=0}}function Ni(){var t=Oe.now(),e=t-xt;e>Ar&&(kt-=e,
+xt=t)}function $i(){for(var t,e=wt,n,r=1/0;e;)e._call?(r>e._time&&(r=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:wt=n);ze=t,tn(r)}function tn(t){
+if(!Se){De&&(De=clearTimeout(De));var e=t-ge;e>24?(t<1/0&&(De=setTimeout(Lr,Math.ceil(t-Oe.now()-kt)+1)),Fe&&(Fe=clearInterval(Fe))):(Fe||(xt=Oe.now(),Fe=setInterval(
+Ni,Ar)),Se=1,Ir(Lr))}}function Or(t,e){var n,r=1;t==null&&(t=0),e==null&&(e=0);function o(){var i,s=n.length,a,c=0,u=0;for(i=0;i<s;++i)a=n[i],c+=a.x,u+=a.y;for(c=(c/s-t)*r,u=(u/s-e)*
 r,i=0;i<s;++i)a=n[i],a.x-=c,a.y-=u}return o.initialize=function(i){n=i},o.x=function(i){return arguments.length?(t=+i,o):t},o.y=function(i){return arguments.length?
-(e=+i,o):e},o.strength=function(i){return arguments.length?(r=+i,o):r},o}function Y(t){return function(){return t}}function Me(t){return(t()-.5)*1e-6}function $i(t){return t.index}function Dr(t,e){var n=t.get(e);if(!n)throw new Error("node not found: "+e);return n}function Hr(t){var e=$i,n=m,r,o=Y(30),i,s,a,c,
+(e=+i,o):e},o.strength=function(i){return arguments.length?(r=+i,o):r},o}function Y(t){return function(){return t}}function Me(t){return(t()-.5)*1e-6}function Li(t){return t.index}function Dr(t,e){var n=t.get(e);if(!n)throw new Error("node not found: "+e);return n}function Hr(t){var e=Li,n=m,r,o=Y(30),i,s,a,c,
 u,d=1;t==null&&(t=[]);function m(h){return 1/Math.min(a[h.source.index],a[h.target.index])}function p(h){for(var v=0,y=t.length;v<d;++v)for(var x=0,_,w,k,T,N,S,
 C;x<y;++x)_=t[x],w=_.source,k=_.target,T=k.x+k.vx-w.x-w.vx||Me(u),N=k.y+k.vy-w.y-w.vy||Me(u),S=Math.sqrt(T*T+N*N),S=(S-i[x])/S*h*r[x],T*=S,N*=S,k.vx-=T*(C=c[x]),
 k.vy-=N*C,w.vx+=T*(C=1-C),w.vy+=N*C}function f(){if(s){var h,v=s.length,y=t.length,x=new Map(s.map((w,k)=>[e(w,k,s),w])),_;for(h=0,a=new Array(v);h<y;++h)_=t[h],
@@ -406,18 +407,18 @@ t.nodes.length/on),n=t.nodes.flatMap((r,o)=>me(r)?[[o]]:[]);for(let r of ht(t).v
 let e=t.nodes.length,n=Math.ceil(e/on),r=t.nodes.map(()=>[]);for(let[s,a]of t.edges)r[s]?.push(a);let o=new Array(e).fill(-1),i=[];for(let s=0;s<e;++s){if(o[s]!==
 -1)continue;let a=[s];o[s]=i.length;for(let d=0;d<a.length&&a.length<n;++d)for(let m of r[a[d]]??[])o[m]===-1&&a.length<n&&(o[m]=i.length,a.push(m));let c=r[s]?.
 find(d=>o[d]!==-1&&o[d]!==i.length),u=c===void 0?void 0:i[o[c]];if(u&&a.length<n/3){for(let d of a)o[d]=o[c];u.push(...a)}else i.push(a)}return i}function qr(t){
-if(t.length>400)return 1;let e=2;return t.forEach((n,r)=>{for(let o of t.slice(r+1))e=Math.min(e,Math.hypot(n.x-o.x,n.y-o.y))}),e}var Gr=7,ln=16,an=14,Ki=12;function Kr(t,{x:e,y:n},r,o,i,s){let a=L(),c=Math.min(14,Math.max(9,Math.round(r*.75)));t.textAlign="center",t.textBaseline="middle",
+if(t.length>400)return 1;let e=2;return t.forEach((n,r)=>{for(let o of t.slice(r+1))e=Math.min(e,Math.hypot(n.x-o.x,n.y-o.y))}),e}var Gr=7,ln=16,an=14,Ki=12;function Kr(t,{x:e,y:n},r,o,i,s){let a=$(),c=Math.min(14,Math.max(9,Math.round(r*.75)));t.textAlign="center",t.textBaseline="middle",
 t.font=`${r<10?400:600} ${c}px ${a.font}`;let u=2*r-2;s&&(t.strokeStyle=a.background,t.lineWidth=3,t.lineJoin="round",t.strokeText(o,e,n+.5,u)),t.fillStyle=i,t.
-fillText(o,e,n+.5,u)}function cn(t,{x:e,y:n},r,o){let i=L();t.textAlign="center",t.textBaseline="middle",t.font=`11px ${i.font}`;let s=t.measureText(r).width+4;
+fillText(o,e,n+.5,u)}function cn(t,{x:e,y:n},r,o){let i=$();t.textAlign="center",t.textBaseline="middle",t.font=`11px ${i.font}`;let s=t.measureText(r).width+4;
 t.fillStyle=i.background,t.fillRect(e-s/2,n-an/2,s,an),t.fillStyle=o,t.fillText(r,e,n)}function sn([t,e],n,r){let[o,i]=[(e.x-t.x)/2,(e.y-t.y)/2],[s,a]=[t.x+o-n.
 x,t.y+i-n.y];return Math.abs(s)<=r.x+Math.abs(o)&&Math.abs(a)<=r.y+Math.abs(i)&&Math.abs(o*a-i*s)<=r.x*Math.abs(i)+r.y*Math.abs(o)}function Xr(t,e,n,r,o){let i={
 x:o*re/2,y:an/2},s=m=>({x:i.x+m,y:i.y+m}),a=[],c=(m,p)=>Math.min(m.x,r.width-m.x)>=i.x&&Math.min(m.y,r.height-m.y)>=i.y&&!n.some(f=>sn(f,m,s(Ki)))&&!t.some(f=>f!==
 p&&sn([f,f],m,s(e+4)))&&!a.some(f=>sn([f,f],m,{x:2*i.x,y:2*i.y})),u=s(e+6),d=[[0,u.y],[0,-u.y],[u.x,0],[-u.x,0],[0,u.y+28]];return t.map(m=>{let p=d.map(([f,g])=>({
-x:m.x+f,y:m.y+g})).find(f=>c(f,m));return p&&a.push(p),p??null})}function St(t,{x:e,y:n},r){t.beginPath(),t.arc(e,n,r,0,2*Math.PI)}function Yr(t,e){return[t.idle,t.computing,t.waiting,t.down][e]??t.idle}function un(t,e,n,r){let o=L();
-t.strokeStyle=r?o.accent:o.faint,t.lineWidth=2,St(t,e,n+4),t.stroke()}function Jr(t,e,n,[r,,o],i){let s=L(),{x:a,y:c}=e,u=s.text;if(t.fillStyle=s.background,St(
+x:m.x+f,y:m.y+g})).find(f=>c(f,m));return p&&a.push(p),p??null})}function St(t,{x:e,y:n},r){t.beginPath(),t.arc(e,n,r,0,2*Math.PI)}function Yr(t,e){return[t.idle,t.computing,t.waiting,t.down][e]??t.idle}function un(t,e,n,r){let o=$();
+t.strokeStyle=r?o.accent:o.faint,t.lineWidth=2,St(t,e,n+4),t.stroke()}function Jr(t,e,n,[r,,o],i){let s=$(),{x:a,y:c}=e,u=s.text;if(t.fillStyle=s.background,St(
 t,e,n),t.fill(),i!==void 0)i!==null&&(t.fillStyle=Ae(i),t.fill(),u=i>.55?"#111":"#fff");else if(r===1&&(t.globalAlpha=.25,t.fillStyle=s.computing,t.fill(),t.globalAlpha=
 1,o>=0)){let d=-Math.PI/2;t.beginPath(),t.moveTo(a,c),t.arc(a,c,n,d,d+2*Math.PI*Math.min(o,1)),t.fill()}return t.strokeStyle=Yr(s,r),t.lineWidth=n>8?2.5:1.5,St(
-t,e,n),(i===void 0||n>8)&&t.stroke(),r===3&&(t.beginPath(),t.moveTo(a-n*.7,c-n*.7),t.lineTo(a+n*.7,c+n*.7),t.stroke()),u}function Qr(t,e,n,r,o){let i=L(),{x:s,y:a}=e;
+t,e,n),(i===void 0||n>8)&&t.stroke(),r===3&&(t.beginPath(),t.moveTo(a-n*.7,c-n*.7),t.lineTo(a+n*.7,c+n*.7),t.stroke()),u}function Qr(t,e,n,r,o){let i=$(),{x:s,y:a}=e;
 t.fillStyle=o==null?i.background:Ae(o),St(t,e,n),t.fill();let c=-Math.PI/2;t.lineWidth=Math.max(3,n*.3);for(let u of[1,2,0,3]){let d=r.filter(m=>m===u).length/r.
 length;d!==0&&(t.strokeStyle=Yr(i,u),t.beginPath(),t.arc(s,a,n,c,c+2*Math.PI*d),t.stroke(),c+=2*Math.PI*d)}n<8||(t.font=`600 ${Math.min(11,n)}px ${i.font}`,t.textAlign=
 "center",t.textBaseline="middle",t.fillStyle=o!=null&&o<=.55?"#fff":i.text,o!=null&&o>.55&&(t.fillStyle="#111"),t.fillText(String(r.length),s,a+.5))}var Zr=4,dn=.5,Xi=1500,Mt=class{constructor(e,n){this.store=e;this.cursor=n;this.#i=new W("traffic",r=>this.#o({traffic:r}),n.onError),this.#r=new W("lanes",r=>this.#o(
@@ -432,7 +433,7 @@ speed:r}=this.store.state,o=this.#e.at(-1),i=o?o.to:Math.floor(e);if(this.#n===i
 ceil(r*dn);this.#i.request({recording:n,from:a,to:s,limit:Xi}),this.#r.request({recording:n,from:i,to:s,columns:600})}#o(e){this.#t={...this.#t,...e};let{traffic:n,
 lanes:r}=this.#t;if(!n||!r||r.from!==this.#n||n.to!==r.to)return;let o=new Map;for(let i of r.lanes)i.spans&&o.set(i.node,i.spans);this.#e=[...this.#e.slice(-1),
 {from:r.from,to:r.to,events:n.events,spans:o}],this.#t={}}};var Yi=450,Ji=200,Ct=class{constructor(e,n,r,o){this.store=n;this.player=o;this.#e=new he(e,()=>this.#k());let i=this.#h=n.redraw(["run","event","time","moment",
-"node","chain","colorMetric"],()=>this.#L());this.#n=new he(e,()=>this.#L()),this.#n.canvas.classList.add("front"),this.#b=new W("traffic",({events:s})=>{this.#p=
+"node","chain","colorMetric"],()=>this.#$());this.#n=new he(e,()=>this.#$()),this.#n.canvas.classList.add("front"),this.#b=new W("traffic",({events:s})=>{this.#p=
 s,i()},r.onError),n.subscribe(s=>{s.has("grouped")&&(this.#i=null),["run","grouped","edges"].some(d=>s.has(d))&&this.#y();let{playing:a,event:c,following:u}=n.state;
 a||!["event","playing","time","run"].some(d=>s.has(d))||(s.has("event")&&(this.#m={event:c,at:qn.matches||u?0:performance.now()}),this.#g())}),_e(()=>this.#k()),
 this.#y(),this.#g(),this.#w()}#e;#n;#t={points:[],groups:[],groupOf:[]};#i=null;#r=0;#l=0;#s=[];#c=[];#p=[];#b;#m={event:-1,at:0};#a=null;#o=null;#v=[0,0];#h;#w(){
@@ -450,38 +451,38 @@ min(e,n)/2-26,s=c=>{let u=Math.sqrt(e*n/Math.max(c.length,1)),d=Math.min(24,u*.1
 c=>o[c])??o),this.#l=s(r)}#M(){let{groups:e,points:n}=this.#t,[,r]=Q(this.store.state.run.nodes.map(o=>o.events));this.#c=this.#r<ln||e.length>0?[]:Xr(n.map(o=>this.#d(
 o)),this.#r,this.#s.map(({a:o,b:i})=>[this.#d(o),this.#d(i)]),this.#e,`step ${r}`.length)}#C(e){let n=null,r=Number.POSITIVE_INFINITY;return this.#t.points.forEach(
 (o,i)=>{let{x:s,y:a}=this.#f(i),c=Math.hypot(e.offsetX-s,e.offsetY-a);c<r&&c<Math.max(this.#_(i),8)+3&&([n,r]=[i,c])}),n}#k(){this.#P(),this.#M();let e=this.#e.
-clear(),n=this.#s.length>Ji;e.strokeStyle=L().edge,e.globalAlpha=n?Math.min(1,800/this.#s.length):1;for(let{a:r,b:o,width:i}of this.#s)e.lineWidth=n?.75:i,e.beginPath(),
-this.#T(e,[this.#d(r),this.#d(o)]),e.stroke();e.globalAlpha=1}#L(){let{run:e,time:n,moment:r,node:o,event:i,playing:s}=this.store.state,a=r?.nodes.findIndex(m=>m[4]===
+clear(),n=this.#s.length>Ji;e.strokeStyle=$().edge,e.globalAlpha=n?Math.min(1,800/this.#s.length):1;for(let{a:r,b:o,width:i}of this.#s)e.lineWidth=n?.75:i,e.beginPath(),
+this.#T(e,[this.#d(r),this.#d(o)]),e.stroke();e.globalAlpha=1}#$(){let{run:e,time:n,moment:r,node:o,event:i,playing:s}=this.store.state,a=r?.nodes.findIndex(m=>m[4]===
 i)??-1;this.#o=s||a<0?null:a;let c=this.#n.clear();this.#I(c),this.#t.groups.length===0&&this.#F(c,n),this.#D(c,e);let u=this.#z(c,n);this.#v=Q(r?.values??[]);for(let m of this.#t.
 groups)m.open||this.#O(c,m,n);let d=[this.#o,o,this.#a];e.nodes.forEach((m,p)=>{d.includes(p)||this.#A(c,p,n)});for(let m of new Set(d))m!==null&&this.#A(c,m,n);
 u&&this.#h()}#E(e,n){let r=this.#f(e),o=this.#f(n),i=Math.hypot(o.x-r.x,o.y-r.y)||1,s=Math.min(4,this.#r/4),[a,c]=[(o.x-r.x)/i,(o.y-r.y)/i],[u,d]=[this.#_(e)+1,
 this.#_(n)+1];return[{x:r.x+a*u-c*s,y:r.y+c*u+a*s},{x:o.x-a*d-c*s,y:o.y-c*d+a*s}]}#T(e,[n,r]){e.moveTo(n.x,n.y),e.lineTo(r.x,r.y)}#I(e){let{node:n,run:r}=this.store.
-state;if(n!==null){e.strokeStyle=L().faint,e.lineWidth=2,e.beginPath();for(let[o,i]of r.edges)(o===n||i===n)&&this.#T(e,[this.#f(o),this.#f(i)]);e.stroke()}}#R(e,n){
+state;if(n!==null){e.strokeStyle=$().faint,e.lineWidth=2,e.beginPath();for(let[o,i]of r.edges)(o===n||i===n)&&this.#T(e,[this.#f(o),this.#f(i)]);e.stroke()}}#R(e,n){
 let{playing:r,moment:o}=this.store.state,i=r?this.player.spanAt(e,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=o?.nodes[e];return s?[s[0],
-s[1],-1]:[0,-1,-1]}#F(e,n){e.strokeStyle=L().waiting,e.fillStyle=L().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((r,o)=>{let[i,s]=this.#R(o,n);if(i!==
+s[1],-1]:[0,-1,-1]}#F(e,n){e.strokeStyle=$().waiting,e.fillStyle=$().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((r,o)=>{let[i,s]=this.#R(o,n);if(i!==
 2||s<0)return;let[a,c]=this.#E(o,s);e.setLineDash([2,5]),e.beginPath(),this.#T(e,[a,c]),e.stroke(),e.setLineDash([]);let u=Math.atan2(c.y-a.y,c.x-a.x),d=Math.min(
 8,this.#r*.6);e.beginPath(),e.moveTo(c.x,c.y);for(let m of[-.5,.5])e.lineTo(c.x-d*Math.cos(u+m),c.y-d*Math.sin(u+m));e.fill()})}#D(e,n){let r=this.store.state.chain.
-at(-1),o=r===void 0?[]:se.get(r)??[],i=new Map(n.nodes.map((s,a)=>[s.id,a]));e.strokeStyle=L().accent,o.slice(-60).forEach((s,a,c)=>{let u=i.get(s.source),d=i.get(
+at(-1),o=r===void 0?[]:se.get(r)??[],i=new Map(n.nodes.map((s,a)=>[s.id,a]));e.strokeStyle=$().accent,o.slice(-60).forEach((s,a,c)=>{let u=i.get(s.source),d=i.get(
 s.destination);u===void 0||d===void 0||u===d||(e.globalAlpha=.15+.85*((a+1)/c.length)**3,e.lineWidth=3,e.beginPath(),this.#T(e,this.#E(u,d)),e.stroke())}),e.globalAlpha=
 1}#z(e,n){let{playing:r,speed:o,event:i}=this.store.state,s=Math.min(6,Math.max(1.2,this.#r*.3));if(r){for(let[,c,u,d,m,p]of this.player.eventsAt(n)){let f=Math.
 max(p-m,o*dn),g=(n-m)/f;u>=0&&g>0&&g<1&&this.#N(e,c,u,d,g,s)}return!1}let a=1-(performance.now()-this.#m.at)/Yi;for(let[c,u,d,m,p,f,g]of this.#p)d<0||(c===i&&this.#m.
 event===i&&a>0?this.#N(e,u,d,m,1-a**2,s*1.3):c>i&&(g??0)<=i&&this.#N(e,u,d,m,Math.min(.9,Math.max(.1,f>p?(n-p)/(f-p):.5)),s));return a>0}#N(e,n,r,o,i,s){let[a,c]=this.#E(
-r,o),u=a.x+(c.x-a.x)*i,d=a.y+(c.y-a.y)*i,{kinds:m,background:p}=L();e.fillStyle=m[pe(this.store.state.run,n)]??"",e.strokeStyle=p,e.lineWidth=1,e.beginPath(),e.
-arc(u,d,s,0,2*Math.PI),e.fill(),e.stroke()}#$(e){let{colorMetric:n,moment:r}=this.store.state;if(!n)return;let o=e.map(c=>r?.values?.[c]).filter(c=>c!=null);if(o.
+r,o),u=a.x+(c.x-a.x)*i,d=a.y+(c.y-a.y)*i,{kinds:m,background:p}=$();e.fillStyle=m[pe(this.store.state.run,n)]??"",e.strokeStyle=p,e.lineWidth=1,e.beginPath(),e.
+arc(u,d,s,0,2*Math.PI),e.fill(),e.stroke()}#L(e){let{colorMetric:n,moment:r}=this.store.state;if(!n)return;let o=e.map(c=>r?.values?.[c]).filter(c=>c!=null);if(o.
 length===0)return null;let[i,s]=this.#v,a=o.reduce((c,u)=>c+u,0)/o.length;return s>i?(a-i)/(s-i):.5}#O(e,n,r){let{node:o}=this.store.state,i=this.#d(n),s=this.#l;
-for(let c of[this.#a,o])c!==null&&n.members.includes(c)&&un(e,i,s+2,c===o);let a=n.members.map(c=>this.#R(c,r)[0]);Qr(e,i,s,a,this.#$(n.members))}#A(e,n,r){let o=this.#u(
-n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.state,c=this.#f(n),u=this.#_(n),d=n===s||n===this.#a;d&&un(e,c,u,n===s);let m=this.#R(n,r),p=this.#$(
-[n]),f=Jr(e,c,u,m,p),g=String(a.nodes[n]?.id??n),b=p===void 0&&m[2]>=0,h=L();u>=Gr?Kr(e,c,u,g,f,b):(d||n===this.#o)&&cn(e,this.#x(c,u+16),g,h.text);let v=this.#c[n],
+for(let c of[this.#a,o])c!==null&&n.members.includes(c)&&un(e,i,s+2,c===o);let a=n.members.map(c=>this.#R(c,r)[0]);Qr(e,i,s,a,this.#L(n.members))}#A(e,n,r){let o=this.#u(
+n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.state,c=this.#f(n),u=this.#_(n),d=n===s||n===this.#a;d&&un(e,c,u,n===s);let m=this.#R(n,r),p=this.#L(
+[n]),f=Jr(e,c,u,m,p),g=String(a.nodes[n]?.id??n),b=p===void 0&&m[2]>=0,h=$();u>=Gr?Kr(e,c,u,g,f,b):(d||n===this.#o)&&cn(e,this.#x(c,u+16),g,h.text);let v=this.#c[n],
 y=i?.nodes[n]?.[2];v&&y!==void 0&&cn(e,v,`step ${y}`,h.muted)}};var Qi=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
  end"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","select a node"],["w","show the causal chain"],["f","fork the\
  run at this event"],["b","show the time breakdown"],["c","expand the charts"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a \
 live run"],["g","toggle node grouping"],["a","toggle messages in the timeline"],["/","enter a debugger command"],["esc","clear the selection"],["t","toggle dark\
- mode"]];function eo({store:t,tour:e}){let{help:n}=$(t,"help");if(!n)return null;let r=()=>t.set({help:!1});return l(oe,{label:"Help",close:r,children:[l("h2",{
+ mode"]];function eo({store:t,tour:e}){let{help:n}=L(t,"help");if(!n)return null;let r=()=>t.set({help:!1});return l(oe,{label:"Help",close:r,children:[l("h2",{
 children:"Using the viewer"}),l("p",{children:"Circles are nodes; they fill while they compute a gradient. Dots on edges are messages in flight. A dotted arrow \
 points from a blocked node to the node it is waiting for. The charts plot metrics over the whole run; the timeline shows the highlighted range, with one lane pe\
 r node."}),l("p",{children:"Drag on a chart to select a range. On the timeline, drag to seek and scroll to zoom."}),l("dl",{class:"keys",children:Qi.map(([o,i])=>[
 l("dt",{children:l("kbd",{children:o})}),l("dd",{children:i})])}),l("button",{type:"button",autofocus:!0,onClick:r,children:"Close"})," ",t.state.capabilities.tour&&
-l("button",{type:"button",onClick:e,children:"Take the tour"})," ",l("a",{class:"muted",href:"/licenses.txt",children:"Licenses"})]})}function to(){let t=document.getElementById("prompt");t.value="mark ",t.focus()}function Zi({store:t,cursor:e,revision:n}){let{recording:r}=$(t,"recording"),[o,
+l("button",{type:"button",onClick:e,children:"Take the tour"})," ",l("a",{class:"muted",href:"/licenses.txt",children:"Licenses"})]})}function to(){let t=document.getElementById("prompt");t.value="mark ",t.focus()}function Zi({store:t,cursor:e,revision:n}){let{recording:r}=L(t,"recording"),[o,
 i]=M([]);return A(()=>{P("command",{recording:r,event:0,line:"marks"}).then(s=>i(s.answer.marks)).catch(e.onError)},[r,n]),o.length===0?null:l("p",{class:"marks",
 children:o.map(s=>l("button",{type:"button",title:`event ${s.event}`,onClick:()=>void e.go(`goto ${s.mark}`),children:s.mark}))})}async function es(t,e){let n={
 recording:t,event:0,line:e},{position:r,answer:o}=await P("command",n);return o.found?r:null}var ts=4;function no({store:t,cursor:e}){let[n,r]=M(0),[o,i]=M({text:"",
@@ -548,7 +549,7 @@ lassified correctly."]}),l("ul",{class:"samples",children:n.samples.map(({pixels
 g":"",children:[a&&l(Te,{values:a,width:i,height:o,scale:Math.max(1,56/i),label:`True class: ${u}`}),c&&l("samp",{children:[c,l("mark",{children:co(u)})]}),d?d.
 map(([p,f])=>l("span",{"aria-current":p===u,children:[co(p)," ",l("meter",{min:0,max:1,value:f})]})):`${z(m)} (target ${z(Number(u))})`]}))}),n.maps&&l(I,{children:[
 l("p",{class:"muted",children:["Activations of ",n.maps.layer," for the first sample:"]}),l("div",{class:"maps",children:n.maps.maps.map((a,c)=>l(Te,{values:a,width:n.
-maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${c}`}))})]})]})}var ds=["Parameters","Predictions","Inbox","Links","Options"];function po({store:t,cursor:e}){let{node:n,run:r,moment:o,capabilities:i}=$(t,"node","run","moment"),
+maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${c}`}))})]})]})}var ds=["Parameters","Predictions","Inbox","Links","Options"];function po({store:t,cursor:e}){let{node:n,run:r,moment:o,capabilities:i}=L(t,"node","run","moment"),
 [s,a]=M("Parameters"),c=ds.filter(b=>b==="Predictions"?r.has_model&&i.predict:r.has_model||b!=="Parameters"),u=c.includes(s)?s:c[0];if(n===null)return null;let d=r.
 nodes[n],m=o?.nodes[n];if(!d)return null;let[p,f]=m??[0,-1],g=bt(r,n);return l("section",{children:[l("div",{class:"title",children:[l("h2",{children:ct(d.name)}),
 l("button",{type:"button",class:"plain","aria-label":"Close",onClick:()=>t.set({node:null}),children:"\xD7"})]}),l("p",{class:"muted",children:[ut(r,p,f)," \xB7 st\
@@ -562,21 +563,21 @@ store:t,node:e}){let{run:n}=t.state,r=n.edges.filter(([o,i])=>o===e||i===e);retu
 edge"}),l("th",{class:"number",children:"messages"}),l("th",{class:"number",children:"sent"}),l("th",{class:"number",children:"mean latency"})]})}),l("tbody",{children:r.
 slice(0,200).map(([o,i,s,a,c])=>l("tr",{children:[l("td",{children:l("button",{type:"button",class:"link",onClick:()=>t.set({node:o===e?i:o}),children:o===e?`to\
  ${n.nodes[i]?.id}`:`from ${n.nodes[o]?.id}`})}),l("td",{class:"number",children:s}),l("td",{class:"number",children:xe(a)}),l("td",{class:"number",children:R(c)})]}))})]})}
-function fs({store:t,id:e}){let{recording:n}=t.state,{result:r,error:o}=we(n,0,`show ${e} options`);return l("pre",{children:r?.text??o})}var H=112,te=28,be=18,hs=400,gs=26;function mo(t,e,n){let r=L(),{run:o,window:i}=n,[s,a]=i;t.font=`11px ${r.font}`,t.textBaseline="middle",t.textAlign="center";
+function fs({store:t,id:e}){let{recording:n}=t.state,{result:r,error:o}=we(n,0,`show ${e} options`);return l("pre",{children:r?.text??o})}var H=112,te=28,be=18,hs=400,gs=26;function mo(t,e,n){let r=$(),{run:o,window:i}=n,[s,a]=i;t.font=`11px ${r.font}`,t.textBaseline="middle",t.textAlign="center";
 let c=mt(s,a,e.width-H);for(let{value:u,label:d}of c){if(u>o.end)continue;let m=e.x(u);t.strokeStyle=r.line,t.lineWidth=1,t.beginPath(),t.moveTo(m,be+2),t.lineTo(
-m,e.height),t.stroke();let p=d.length*re/2;m-p<H||m+p>e.width||(t.fillStyle=r.muted,t.fillText(d,m,be/2+1))}}function fo(t,e,n){let r=L(),{node:o,run:i}=n;t.textAlign=
+m,e.height),t.stroke();let p=d.length*re/2;m-p<H||m+p>e.width||(t.fillStyle=r.muted,t.fillText(d,m,be/2+1))}}function fo(t,e,n){let r=$(),{node:o,run:i}=n;t.textAlign=
 "right",t.textBaseline="middle";for(let s of e.visible){t.font=`${s===o?600:400} 12px ${r.font}`,t.fillStyle=s===o?r.accent:r.muted;let a=O(i,s)+(bt(i,s)?" (slo\
-w)":"");t.fillText(a,H-10,e.y(s),H-12)}}function ho(t,e,{lanes:n},r){if(e.laneHeight<gs)return;let o=L();t.font=`10px ${o.font}`,t.fillStyle=o.muted,t.textAlign=
+w)":"");t.fillText(a,H-10,e.y(s),H-12)}}function ho(t,e,{lanes:n},r){if(e.laneHeight<gs)return;let o=$();t.font=`10px ${o.font}`,t.fillStyle=o.muted,t.textAlign=
 "center",t.textBaseline="bottom";for(let{node:i,spans:s}of n)for(let[a,c,,u]of s??[]){if(u<0)continue;let d=`waits for ${O(r,u)}`,m=Math.max(e.x(a),H),p=Math.min(
-e.x(c),e.width);t.measureText(d).width+8<p-m&&t.fillText(d,(m+p)/2,e.y(i)-4)}}function go(t,e,n){let r=L(),o=[r.idle,r.computing,r.waiting,r.down],i=Math.max(6,
+e.x(c),e.width);t.measureText(d).width+8<p-m&&t.fillText(d,(m+p)/2,e.y(i)-4)}}function go(t,e,n){let r=$(),o=[r.idle,r.computing,r.waiting,r.down],i=Math.max(6,
 e.laneHeight-6),{from:s,to:a,lanes:c}=n;for(let{node:u,spans:d,shades:m}of c){let p=e.y(u)-i/2;for(let[g,b,h]of d??[]){let v=e.x(g);t.fillStyle=o[h]??"";let y=h===
 0||h===2,x=Math.max(e.x(b)-v-(h===1?1:0),.75);t.fillRect(v,y?p+i*.35:p,x,y?i*.3:i)}if(!m)continue;let f=(a-s)/m.length;for(let g=0;g<m.length;++g){let b=m[g],h=e.
 x(s+g*f),v=e.x(s+(g+1)*f)-h+.5,y=b==="-"||b==="!"?0:(b.charCodeAt(0)-65)/25;if(b==="-"){t.fillStyle=r.idle,t.fillRect(h,p+i*.35,v,i*.3);continue}t.fillStyle=b===
 "!"?r.down:r.waiting,t.fillRect(h,p,v,i),t.fillStyle=r.computing,t.fillRect(h,p+i*(1-y),v,i*y)}}}function bo(t,e,n,r){let{whole:o,messages:i,events:s}=n,{arrows:a,
-node:c,run:u}=r,{kinds:d,text:m}=L(),p=a&&i<=hs;for(let[,f,g,b,h,v]of s){let y=e.x(v);p&&g>=0&&(t.globalAlpha=c===null||c===g||c===b?.55:.12,t.strokeStyle=d[pe(
+node:c,run:u}=r,{kinds:d,text:m}=$(),p=a&&i<=hs;for(let[,f,g,b,h,v]of s){let y=e.x(v);p&&g>=0&&(t.globalAlpha=c===null||c===g||c===b?.55:.12,t.strokeStyle=d[pe(
 u,f)]??"",t.lineWidth=1,t.beginPath(),t.moveTo(e.x(h),e.y(g)),t.lineTo(y,e.y(b)),t.stroke()),o&&(t.globalAlpha=.8,t.fillStyle=g>=0?d[pe(u,f)]??"":m,t.beginPath(),
 t.arc(y,e.y(b),g>=0?2.5:1.5,0,2*Math.PI),t.fill())}t.globalAlpha=1}function vo(t,e,n){let{chain:r,run:o}=n,i=r.at(-1);if(i===void 0)return;let s=new Map(o.nodes.
-map((d,m)=>[d.id,m])),a=d=>[e.x(d.time),e.y(s.get(d.destination)??0)],{accent:c,background:u}=L();t.strokeStyle=c,t.lineWidth=2.5,t.lineJoin="round",t.beginPath();
+map((d,m)=>[d.id,m])),a=d=>[e.x(d.time),e.y(s.get(d.destination)??0)],{accent:c,background:u}=$();t.strokeStyle=c,t.lineWidth=2.5,t.lineJoin="round",t.beginPath();
 for(let d of se.get(i)??[])t.lineTo(...a(d));t.stroke(),t.lineWidth=1;for(let d of(se.get(i)??[]).slice(-60))t.beginPath(),t.arc(...a(d),4,0,2*Math.PI),t.fillStyle=
 c,t.fill(),t.strokeStyle=u,t.stroke()}var bs=13,vs=32,ys=4e3,_s=6,Tt=class{constructor(e,n,r,o){this.container=e;this.tip=n;this.store=r;this.cursor=o;this.#s=document.createElement("div"),this.#s.className=
 "spacer";let i=r.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#d());this.#e=new he(e,()=>{this.#w(),this.#b(),this.#d()}),
@@ -591,7 +592,7 @@ o]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#e.width-H)/2)));this.#s.style.h
 from:r,to:o,nodes:this.#h,columns:i}),this.#r.request({recording:e,from:r,to:o,limit:ys})}#g(e){let[n,r]=this.store.state.window;return H+(e-n)/(r-n)*(this.#e.width-
 H)}#u(e){let[n,r]=this.store.state.window;return n+(e-H)/(this.#e.width-H)*(r-n)}#y(e){let n=this.#p[e]??-1;return te+(n-this.#v+.5)*this.#o}#S(){return{width:this.#e.
 width,height:this.#e.height,laneHeight:this.#o,visible:this.#h,x:e=>this.#g(e),y:e=>this.#y(e)}}#d(){let e=this.#e.clear(),{width:n,height:r}=this.#e,{time:o,hover:i,
-run:s,recordings:a,recording:c}=this.store.state,u=L();e.save(),e.beginPath(),e.rect(H,0,n-H,r),e.clip();let d=this.#S(),{state:m}=this.store;mo(e,d,m),this.#n&&
+run:s,recordings:a,recording:c}=this.store.state,u=$();e.save(),e.beginPath(),e.rect(H,0,n-H,r),e.clip();let d=this.#S(),{state:m}=this.store;mo(e,d,m),this.#n&&
 go(e,d,this.#n),this.#t&&bo(e,d,this.#t,m),this.#n&&ho(e,d,this.#n,s),vo(e,d,m);let p=Math.min(r,te+this.#o*s.nodes.length),f=a[c]?.fork;e.setLineDash([4,3]),f&&
 this.#x(e,f.time,u.text,p),e.setLineDash([]),i!==null&&this.#x(e,i,u.faint,p),this.#x(e,o,u.accent,p),e.fillStyle=u.accent,e.beginPath();let g=this.#g(o);e.moveTo(
 g-5,be),e.lineTo(g+5,be),e.lineTo(g,be+8),e.fill(),e.restore(),fo(e,d,m)}#x(e,n,r,o){e.strokeStyle=r,e.lineWidth=1.5,e.beginPath(),e.moveTo(this.#g(n),be),e.lineTo(
@@ -618,15 +619,15 @@ oto 100ms"),await t.why()}},{title:"Node inspector",text:"Click a node to inspec
 ges.",selector:".aside",onEnter:({store:t})=>t.set({chain:[],node:2})},{title:"Metrics",text:"The charts plot any recorded metrics over the whole run. Drag to s\
 elect the range that the timeline shows.",selector:".charts",onEnter:({store:t})=>t.set({node:null})},{title:"Forking",text:"Press f to branch the run at the cu\
 rrent event with new settings, such as a slower link or a node crash. The charts overlay both runs. Press ? for all shortcuts.",selector:".aside"}];function yo({
-store:t,cursor:e,player:n,end:r}){let{tour:o}=$(t,"tour"),i=o===null?void 0:mn[o];if(A(()=>{if(!i)return;ot("toured","yes"),i.onEnter?.({store:t,cursor:e,player:n});
+store:t,cursor:e,player:n,end:r}){let{tour:o}=L(t,"tour"),i=o===null?void 0:mn[o];if(A(()=>{if(!i)return;ot("toured","yes"),i.onEnter?.({store:t,cursor:e,player:n});
 let a=document.querySelector(i.selector);return a?.classList.add("tour-target"),()=>a?.classList.remove("tour-target")},[o]),o===null||!i)return null;let s=o===
 mn.length-1;return l("section",{class:`tour ${i.selector===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[l("p",{class:"\
 muted",children:[o+1," of ",mn.length]}),l("h2",{children:i.title}),l("p",{children:i.text}),l("p",{children:[o>0&&l("button",{type:"button",onClick:()=>t.set({
 tour:o-1}),children:"Back"})," ",l("button",{type:"button",class:"play",onClick:()=>s?r():t.set({tour:o+1}),children:s?"Done":"Next"})," ",!s&&l("button",{type:"\
-button",class:"plain",onClick:r,children:"Skip"})]})]})}var ws=250;function _o(t,e,n){let r=d=>d!==void 0&&t.metrics.includes(d)?d:void 0,o=[...new Set(n.metrics)].filter(d=>r(d)||d.startsWith(B)),{window:i,speed:s}=Ne(
-t),{from:a,to:c}=n,u=a!==void 0&&c!==void 0&&c>a;return{recording:e,run:t,following:t.state===1&&n.event===void 0,grouped:t.nodes.length>ws,event:Math.min(Math.
-max(n.event??0,t.first-1),t.first+t.events-1),time:0,playing:!1,speed:s,window:u?[a,c]:i,node:n.node!==void 0&&n.node>=0&&n.node<t.nodes.length?n.node:null,chain:[],
-metrics:o.length>0?o:Le(t),colorMetric:r(n.colorMetric)??"",moment:null,error:""}}function xs({window:t,node:e,metrics:n,colorMetric:r}){let[o,i]=t;return{from:o,
+button",class:"plain",onClick:r,children:"Skip"})]})]})}var ws=250;function _o(t,e,n){let r=t.state===1,o=m=>r||t.metrics.includes(m??"")?m:void 0,i=[...new Set(n.metrics)].filter(m=>o(m)||m.startsWith(B)),{window:s,
+speed:a}=Ne(t),{from:c,to:u}=n,d=c!==void 0&&u!==void 0&&u>c;return{recording:e,run:t,following:r&&n.event===void 0,grouped:t.nodes.length>ws,event:Math.min(Math.
+max(n.event??0,t.first-1),t.first+t.events-1),time:0,playing:!1,speed:a,window:d?[c,u]:s,node:n.node!==void 0&&n.node>=0&&n.node<t.nodes.length?n.node:null,chain:[],
+metrics:i.length>0?i:$e(t),colorMetric:o(n.colorMetric)??"",moment:null,error:""}}function xs({window:t,node:e,metrics:n,colorMetric:r}){let[o,i]=t;return{from:o,
 to:i,metrics:n,colorMetric:r,...e===null?{}:{node:e}}}function q(t,e,n="div"){let r=document.createElement(n);return r.className=t,e.append(r),r}async function ks(){
 jn();let t=oo(),e=()=>P("recordings",{}),{recordings:n,can:r}=await e(),o=Math.min(Math.max(t.recording??0,0),n.length-1),i=await P("run",{recording:o}),s=new Ye(
 {recordings:n,capabilities:r,revision:0,hover:null,arrows:!0,edges:"bytes",pinned:null,expanded:!1,help:!1,breakdown:!1,forking:!1,tour:null,..._o(i,o,t)}),a=new yt(
@@ -635,9 +636,9 @@ G,ve)}),a.refresh()}catch(ae){a.onError(ae)}},m=null,p=async()=>{s.set({help:!1,
 await d(G),s.set({tour:0})}catch(G){a.onError(G)}},f=()=>{s.set({tour:null,playing:!1}),m!==null&&d(m),m=null},g=document.body;document.title=`${i.name} \u2013 CaPS`;
 let b=q("top",g),h=q("stage",g,"main"),v=q("network",h),y=q("legend-container",v),x=q("graph",v),_=q("splitter",h),w=q("charts",h),k=q("aside",h,"aside"),T=q("s\
 plitter",g),N=q("middle",g),S=q("timeline",g),C=q("tip",g),j=q("help",g);C.hidden=!0,pn(_,w,"width","--charts-width"),pn(T,S,"height","--timeline-height"),s.subscribe(
-()=>g.classList.toggle("expanded",s.state.expanded));let Ee=r.tour&&$e("toured")===void 0;if(ce(l(ar,{store:s,open:G=>void d(G),tour:Ee?()=>void p():null}),b),ce(
+()=>g.classList.toggle("expanded",s.state.expanded));let Ee=r.tour&&Le("toured")===void 0;if(ce(l(ar,{store:s,open:G=>void d(G),tour:Ee?()=>void p():null}),b),ce(
 l(cr,{store:s}),y),ce(l(lr,{store:s,cursor:a,player:c}),N),ce(l(Tr,{store:s,cursor:a}),w),ce(l(I,{children:[l(eo,{store:s,tour:()=>void p()}),l(pr,{store:s}),l(
 Er,{store:s,open:async(G,ve)=>{let{speed:ae}=s.state;await d(G,xs(s.state)),s.set({speed:ae}),await u.seekWhenAvailable(ve)}}),l(yo,{store:s,cursor:a,player:c,end:f})]}),
 j),ce(l(I,{children:[l("div",{class:"cards",children:[l(po,{store:s,cursor:a}),l(Pr,{store:s,cursor:a})]}),l(no,{store:s,cursor:a})]}),k),new Ct(x,s,a,c),new Tt(
-S,C,s,a),ro(s,a,c),io(s),i.events!==0){if(a.refresh(),i.name==="tour"&&$e("toured")===void 0)return s.set({tour:0});t.event!==void 0&&await a.go(t.event<i.first?
+S,C,s,a),ro(s,a,c),io(s),i.events!==0){if(a.refresh(),i.name==="tour"&&Le("toured")===void 0)return s.set({tour:0});t.event!==void 0&&await a.go(t.event<i.first?
 "goto start":`goto ${t.event}`)}}ks().catch(t=>{q("failed",document.body,"p").textContent=t.message});})();

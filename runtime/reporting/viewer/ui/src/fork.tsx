@@ -17,14 +17,19 @@ function presets({ run, node, time }: Store["state"]): Preset[] {
   const name = nodeName(run, node ?? 0);
   const edge = run.edges.find(([from]) => from === (node ?? 0));
   const crashMs = Math.ceil(time / 1e6) + 1;
+  // The fork of a real-clock run has a trace of the measured latencies.
+  const hasTrace = run.clock === "real";
   return [
     { name: "20% message loss", setting: "link.message_loss=0.2" },
-    { name: "20 ms latency on all links", setting: 'link.latency="20ms"' },
+    {
+      name: "20 ms latency on all links",
+      setting: `link.latency="20ms"${hasTrace ? '\nlink.trace=""' : ""}`,
+    },
     ...(edge
       ? [
           {
             name: "50 ms latency on one link",
-            setting: `edge=[{from=${id(edge[0])}, to=${id(edge[1])}, latency="50ms"}]`,
+            setting: `edge=[{from=${id(edge[0])}, to=${id(edge[1])}, latency="50ms"${hasTrace ? ', trace=""' : ""}}]`,
           },
         ]
       : []),

@@ -37,8 +37,10 @@ function initialState(
   recording: number,
   urlState: UrlState,
 ): Partial<State> {
+  // A fork that has just begun has not reported its parent's metrics yet.
+  const isGrowing = run.state === LoadState.growing;
   const known = (name: string | undefined) =>
-    name !== undefined && run.metrics.includes(name) ? name : undefined;
+    isGrowing || run.metrics.includes(name ?? "") ? name : undefined;
   const metrics = [...new Set(urlState.metrics)].filter(
     (x) => known(x) || x.startsWith(statePrefix),
   );
@@ -48,7 +50,7 @@ function initialState(
   return {
     recording,
     run,
-    following: run.state === LoadState.growing && urlState.event === undefined,
+    following: isGrowing && urlState.event === undefined,
     grouped: run.nodes.length > maxUngroupedNodes,
     event: Math.min(
       Math.max(urlState.event ?? 0, run.first - 1),
