@@ -2,7 +2,9 @@
 
 The formula: a step takes (6 parameters + 12 layers x width x context) x tokens / (0.4 x peak), and
 a transfer takes the bytes of the busiest link over its rate. A connection carries its measured rate,
-or else 3 MiB per round trip. A star marks the times to which host costs were fitted.
+or else 3 MiB per round trip. With host costs, the formula gets the simulator's constants: it adds
+sync_overhead, the bytes that a host sends over host_rate, and any compression at its rate.
+A star marks the times to which host costs were fitted.
 
 DATA has hivemind/{rounds,links,streams}.csv, reduced from the logs of cirquit/hivemind-multi-cloud
 (654cc02), and llm_foundry/throughput.csv, the benchmark table of mosaicml/llm-foundry (8c8dd48f7).
@@ -15,16 +17,31 @@ import functools
 import itertools
 import json
 import math
+import re
 import statistics
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from simulator import Simulator
 
 WINDOW = 3 * 2**20
 MFU = 0.4
-GPUS = {"h100_80gb": ("H100", 989e12), "a100_80gb": ("A100-80GB", 312e12), "a100_40gb": ("A100-40GB", 312e12)}
+#: The constants of the profiles in actors/network/host_costs.md.
+HIVEMIND = {"network.sync_overhead": "3.66s", "network.host_rate": "121MB/s"}
+GLOO = {"network.sync_overhead": "1ms", "network.host_rate": "660MB/s"}
+#: In seconds, or in bytes per second.
+UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1}
+UNITS |= {
+    f"{prefix}{unit}/s": 1000**power * size
+    for power, prefix in enumerate(["", *"kMGT"])
+    for unit, size in (("B", 1), ("bit", 1 / 8))
+}
+GPUS = {
+    "h100_80gb": ("H100", 989e12),
+    "a100_80gb": ("A100-80GB", 312e12),
+    "a100_40gb": ("A100-40GB", 312e12),
+}
 
 
 @dataclass
@@ -34,6 +51,24 @@ class Run:
     published: float
     formula: float
     case: dict
+    #: The bytes that a host sends, and those that a node compresses.
+    sent: float = 0
+    compressed: float = 0
+
+    def formula_with(self, costs):
+        seconds = (
+            self.formula
+            + quantity(costs.get("network.sync_overhead", "0s"))
+            + self.sent / quantity(costs["network.host_rate"])
+        )
+        if compressor := self.case.get("protocol.compressor"):
+            seconds += self.compressed / quantity(costs[f"network.compression_rates.{compressor}"])
+        return seconds
+
+
+def quantity(text):
+    number, unit = re.fullmatch(r"(.*\d)\s*(\D+)", text).groups()
+    return float(number) * UNITS[unit]
 
 
 def read(file):
@@ -45,7 +80,9 @@ def ratios(times, published):
     """Formats the median ratio, and for several also their median error."""
     values = [x / y for x, y in zip(times, published)]
     error = statistics.median(abs(x - 1) for x in values)
-    return f"{statistics.median(values):.2f}" + (f" ({100 * error:.0f} %)" if len(values) > 1 else "")
+    return f"{statistics.median(values):.2f}" + (
+        f" ({100 * error:.0f} %)" if len(values) > 1 else ""
+    )
 
 
 def print_row(*cells):
@@ -59,7 +96,12 @@ def compare(simulator, name, runs, costs=None, source=""):
         return ratios([simulator.step_seconds(x.case | settings) for x in runs], published)
 
     formula = ratios([x.formula for x in runs], published)
-    print_row(name, len(runs), formula, predict({}), predict(costs) if costs else "", source)
+    with_costs = (
+        (ratios([x.formula_with(costs) for x in runs], published), predict(costs))
+        if costs
+        else ("", "")
+    )
+    print_row(name, len(runs), formula, predict({}), *with_costs, source)
 
 
 def allreduce_bytes(nodes, size):
@@ -68,7 +110,11 @@ def allreduce_bytes(nodes, size):
 
 def host_links(bits, round_trip):
     rate = f"{bits:.0f}bit/s"
-    return {"network.uplink": rate, "network.downlink": rate, "network.latency": f"{round_trip / 2:.9f}s"}
+    return {
+        "network.uplink": rate,
+        "network.downlink": rate,
+        "network.latency": f"{round_trip / 2:.9f}s",
+    }
 
 
 def butterfly(simulator, name, parameters, uplink, links, published):
@@ -80,7 +126,7 @@ def butterfly(simulator, name, parameters, uplink, links, published):
     formula = max(allreduce_bytes(nodes, bits) / uplink, 2 * bits / nodes / slowest)
     case = {"nodes.count": nodes, "target.parameters": parameters, "target.dtype": "float16"}
     case |= {"protocol.collective": "butterfly", "network.matrix": f"{name}.csv"}
-    return Run(published, formula, case | host_links(uplink, 0))
+    return Run(published, formula, case | host_links(uplink, 0), allreduce_bytes(nodes, bits / 8))
 
 
 def without_rates(simulator, run):
@@ -90,13 +136,16 @@ def without_rates(simulator, run):
     (simulator.folder / f"ping{name}").write_text("\n".join(x.rpartition(",")[0] for x in lines))
     rtt = max(float(x["rtt"][:-1]) for x in read(simulator.folder / name))
     formula = 4 * run.case["target.parameters"] / run.case["nodes.count"] / (WINDOW / rtt)
-    return Run(run.published, formula, run.case | {"network.matrix": f"ping{name}"})
+    return replace(run, formula=formula, case=run.case | {"network.matrix": f"ping{name}"})
 
 
 def hivemind(simulator, data):
     """Erben et al., arXiv 2306.03163: the stall at the end of a round."""
     measured = {
-        frozenset((x["from"], x["to"])): (float(x["rtt_ms"]) / 1e3, float(x["one_stream_mbit"]) * 1e6)
+        frozenset((x["from"], x["to"])): (
+            float(x["rtt_ms"]) / 1e3,
+            float(x["one_stream_mbit"]) * 1e6,
+        )
         for x in read(data / "hivemind/links.csv")
     }
     runs = {"A": [], "B": [], "L": []}
@@ -105,7 +154,9 @@ def hivemind(simulator, data):
         pairs = itertools.combinations(enumerate(peers), 2)
         links = {(i, j): measured[frozenset((a, b))] for (i, a), (j, b) in pairs}
         uplink = measured[frozenset(peers[:1])][1]
-        run = butterfly(simulator, row["run"], int(row["parameters"]), uplink, links, float(row["stall_s"]))
+        run = butterfly(
+            simulator, row["run"], int(row["parameters"]), uplink, links, float(row["stall_s"])
+        )
         runs[row["experiment"][0]].append(run)
     costs = simulator.fit((x.case, x.published) for x in runs["A"])
     compare(simulator, "hivemind, one zone (A)", runs["A"], costs, "hivemind *")
@@ -123,7 +174,11 @@ def iperf(simulator, data):
         for row in read(data / "hivemind/streams.csv"):
             streams, rtt = int(row["streams"]), float(row["rtt_ms"]) / 1e3
             size = float(row["median_mbit"]) * 1e6 / 8 * 10
-            case = {"nodes.count": 2, "target.parameters": int(size / 4), "network.connections": streams}
+            case = {
+                "nodes.count": 2,
+                "target.parameters": int(size / 4),
+                "network.connections": streams,
+            }
             if row["from"] == source:
                 formula = size / min(6.9e9 / 8, streams * WINDOW / rtt)
                 runs.append(Run(10, formula, case | host_links(6.9e9, rtt)))
@@ -132,31 +187,45 @@ def iperf(simulator, data):
 
 def open_diloco(simulator):
     """arXiv 2407.07852. Links have 127 to 935 Mbit/s; one slow pair and 100 ms are assumed."""
-    links = dict.fromkeys(itertools.combinations(range(4), 2), (0.1, 935e6)) | {(0, 3): (0.1, 127e6)}
+    links = dict.fromkeys(itertools.combinations(range(4), 2), (0.1, 935e6)) | {
+        (0, 3): (0.1, 127e6)
+    }
     run = butterfly(simulator, "open_diloco", 1_100_000_000, 10e9, links, 300)
-    compare(simulator, "OpenDiLoCo", [run], {"network.host_profile": "hivemind"}, "hivemind")
+    compare(simulator, "OpenDiLoCo", [run], HIVEMIND, "hivemind")
 
 
 def intellect(simulator):
     """arXiv 2412.01152. Links have 0.5 to 4 Gbit/s; all values but the times are assumed."""
     runs = []
-    for nodes, rtt, rate, published in (8, 0.06, 2e9, 103), (11, 0.15, 1e9, 382), (14, 0.25, 0.5e9, 469):
+    for nodes, rtt, rate, published in (
+        (8, 0.06, 2e9, 103),
+        (11, 0.15, 1e9, 382),
+        (14, 0.25, 0.5e9, 469),
+    ):
         case = {"nodes.count": nodes, "target.parameters": 10.2e9, "network.connections": 8}
         case |= {"protocol.allreduce_dtype": "int8", **host_links(rate, rtt)}
-        runs.append(Run(published, allreduce_bytes(nodes, 10.2e9) / min(rate / 8, 8 * WINDOW / rtt), case))
-    compare(simulator, "INTELLECT-1, links assumed", runs, {"network.host_profile": "gloo"}, "gloo")
+        sent = allreduce_bytes(nodes, 10.2e9)
+        runs.append(Run(published, sent / min(rate / 8, 8 * WINDOW / rtt), case, sent))
+    compare(simulator, "INTELLECT-1, links assumed", runs, GLOO, "gloo")
 
 
 def gloo(simulator):
     """Issue 248 of pytorch/gloo: 20 MB between two hosts with one core each."""
-    run = Run(0.0173, 20e6 / 5e9, {"nodes.count": 2, "target.parameters": 5e6, **host_links(40e9, 1e-4)})
-    compare(simulator, "Gloo at 40 Gbit/s", [run], {"network.host_profile": "gloo"}, "gloo")
+    run = Run(
+        0.0173,
+        20e6 / 5e9,
+        {"nodes.count": 2, "target.parameters": 5e6, **host_links(40e9, 1e-4)},
+        20e6,
+    )
+    compare(simulator, "Gloo at 40 Gbit/s", [run], GLOO, "gloo")
 
 
 def resnet18_shapes():
     shapes, inputs = [(64, 27), (10, 512)], 64
     for width in 64, 128, 256, 512:
-        shapes += [(width, 9 * inputs)] + 3 * [(width, 9 * width)] + [(width, inputs)] * (width > inputs)
+        shapes += (
+            [(width, 9 * inputs)] + 3 * [(width, 9 * width)] + [(width, inputs)] * (width > inputs)
+        )
         inputs = width
     return shapes
 
@@ -170,7 +239,7 @@ def powersgd(simulator):
 
     def run(published, sent, **protocol):
         case = base | {f"protocol.{key}": value for key, value in protocol.items()}
-        return Run(published, 0.134 + sent / 1.25e9, case)
+        return Run(published, 0.134 + sent / 1.25e9, case, sent, size)
 
     ranks = {
         rank: run(time, allreduce_bytes(16, rank * sides), compressor="powersgd", rank=rank)
@@ -187,7 +256,9 @@ def powersgd(simulator):
 
 
 def machines(count, gpus):
-    return f"[{', '.join(f'{{nodes={list(range(i * gpus, (i + 1) * gpus))}}}' for i in range(count))}]"
+    return (
+        f"[{', '.join(f'{{nodes={list(range(i * gpus, (i + 1) * gpus))}}}' for i in range(count))}]"
+    )
 
 
 def nccl(simulator):
@@ -203,7 +274,11 @@ def nccl(simulator):
     rates = (32, 2**30, 362), (32, 2**24, 64.4), (8, 2**30, 723), (8, 2**24, 255)
     compare(simulator, "NCCL on B200s (ml-engineering)", [run(n, 900e9, *x) for n, *x in rates])
     rates = enumerate([436, 362, 160, 100, 85, 65, 33])
-    compare(simulator, "NCCL on H100s (Ultra-Scale Playbook)", [run(8 * 2**i, 450e9, 2**28, x) for i, x in rates])
+    compare(
+        simulator,
+        "NCCL on H100s (Ultra-Scale Playbook)",
+        [run(8 * 2**i, 450e9, 2**28, x) for i, x in rates],
+    )
 
 
 def covenant(simulator):
@@ -212,7 +287,11 @@ def covenant(simulator):
     case |= {"protocol.local_steps": 1, "protocol.top_k": 64, "network.queueing": "fair"}
     case |= {"network.uplink": "110Mbit/s", "network.downlink": "500Mbit/s"}
     bits = 32 * 72.7e9 / 146
-    compare(simulator, "Covenant-72B, inconsistent source", [Run(70, bits / 110e6 + 19 * bits / 500e6, case)])
+    compare(
+        simulator,
+        "Covenant-72B, inconsistent source",
+        [Run(70, bits / 110e6 + 19 * bits / 500e6, case)],
+    )
 
 
 class TokenTimes:
@@ -220,7 +299,10 @@ class TokenTimes:
 
     def __init__(self, simulator):
         case = {"nodes.count": 1, "compute.flops": 1e15}
-        self.per_flop = {key: simulator.step_seconds(case | {"compute.gpu": name}) / 1e15 for key, (name, _) in GPUS.items()}
+        self.per_flop = {
+            key: simulator.step_seconds(case | {"compute.gpu": name}) / 1e15
+            for key, (name, _) in GPUS.items()
+        }
 
     @staticmethod
     @functools.cache
@@ -232,7 +314,9 @@ class TokenTimes:
         from caps_runtime._target_flops import flops_per_token
 
         with torch.device("meta"):
-            model = transformers.AutoModelForCausalLM.from_config(transformers.AutoConfig.for_model(**config))
+            model = transformers.AutoModelForCausalLM.from_config(
+                transformers.AutoConfig.for_model(**config)
+            )
         return flops_per_token(model, context)
 
     def times(self, gpu, tokens_per_second, parameters, layers, width, context, **config):
@@ -251,14 +335,25 @@ def throughput(simulator, data):
             rate = int(row["tokens_per_s"]) / int(row["gpus"])
             run = times(row["gpu"], rate, *sizes, model_type="mpt", max_seq_len=sizes[-1])
             groups.setdefault(f"llm-foundry, context to {limit:,}", []).append(run)
-    llama = {"model_type": "llama", "intermediate_size": 14336, "num_key_value_heads": 8, "vocab_size": 128256}
-    groups["torchtitan, Llama 3.1 8B"] = [times("h100_80gb", x, 8.03e9, 32, 4096, 8192, **llama) for x in (5762, 6667)]
+    llama = {
+        "model_type": "llama",
+        "intermediate_size": 14336,
+        "num_key_value_heads": 8,
+        "vocab_size": 128256,
+    }
+    groups["torchtitan, Llama 3.1 8B"] = [
+        times("h100_80gb", x, 8.03e9, 32, 4096, 8192, **llama) for x in (5762, 6667)
+    ]
     olmo = 1.3e9, 16, 2048, 4096
     groups["OLMoE"] = [times("h100_80gb", 23600, *olmo, model_type="olmoe", intermediate_size=1024)]
-    groups["OLMo 1.3 B"] = [times("h100_80gb", 37500, *olmo, model_type="olmo", intermediate_size=8192)]
+    groups["OLMo 1.3 B"] = [
+        times("h100_80gb", 37500, *olmo, model_type="olmo", intermediate_size=8192)
+    ]
     for name, runs in groups.items():
         published, formula, predicted = zip(*runs)
-        print_row(name, len(runs), ratios(formula, published), ratios(predicted, published), "", "")
+        print_row(
+            name, len(runs), ratios(formula, published), ratios(predicted, published), "", "", ""
+        )
 
 
 def main():
@@ -266,8 +361,16 @@ def main():
     parser.add_argument("data", type=Path)
     parser.add_argument("--program", type=Path, default="build/caps_runtime")
     arguments = parser.parse_args()
-    print_row("published", "runs", "formula", "ideal hosts", "with host costs", "profile")
-    print("|---" * 6 + "|")
+    print_row(
+        "published",
+        "runs",
+        "formula",
+        "simulator",
+        "formula with host costs",
+        "simulator with host costs",
+        "profile",
+    )
+    print("|---" * 7 + "|")
     with tempfile.TemporaryDirectory() as folder:
         simulator = Simulator(arguments.program, Path(folder))
         fits = {"hivemind": hivemind(simulator, arguments.data), "PowerSGD": powersgd(simulator)}
