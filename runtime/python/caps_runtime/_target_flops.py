@@ -1,14 +1,33 @@
-"""Counts the FLOPs of a target model with PyTorch's counter, without allocating a tensor."""
+"""Counts the FLOPs of a target model, without allocating a tensor."""
 
 from __future__ import annotations
 
 from typing import Any
 
 import torch
+from torch.utils._python_dispatch import TorchDispatchMode
 
 from ._errors import InputError
+from ._launch.flops import formulas
 
 _ADVICE = "set target.flops_per_token or compute.flops"
+
+
+class FlopCounter(TorchDispatchMode):
+    """Adds up in `total` the FLOPs of the operators that run within its `with` block."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.total = 0
+        self._formulas = {getattr(torch.ops.aten, name): x for name, x in formulas().items()}
+
+    def __torch_dispatch__(
+        self, operator: Any, types: Any, arguments: Any = (), options: Any = None
+    ) -> Any:
+        result = operator(*arguments, **(options or {}))
+        if formula := self._formulas.get(operator.overloadpacket):
+            self.total += formula(*arguments, out_val=result)
+        return result
 
 
 def flops_per_token(model: torch.nn.Module, length: int) -> float:
@@ -19,16 +38,14 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
     `length` tokens.
 
     Raises:
-        InputError: PyTorch has no counter, or the model cannot run without data.
+        InputError: PyTorch is too old, or the model cannot run without data.
     """
-    try:
-        from torch.utils.flop_counter import FlopCounterMode
-    except ImportError:
+    if torch.__version__ < "2.1":
         raise InputError(
             f"counting FLOPs needs PyTorch 2.1, but this is {torch.__version__}; "
             f"set CAPS_PYTHON to another interpreter, or {_ADVICE}"
-        ) from None
-    counter = FlopCounterMode(display=False)
+        )
+    counter = FlopCounter()
     try:
         _prepare(model)
         with torch.device("meta"), counter:
@@ -42,9 +59,9 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
             f"cannot count FLOPs, because the model does not run on token ids of shape "
             f"[1, {length}] on the meta device ({reason}); {_ADVICE}"
         ) from None
-    if counter.get_total_flops() == 0:
-        raise InputError(f"PyTorch's counter knows no operator of the model; {_ADVICE}")
-    return counter.get_total_flops() / length
+    if counter.total == 0:
+        raise InputError(f"the model has no matrix product or convolution to count; {_ADVICE}")
+    return counter.total / length
 
 
 def _prepare(model: Any) -> None:

@@ -49,7 +49,7 @@ caps_pytest_folder(costs
   calibrate compute_time field_sizes memory prediction speedups target
   target_scale time_breakdown time_unit traffic)
 caps_pytest_folder(extensions
-  capabilities compressors ddp edge_compression example_protocols launch
+  capabilities compressors ddp edge_compression example_protocols flops launch
   launch_idioms
   model_functions peer_algorithm plugin_crashes
   protocol_model protocols)

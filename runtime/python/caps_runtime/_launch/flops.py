@@ -1,8 +1,12 @@
-"""The FLOPs of operators. Only matrix products count, with two FLOPs per multiplication."""
+"""The FLOPs of operators, for launched programs and target models.
+
+Only matrix products count, with two FLOPs per multiplication. We do not use the formulas of
+`torch.utils.flop_counter`: they ignore the groups of a convolution in its weight gradient, and
+differ between versions.
+"""
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable
 from typing import Any
 
@@ -14,15 +18,8 @@ Formula = Callable[..., int]
 
 
 def formulas() -> dict[str, Formula]:
-    """Returns PyTorch's formulas by the name of their ATen operator, and ours where it has none."""
-    result = {name: x for name, x in _OWN.items() if hasattr(torch.ops.aten, name)}
-    with contextlib.suppress(ImportError):  # before PyTorch 2.2
-        from torch.utils.flop_counter import flop_registry
-
-        for operator, formula in flop_registry.items():
-            if str(operator).startswith("aten."):
-                result[str(operator).removeprefix("aten.")] = formula
-    return result
+    """Returns the formulas by the name of their ATen operator, if this PyTorch has it."""
+    return {name: x for name, x in _FORMULAS.items() if hasattr(torch.ops.aten, name)}
 
 
 def _product(left: Tensor, right: Tensor, *_: Any, **__: Any) -> int:
@@ -34,6 +31,7 @@ def _added_product(_: Tensor, *factors: Any, **__: Any) -> int:
 
 
 def _filter(input: Tensor, weight: Tensor, output: Tensor, is_transposed: bool) -> int:
+    """The second dimension of the weight has only the channels of one group."""
     return 2 * (input if is_transposed else output).numel() * weight.shape[1:].numel()
 
 
@@ -54,31 +52,39 @@ def _recurrent(
     return 2 * input.shape[:-1].numel() * (input_weight.numel() + state_weight.numel())
 
 
-def _attention(query: Tensor, key: Tensor, *_: Any, **__: Any) -> int:
-    """Four projections, the scores and their product with the values."""
-    return 8 * query.numel() * query.shape[-1] + _flash_attention(query, key)
+def _attention_layer(query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any) -> int:
+    """Attention with its four projections."""
+    return 8 * query.numel() * query.shape[-1] + _attention(query, key, value)
 
 
-def _flash_attention(query: Tensor, key: Tensor, *_: Any, **__: Any) -> int:
-    """The scores, and their product with the values."""
-    return 4 * query.numel() * key.shape[-2]
+def _attention(query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any) -> int:
+    """The scores, and their product with the values. All three are [..., tokens, width]."""
+    return 2 * query.shape[:-1].numel() * key.shape[-2] * (key.shape[-1] + value.shape[-1])
 
 
-def _flash_attention_backward(_: Tensor, *inputs: Any, **__: Any) -> int:
-    """Four products for the gradients, and the scores again."""
-    return 5 * _flash_attention(*inputs) // 2
+def _attention_backward(
+    gradient: Tensor, query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any
+) -> int:
+    """Two gradients for each product, and the scores again, which a fused kernel does not keep."""
+    return 2 * _attention(query, key, value) + 2 * query.numel() * key.shape[-2]
 
 
-_OWN: dict[str, Formula] = {
-    **dict.fromkeys(("mm", "bmm", "mv", "dot"), _product),
+_FUSED_ATTENTION = (
+    "_scaled_dot_product_cudnn_attention",
+    "_scaled_dot_product_efficient_attention",
+    "_scaled_dot_product_flash_attention",
+    "_scaled_dot_product_flash_attention_for_cpu",
+)
+_FORMULAS: dict[str, Formula] = {
+    **dict.fromkeys(("mm", "bmm", "mv", "dot", "_int_mm", "_scaled_mm"), _product),
     **dict.fromkeys(("addmm", "addmm_", "addmv", "addmv_"), _added_product),
     **dict.fromkeys(("addbmm", "addbmm_", "baddbmm", "baddbmm_"), _added_product),
     **dict.fromkeys(("convolution", "_convolution"), _convolution),
     "convolution_backward": _convolution_backward,
     "_addmm_activation": _added_product,
-    "_native_multi_head_attention": _attention,
-    "_scaled_dot_product_flash_attention_for_cpu": _flash_attention,
-    "_scaled_dot_product_flash_attention_for_cpu_backward": _flash_attention_backward,
+    "_native_multi_head_attention": _attention_layer,
+    **dict.fromkeys(_FUSED_ATTENTION, _attention),
+    **{f"{name}_backward": _attention_backward for name in _FUSED_ATTENTION},
     "mkldnn_rnn_layer": _recurrent,
     "mkldnn_rnn_layer_backward": lambda *x, **_: 2 * _recurrent(*x),
 }

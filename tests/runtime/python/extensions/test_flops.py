@@ -1,0 +1,111 @@
+"""The FLOP formulas of launched programs and target models, against independent counts."""
+
+import pytest
+import torch
+from pytest import approx
+from torch.nn import functional
+
+from caps_runtime._target_flops import FlopCounter, flops_per_token
+from launching import needs_current
+
+
+def count(function, *inputs):
+    """Returns the FLOPs of the forward and of the backward pass."""
+    with FlopCounter() as forward:
+        result = function(*inputs)
+    with FlopCounter() as backward:
+        result.sum().backward()
+    return forward.total, backward.total
+
+
+def ones(*shapes):
+    return [torch.ones(shape, requires_grad=True) for shape in shapes]
+
+
+@pytest.mark.parametrize(
+    ("name", "shapes", "options"),
+    [
+        ("conv1d", [(2, 6, 9), (6, 1, 4)], {"groups": 6}),
+        ("conv2d", [(2, 4, 9, 8), (6, 4, 3, 2)], {"stride": 2}),
+        ("conv2d", [(2, 4, 9, 8), (6, 2, 3, 2)], {"groups": 2, "dilation": 2}),
+        ("conv3d", [(1, 3, 4, 5, 6), (6, 1, 2, 2, 2)], {"groups": 3}),
+        ("conv_transpose2d", [(2, 4, 5, 3), (4, 3, 3, 2)], {"groups": 2, "stride": 2}),
+        ("mm", [(2, 3), (3, 5)], {}),
+        ("bmm", [(7, 2, 3), (7, 3, 5)], {}),
+        ("addmm", [(5,), (2, 3), (3, 5)], {}),
+        ("addbmm", [(5,), (7, 2, 3), (7, 3, 5)], {}),
+        ("baddbmm", [(5,), (7, 2, 3), (7, 3, 5)], {}),
+        ("mv", [(2, 3), (3,)], {}),
+        ("addmv", [(2,), (2, 3), (3,)], {}),
+        ("dot", [(3,), (3,)], {}),
+    ],
+)
+@pytest.mark.parametrize("is_frozen", [False, True])
+def test_a_product_costs_its_multiplications(name, shapes, options, is_frozen):
+    """If all factors are 1, the sum of a result is the number of its multiplications."""
+    inputs = [*map(torch.zeros, shapes[:-2]), *ones(*shapes[-2:])]
+    inputs[-1].requires_grad_(not is_frozen)
+    forward, backward = count(lambda: getattr(torch, name)(*inputs, **options))
+    assert forward == 2 * getattr(torch, name)(*inputs, **options).sum()
+    if len(shapes[-1]) > 1:  # with a vector, a gradient is an elementwise product, which is free
+        assert backward == 2 * sum(x.grad.sum() for x in inputs if x.requires_grad)
+
+
+@needs_current
+@pytest.mark.parametrize("key_heads", [4, 2])
+def test_fused_attention_costs_its_products_and_the_scores_again(key_heads):
+    inputs = ones((3, 4, 5, 8), *[(3, key_heads, 7, 8)] * 2)
+    scores = 2 * (3 * 4 * 5 * 7) * 8
+    counted = count(lambda: functional.scaled_dot_product_attention(*inputs, enable_gqa=True))
+    assert counted == (2 * scores, 5 * scores)
+
+
+def test_fused_layers_cost_their_products():
+    [tokens] = ones((2, 50, 8))
+    attention = torch.nn.MultiheadAttention(8, 2, batch_first=True).eval()
+    with torch.no_grad(), FlopCounter() as counter:
+        attention(tokens, tokens, tokens)
+    assert counter.total == 2 * 100 * (4 * 8 * 8 + 2 * 50 * 8)
+    lstm = torch.nn.LSTM(8, 5, batch_first=True, bidirectional=True)
+    forward, backward = count(lambda: lstm(tokens)[0])
+    assert forward == 2 * 100 * 2 * 4 * 5 * (8 + 5)
+    assert backward == approx(2 * forward, rel=0.01)  # the initial state needs no gradient
+
+
+@needs_current
+@pytest.mark.parametrize(
+    "name",
+    [
+        "convnext_tiny",
+        "efficientnet_b0",
+        "mobilenet_v2",
+        "regnet_y_400mf",
+        "resnet18",
+        "resnext50_32x4d",
+        "shufflenet_v2_x1_0",
+        "swin_t",
+        "vgg11",
+        "vit_b_16",
+    ],
+)
+def test_torchvision_models_cost_their_published_flops(name):
+    models = pytest.importorskip("torchvision.models")
+    with torch.device("cpu" if name.startswith("regnet") else "meta"):  # it computes its widths
+        model = models.get_model(name)
+    forward, backward = count(model.to("meta"), torch.ones(1, 3, 224, 224, device="meta"))
+    published = models.get_model_weights(name).IMAGENET1K_V1.meta["_ops"]  # 10^9 multiplications
+    assert forward == approx(2e9 * published, rel=0.01)
+    assert 1.9 < backward / forward <= 2  # the image needs no gradient
+
+
+@needs_current
+@pytest.mark.parametrize("name", ["bert", "gpt2", "llama", "mamba", "mixtral"])
+def test_a_step_of_a_target_is_three_forward_passes(name):
+    transformers = pytest.importorskip("transformers")
+    config = transformers.AutoConfig.for_model(name, num_hidden_layers=1)
+    with torch.device("meta"):
+        model = transformers.AutoModel.from_config(config)
+        step = 16 * flops_per_token(model, 16)
+        with FlopCounter() as forward:
+            model(torch.zeros(1, 16, dtype=torch.long))
+    assert step == approx(3 * forward.total, rel=0.01)
