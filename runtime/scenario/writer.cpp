@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cmath>
 #include <iterator>
 
@@ -138,11 +139,18 @@ public:
   }
 
   bool skips(std::string_view name) const {
+    auto is_replaced = [name](std::string_view replaced) {
+      return name.substr(0, name.find('.')) == replaced;
+    };
+    if (is_for_program
+        && std::ranges::any_of(tables_replaced_by_program, is_replaced))
+      return true;
     return !only_table.empty() && name != only_table;
   }
 
   /// Empty to write all tables.
   std::string_view only_table;
+  bool is_for_program = false;
   std::string out;
   std::map<std::string, std::string> paths;
 };
@@ -171,6 +179,8 @@ std::string toml_string(std::string_view text) {
 
 std::string to_toml(scenario x) {
   scenario_writer writer;
+  const auto& chosen = x.protocol.factory();
+  writer.is_for_program = chosen && chosen->program();
   x.visit(writer);
   return std::move(writer.out);
 }

@@ -2,15 +2,23 @@
 
 #include "runtime/scenario/scenario.hpp"
 
+#include <array>
 #include <map>
 #include <string>
 #include <string_view>
 
 namespace caps {
 
+/// The tables that do not apply to a launched program, which has its own model,
+/// data and training loop.
+inline constexpr std::array tables_replaced_by_program{
+  "task",      "data",        "partition", "model",    "target",  "training",
+  "optimizer", "lr_schedule", "topology",  "stopping", "privacy", "checkpoint"};
+
 /// Serializes a scenario with all keys explicit, so that it does not depend on
-/// defaults. It omits only `training.epochs` beside another length. Parsing the
-/// result gives the same scenario.
+/// defaults. It omits only `training.epochs` beside another length, and for a
+/// launched program the `tables_replaced_by_program`. Parsing the result
+/// gives the same scenario.
 std::string to_toml(scenario x);
 
 /// Returns the value of a key, which may be its default; `absent` if the table

@@ -1,6 +1,7 @@
 #include "runtime/engine/planning/program_plan.hpp"
 
 #include "runtime/bridge/program_factory.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 
@@ -15,9 +16,7 @@ public:
     : scenario_(x), locations_(locations) {}
 
   void run() const {
-    for (auto table : {"task", "data", "partition", "model", "target",
-                       "training", "optimizer", "lr_schedule", "topology",
-                       "stopping", "privacy", "checkpoint"})
+    for (auto table : tables_replaced_by_program)
       refuse_changed(table, "the program decides this");
     for (const auto& key : locations_.changed_in("evaluation"))
       if (key != "evaluation.every_steps")
