@@ -62,10 +62,11 @@ set(worker_files
 list(TRANSFORM worker_files PREPEND _worker/)
 set(patch_files
   __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py
-  compiler.py cuda.py cuda_random.py cuda_tensors.py distributed.py entropy.py
+  compiler.py cuda.py cuda_autocast.py cuda_random.py cuda_tensors.py
+  distributed.py entropy.py
   failures.py files.py flower_messages.py flower_results.py flower_server.py
-  flower_simulation.py futures.py hooks.py operators.py processes.py seeds.py
-  threads.py training.py)
+  flower_simulation.py futures.py hooks.py operators.py processes.py
+  refused_packages.py seeds.py threads.py training.py)
 list(TRANSFORM patch_files PREPEND patches/)
 set(launch_files ${patch_files}
   __init__.py callers.py file_use.py flops.py flower.py flower_app.py

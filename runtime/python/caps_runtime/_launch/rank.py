@@ -27,7 +27,12 @@ def run_rank(node: Node) -> None:
     settings, pending = node.settings, PendingWork(node)
     node.background = pending
     placement = Placement.of(settings)
-    os.environ.update(placement.environment())
+    placement.export(os.environ, settings.emulate_cuda)
+    if not placement.is_consecutive:
+        node.warn(
+            "the ranks of a [[host]] are not consecutive, as they are under torchrun; if the "
+            "script derives RANK from GROUP_RANK and LOCAL_RANK, number the nodes host by host"
+        )
     everyone = ProcessGroup(pending, range(settings.nodes), settings.node, number=0)
     check_failures = patches.install_for_node(node, gpus=placement.local_size)
     patches.install_meter(node.meter, settings, node.scheduler.has_turn)

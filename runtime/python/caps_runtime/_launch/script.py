@@ -21,7 +21,7 @@ from .._worker.errors import TaskError, format_error
 from .._worker.transport.program_wire import Settings
 from .._worker.user_code.sources import SOURCES
 
-#: These communicate outside the simulation. The program finds them not installed.
+#: These communicate outside the simulation; see patches/refused_packages.py.
 REFUSED_PACKAGES = {"mpi4py": "mpi4py", "horovod": "Horovod"}
 
 

@@ -1,6 +1,8 @@
 """The ways in which real scripts use GPUs, processes, threads and clocks."""
 
 import re
+import subprocess
+import sys
 
 import pytest
 import torch
@@ -27,13 +29,16 @@ long = pytest.mark.long
         ("torch.multiprocessing.Process(target=int, args='x').start()", "child process .* failed"),
         ("os.wait() if os.fork() else dist.barrier()", "communication in a child process"),
         ("import multiprocessing.pool as p; p.ThreadPool(1).apply(dist.barrier)", "a library"),
-        ("from mpi4py import MPI", "does not support mpi4py"),
+        ("from mpi4py import MPI\nMPI.COMM_WORLD.rank == 0", "py:4: .* does not support mpi4py"),
         ("try: dist.rpc.init_rpc('a')\nexcept BaseException: pass", "torch.distributed.rpc"),
-        ("import horovod.torch", "does not support Horovod"),
+        ("import horovod.torch as hvd; hvd.init()", "does not support Horovod"),
         ("dist.ProcessGroupGloo(dist.HashStore(), 0, 1)", "creating a ProcessGroupGloo"),
         ("dist.TCPStore('localhost', 1).get('weights')", "py:3: .* through a Store"),
         ("import socket; socket.create_server(('localhost', 0)).accept()", "through sockets"),
-        ("os.system(f'{sys.executable} scripts/collectives.py')", "in this child process"),
+        (
+            "os.system(f'{sys.executable} scripts/collectives.py')",
+            "in this child process.* did not start it",
+        ),
         (
             THREAD + "t.Thread(target=lambda: [*iter(dist.barrier, 1)]).start(); time.sleep(1)",
             "takes no simulated time",
@@ -68,6 +73,20 @@ def test_a_thread_that_waits_for_the_system_is_named(sandbox):
     source = THREAD + "t.Thread(target=lambda: os.read(os.pipe()[0], 1), name='reader').start()"
     output = launch_code(sandbox, source, ALONE, "protocol.python_timeout=30s", code=1)
     assert re.search(r"thread 'reader' never yields at \S+script.py:3", output)
+
+
+def test_mpi4py_is_refused_at_its_first_use(sandbox):
+    (sandbox.path / "optional.py").write_text("import mpi4py.MPI")
+    source = """
+        from mpi4py import MPI
+        import horovod.torch as hvd, importlib.util
+        world = MPI.COMM_WORLD
+        assert not importlib.util.find_spec("mpi4py")
+        try: import optional
+        except ImportError: world.Get_rank()
+    """
+    output = launch_code(sandbox, source, ALONE, code=1)
+    assert "script.py:8: caps_runtime launch does not support mpi4py" in output
 
 
 def test_idle_ranks_and_entropy_get_warnings(sandbox):
@@ -196,7 +215,41 @@ def test_every_clock_is_simulated(sandbox):
 def test_cuda_is_emulated(sandbox):
     output = launch(sandbox, "--emulate-cuda scripts/needs_cuda.py", "host=[{nodes=[0,1,2]}]")
     assert printed(output) == approx([30] * 3, abs=0.1)
-    assert "float32 instead of bfloat16" in warnings(sandbox)
+    assert "CUDA was emulated" in warnings(sandbox)
+
+
+def test_autocast_sends_activations_in_16_bits(sandbox):
+    source = """
+        from torch.utils.checkpoint import checkpoint
+        layer = torch.nn.Linear(8, 1000).cuda()
+        def block(input):
+            assert torch.is_autocast_enabled()
+            return layer(input)
+        for dtype in torch.bfloat16, torch.float16:
+            input = torch.randn(250, 8, device="cuda", requires_grad=True)
+            with torch.autocast("cuda", dtype):
+                output = checkpoint(block, input, use_reentrant=True)
+                normalized = torch.nn.functional.layer_norm(output, [1000])
+            assert not torch.is_autocast_enabled()
+            torch.testing.assert_close(output.float(), layer(input), atol=0.05, rtol=0)
+            normalized.sum().backward()
+            for activation in output, normalized:
+                start = time.time()
+                dist.all_reduce(activation.detach())
+                rank or print("=", time.time() - start)
+    """
+    settings = "nodes.count=2", "link.bandwidth=8Mbit/s"
+    output = launch_code(sandbox, source, *settings, flags="--emulate-cuda")
+    assert printed(output) == approx([0.5, 0.5, 1, 1], rel=0.01)
+
+
+@needs_current
+@pytest.mark.skipif(not torch.backends.cuda.is_built(), reason="needs a PyTorch built for CUDA")
+def test_autocast_has_the_dtypes_of_cuda(sandbox):
+    command = [sys.executable, "scripts/autocast.py", "fake"]
+    expected = subprocess.check_output(command, cwd=sandbox.path, text=True).splitlines()
+    output = launch(sandbox, "--emulate-cuda scripts/autocast.py", ALONE)
+    assert re.findall("^: .*", output, re.MULTILINE) == expected
 
 
 def test_the_gpu_has_its_own_generator(sandbox):
@@ -255,6 +308,45 @@ def test_a_module_gets_its_place_from_every_launcher(sandbox):
     assert "--trust" in sandbox.command("replay", "--verify", "out", code=2)
 
 
+def test_the_variables_agree_with_the_hosts(sandbox):
+    source = """
+        import socket
+        names = os.environ["SLURM_JOB_NODELIST"].split(",")
+        assert len(set(names)) == int(os.environ["SLURM_NNODES"]) == 3
+        assert names[0] == os.environ["MASTER_ADDR"]
+        own = {socket.gethostname(), os.uname().nodename, os.environ["SLURMD_NODENAME"]}
+        assert own == {names[int(os.environ["GROUP_RANK"])]}
+        assert os.environ["SLURM_TASKS_PER_NODE"] == "2,1(x2)"
+        assert os.environ["SLURM_GTIDS"] == ["0,2", "1", "0,2", "3"][rank]
+        assert not {"PMI_RANK", "SLURM_NTASKS_PER_NODE"} & set(os.environ)
+    """
+    sandbox.environment |= {"PMI_RANK": "0", "SLURM_NTASKS_PER_NODE": "1"}
+    launch_code(sandbox, source, "nodes.count=4", "host=[{nodes=[0,2]}]")
+    assert "not consecutive" in warnings(sandbox)
+
+
+@pytest.mark.parametrize(
+    ("source", "text"),
+    [
+        ("queue = mp.Queue(); start().join()", "the script has a multiprocessing queue or pipe;"),
+        ("kept = torch.ones(1).share_memory_(); start().join()", "has a tensor in shared memory;"),
+        ("child = start(); join(); child.join()", "its parent is a rank"),
+        ("mp.Pool(1).apply(join)", "a pool or another library started it"),
+        ("join(rank=0, world_size=2)", "world size of 2, but nodes.count is 1"),
+        ("join(rank=1, world_size=1)", "asks for rank 1, but this is rank 0"),
+    ],
+)
+@pytest.mark.matrix(3)
+def test_a_refused_rank_learns_which_condition_failed(sandbox, source, text):
+    helpers = f"""
+        import multiprocessing as mp
+        def join(**place): dist.init_process_group("gloo", **place)
+        def start(): (child := mp.Process(target=join)).start(); return child
+        {source}
+    """
+    assert text in launch_code(sandbox, helpers, ALONE, prolog=IMPORTS, code=1)
+
+
 def test_spawned_processes_are_the_ranks(sandbox):
     assert printed(launch(sandbox, "scripts/spawned.py", SLOW)) == [6] * 3
     assert 8 < summary(sandbox)["virtual_seconds"] < 8.8  # twice 4/3 of 3 MB
@@ -300,7 +392,7 @@ def test_a_watched_helper_is_no_rank(sandbox):
 
 @long
 def test_another_number_of_processes_is_refused(sandbox):
-    assert "number nodes.count" in launch(sandbox, "scripts/spawned.py", ALONE, code=1)
+    assert "is 3, but nodes.count is 1" in launch(sandbox, "scripts/spawned.py", ALONE, code=1)
 
 
 @long
@@ -400,11 +492,12 @@ def test_peak_rate_charges_flops(sandbox):
             print("=", time.time() - start)
         show(torch.nn.Linear(3, 5), 2, 3)
         show(torch.nn.Conv2d(2, 4, 3), 1, 2, 7, 7)
+        show(torch.nn.Conv2d(16, 16, 3, groups=16), 1, 16, 7, 7)
         with torch.inference_mode():
             show(torch.nn.LSTM(3, 5), 7, 1, 3)
     """
     one_flop_per_second = "compute={peak_tflops=4e-12, mfu=0.5, slowdown=2}"
-    products = [3 * 2 * 3 * 5, 7 * 4 * 5 * (3 + 5), 3 * 25 * 4 * 2 * 9]
+    products = [3 * 2 * 3 * 5, 7 * 4 * 5 * (3 + 5), 3 * 25 * 4 * 2 * 9, 3 * 25 * 16 * 9]
     output = launch_code(sandbox, source, ALONE, one_flop_per_second)
     assert printed(output) == approx([2 * x for x in products])
 

@@ -6,7 +6,6 @@ import functools
 import multiprocessing.process
 import os
 import socket
-import sys
 import weakref
 from datetime import timedelta
 from multiprocessing.managers import BaseManager
@@ -18,7 +17,7 @@ import torch.distributed as dist
 from ..._worker import linux
 from ..callers import caller, is_user_code
 from ..node import Node
-from ..script import REFUSED_PACKAGES
+from . import refused_packages
 from .child import sitecustomize
 from .hooks import PYTHON, PYTORCH, Function, stand_in
 
@@ -40,7 +39,7 @@ def install(node: Node) -> None:
         for name in ("start_simulation", "run_simulation"):
             setattr(module, name, refusing(f"Flower's {name} without --flower-script"))
 
-    sys.modules.update(dict.fromkeys(REFUSED_PACKAGES))
+    refused_packages.install(node.refuse)
     sitecustomize.AfterImport(
         "torch.distributed.rpc", lambda x: setattr(x, "init_rpc", refusing("torch.distributed.rpc"))
     )

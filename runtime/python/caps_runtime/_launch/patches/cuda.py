@@ -24,9 +24,9 @@ from ..callers import caller, package_of
 from ..generators import GPU
 from ..locations import Locations
 from ..sync_batch_norm import sync_batch_norm
-from . import cuda_random, cuda_tensors
+from . import cuda_autocast, cuda_random, cuda_tensors
 from .child.sitecustomize import AfterImport
-from .cuda_tensors import is_gpu, on_cpu
+from .cuda_tensors import on_cpu
 from .hooks import PYTORCH, Function, stand_in
 
 _CARD = SimpleNamespace(
@@ -90,7 +90,7 @@ def install(gpus: int, warn: Callable[[str], None]) -> None:
     for name in ("get_device_properties", "mem_get_info"):
         PYTORCH.warn_of(torch.cuda, name, warn, "the emulated GPU has 80 GiB in every scenario")
     _present_streams(warn)
-    _disable_mixed_precision(warn)
+    cuda_autocast.install(warn)
     _keep_parallelism_on_cpu()
     locations = Locations(warn)
     cuda_tensors.install(locations, lambda: current)
@@ -165,41 +165,6 @@ def _present_streams(warn: Callable[[str], None]) -> None:
         present(name, _constant(default))
     for name in ("device", "device_index", "device_of"):
         present(name, _constant(contextlib.nullcontext()))
-
-
-def _disable_mixed_precision(warn: Callable[[str], None]) -> None:
-    """Most CPUs are very slow in 16 bits. An autocast region converts its inputs to float32."""
-    has_cpu_support = hasattr(torch, "set_autocast_dtype")  # since PyTorch 2.4
-
-    def autocast(
-        original: Function,
-        region: Any,
-        device_type: str,
-        dtype: Any = None,
-        enabled: bool = True,
-        *rest: Any,
-        **options: Any,
-    ) -> None:
-        is_recomputation = device_type == "cpu" and dtype == torch.float32
-        if not (is_gpu(device_type) or is_recomputation):
-            return original(region, device_type, dtype, enabled, *rest, **options)
-        if enabled and dtype != torch.float32:
-            name = str(dtype or torch.float16).removeprefix("torch.")
-            scaling = "" if has_cpu_support else ", without loss scaling"
-            warn(f"CUDA autocast regions ran in float32 instead of {name}{scaling}")
-        original(region, "cpu", torch.bfloat16, enabled and has_cpu_support, *rest, **options)
-        if has_cpu_support:
-            region.fast_dtype = torch.float32  # the constructor rejects it
-
-    def scaler(
-        original: Function, self: Any, device: Any = None, *rest: Any, **options: Any
-    ) -> None:
-        original(self, "cpu", *rest, **options)
-
-    if has_cpu_support:
-        PYTORCH.wrap(torch.amp.GradScaler, "__init__", scaler)
-    PYTORCH.wrap(torch.autocast, "__init__", autocast)
-    warnings.filterwarnings("ignore", ".*CUDA is not available")
 
 
 def _map_arguments(owner: Any, name: str, **maps: Function) -> None:

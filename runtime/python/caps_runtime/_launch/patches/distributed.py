@@ -16,7 +16,7 @@ from ..node import Node
 from ..process_group import ProcessGroup
 from ..work import PendingWork
 from . import cuda
-from .child.sitecustomize import REFUSAL
+from .child.sitecustomize import refusal
 from .hooks import PYTORCH, Function
 
 
@@ -58,7 +58,7 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
     ) -> Any:
         nonlocal requested
         if os.getpid() != process:
-            node.fail(REFUSAL)
+            node.fail(refusal())
         if not dist.is_initialized():
             if backend == "mpi":  # it has no rendezvous
                 size, rank, store = node.settings.nodes, node.settings.node, dist.HashStore()
@@ -82,12 +82,16 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
 
 def _check_rank(node: Node, rank: int, size: int) -> None:
     own, nodes = node.settings.node, node.settings.nodes
-    if (rank, size) != (own, nodes):
+    one_machine = "list all nodes in one [[host]] if the script assumes one machine"
+    if size != nodes:
         node.fail(
-            f"init_process_group asks for rank {rank} of {size}, but this is rank {own} of "
-            f"nodes.count = {nodes}; pass {{rank}} and {{world_size}} in the script's arguments, "
-            "or list all nodes in one [[host]] if the script assumes one machine. A script that "
-            "starts its ranks must do so in their order"
+            f"init_process_group asks for a world size of {size}, but nodes.count is {nodes}; "
+            f"change nodes.count, pass {{world_size}} in the script's arguments, or {one_machine}"
+        )
+    if rank != own:
+        node.fail(
+            f"init_process_group asks for rank {rank}, but this is rank {own}; pass {{rank}} in "
+            f"the script's arguments, start processes in the order of their ranks, or {one_machine}"
         )
 
 

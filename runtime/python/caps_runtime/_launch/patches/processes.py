@@ -23,21 +23,24 @@ import torch
 import torch.distributed as dist
 
 from ..._worker.errors import TaskError
-from ..callers import caller, is_program_code, is_user_code
+from ..callers import caller, is_program_code
 from ..node import Node
 from ..placement import Placement
 from ..script import checked_exit, explain, gpu_advice
+from .child.sitecustomize import REASON_VARIABLE
 from .hooks import PYTHON, PYTORCH, Function
 from .seeds import RankSeeds
 
 #: Above Linux's limit, so that a signal for a held process cannot hit another one.
 _UNUSED_PID = 2**22 + 1
-_SHARED_TYPES = (
-    connection.Connection,
-    managers.BaseProxy,
-    sharedctypes.SynchronizedBase,
-    synchronize.Condition,
-)
+_PARENT_IS_RANK = "its parent is a rank already; communicate in a thread instead"
+_STARTED_BY_LIBRARY = "a pool or another library started it; use Process or mp.spawn"
+_SHARED_TYPES = {
+    connection.Connection: "a multiprocessing queue or pipe",
+    managers.BaseProxy: "an object of a multiprocessing manager",
+    sharedctypes.SynchronizedBase: "a multiprocessing value or array",
+    synchronize.Condition: "a multiprocessing event, barrier or condition",
+}
 
 
 class StartedProcesses:
@@ -53,8 +56,13 @@ class StartedProcesses:
         self._is_in_rank = False
 
     def start(self, process: BaseProcess) -> None:
-        if self._is_in_rank or not self._node.scheduler.has_turn() or _has_shared_objects():
-            self._start(process)
+        if self._is_in_rank:
+            self.start_helper(process, _PARENT_IS_RANK)
+        elif not self._node.scheduler.has_turn():
+            self.start_helper(process, "a child process or a library's thread started it")
+        elif shared := _shared_objects():
+            advice = "ranks can share data only through torch.distributed"
+            self.start_helper(process, f"the script has {' and '.join(shared)}; {advice}")
         else:
             # The parent may change the arguments next. A deep copy for each rank could be large.
             may_be_own = len(self._held) in (self._placement.rank, self._placement.local_rank)
@@ -63,30 +71,42 @@ class StartedProcesses:
             process._popen = _HeldProcess(process, self)
             self._held.append(process)
 
+    def start_helper(self, process: BaseProcess, reason: str) -> None:
+        """Really starts the process. If it acts as a rank, its error gives the `reason`."""
+        os.environ[REASON_VARIABLE] = reason
+        try:
+            self._start(process)
+        finally:
+            os.environ.pop(REASON_VARIABLE, None)
+
     def note_process_group(self) -> None:
         """The running code is a rank, so the processes that it has started are not."""
         self._is_in_rank = True
         self._seeds.note_process_group()
-        self.release()
+        self.release(_PARENT_IS_RANK)
 
-    def release(self) -> None:
+    def release(self, reason: str) -> None:
         """Starts the held processes as helpers."""
         held, self._held = self._held, []
-        self._start_helpers(held)
+        self._start_helpers(held, reason)
 
     def poll(self) -> None:
         """Like `run`, but a single process that the script only watches may never end."""
         if len(self._held) == 1 < self._placement.world_size:
-            self.release()
+            self.release("the script polled it before it started the other ranks")
         self.run()
 
     def run(self) -> None:
         """Runs the held processes as ranks if their number fits, and else as helpers."""
         if (index := self._placement.index_among(len(self._held))) is None:
-            return self.release()
+            return self.release(
+                f"the number of started processes is {len(self._held)}, but nodes.count is "
+                f"{self._placement.world_size}, with {self._placement.local_size} on this host; "
+                "make it equal to one of these"
+            )
         held, self._held = self._held, []
         if not self._run_in_place(held.pop(index)):
-            self._start_helpers(held)
+            self._start_helpers(held, "another of the started processes created no process group")
         elif not held and self._placement.hosts > 1 and not self._node.settings.hosts:
             self._node.warn(
                 "each node was a host of its own, and started one process with the index 0; if "
@@ -120,11 +140,11 @@ class StartedProcesses:
         if dist.is_initialized() and threads == earlier_threads:
             dist.destroy_process_group()
 
-    def _start_helpers(self, processes: list[BaseProcess]) -> None:
+    def _start_helpers(self, processes: list[BaseProcess], reason: str) -> None:
         for process in processes:
             with process._popen.identity():
                 process._popen = None
-                self._start(process)
+                self.start_helper(process, reason)
 
 
 class _HeldProcess:
@@ -162,7 +182,7 @@ class _HeldProcess:
         return 0 if self._process._popen is self else self._process._popen.wait(timeout)
 
     def terminate(self) -> None:
-        self._started.release()
+        self._started.release("the script terminated a process before it waited for any")
         if self._process._popen is not self:
             self._process.terminate()
 
@@ -197,18 +217,22 @@ def _set_environment(variables: dict[str, str]) -> None:
     os.environ.update(variables)
 
 
-def _has_shared_objects() -> bool:
-    """Whether the script has a queue, pipe or shared memory, which only real processes can use."""
+def _shared_objects() -> list[str]:
+    """Describes the script's queues, pipes and shared memory, which only real processes can use."""
+    types = tuple(_SHARED_TYPES)
 
-    def is_shared(x: Any) -> bool:
-        if type(x) in (torch.Tensor, torch.nn.Parameter):
-            return x.is_cpu and x.layout == torch.strided and x.is_shared()
-        return issubclass(type(x), _SHARED_TYPES) and vars(x).get("_handle", 0) is not None
+    def describe(value: Any) -> str:
+        if type(value) in (torch.Tensor, torch.nn.Parameter):
+            is_shared = value.is_cpu and value.layout == torch.strided and value.is_shared()
+            return "a tensor in shared memory" if is_shared else ""
+        if issubclass(type(value), types) and vars(value).get("_handle", 0) is not None:
+            return next(text for kind, text in _SHARED_TYPES.items() if isinstance(value, kind))
+        return ""
 
-    if any(map(is_shared, gc.get_objects())):
-        gc.collect()
-        return any(map(is_shared, gc.get_objects()))
-    return False
+    if not any(map(describe, gc.get_objects())):
+        return []
+    gc.collect()
+    return sorted(set(map(describe, gc.get_objects())) - {""})
 
 
 def install(
@@ -218,10 +242,10 @@ def install(
     started = StartedProcesses(node, placement, seeds, barrier)
 
     def start(original: Function, process: BaseProcess) -> None:
-        if node.scheduler.has_turn() and process._popen is None and is_program_code(caller()):
+        if process._popen is None and is_program_code(caller()):
             started.start(process)
         else:
-            original(process)
+            started.start_helper(process, _STARTED_BY_LIBRARY)
 
     def start_processes(
         fn: Function,
@@ -241,8 +265,13 @@ def install(
         return None if join and context.join() else context
 
     def host_name(original: Function) -> str:
-        return placement.host_name if is_user_code(caller()) else original()
+        return placement.host_name if is_program_code(caller()) else original()
 
+    def uname(original: Function) -> os.uname_result:
+        system, name, *rest = original()
+        return os.uname_result((system, host_name(lambda: name), *rest))
+
+    PYTHON.wrap(os, "uname", uname)
     PYTHON.wrap(socket, "gethostname", host_name)
     PYTHON.wrap(platform, "node", host_name)
     PYTHON.wrap(BaseProcess, "start", start)

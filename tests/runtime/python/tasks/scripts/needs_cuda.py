@@ -40,8 +40,7 @@ optimizer, scaler = torch.optim.SGD(model.parameters(), lr=0), torch.cuda.amp.Gr
 x = torch.randn(size, 5, 4, device=device, generator=torch.Generator(device).manual_seed(1))
 start, end = (torch.cuda.Event(enable_timing=True) for _ in range(2))
 start.record()
-with torch.autocast("cuda", torch.bfloat16):
-    loss = replica(x[local_rank].cpu().pin_memory().cuda(non_blocking=True)).square().mean()
+loss = replica(x[local_rank].cpu().pin_memory().cuda(non_blocking=True)).square().mean()
 scaler.scale(loss).backward()
 scaler.step(optimizer)
 end.record()

@@ -13,11 +13,20 @@ from typing import Any, Callable
 
 #: Names the pipe to the program's watchdog.
 REPORTS_VARIABLE = "CAPS_LAUNCH_REPORTS"
-REFUSAL = (
-    "caps_runtime launch does not support init_process_group in this child process. To be ranks, "
-    "processes must be started by multiprocessing, before any process group exists; number "
-    "nodes.count, or the nodes of their [[host]]; and share no queue, pipe, event or memory"
-)
+#: Tells a child of `multiprocessing` why it is not a rank.
+REASON_VARIABLE = "CAPS_LAUNCH_NOT_A_RANK"
+
+
+def refusal() -> str:
+    """Returns the error for a child process that creates a process group."""
+    reason = os.environ.get(
+        REASON_VARIABLE,
+        "multiprocessing did not start it; launch the script of the ranks directly",
+    )
+    return (
+        "caps_runtime launch does not support init_process_group in this child process. "
+        f"It cannot be a rank, because {reason}"
+    )
 
 
 class AfterImport:
@@ -63,7 +72,7 @@ def _report(text: str) -> None:
 
 def _refuse_process_groups(c10d: ModuleType) -> None:
     def refuse(*_: Any, **__: Any) -> None:
-        _report(REFUSAL)
+        _report(refusal())
         os._exit(1)
 
     c10d.rendezvous = c10d._new_process_group_helper = refuse

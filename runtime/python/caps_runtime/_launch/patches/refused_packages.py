@@ -1,0 +1,86 @@
+"""Refuses the first use of mpi4py and Horovod. Tested on `hooks.PYTHON`.
+
+Code that probes for them finds them missing, and so falls back to `torch.distributed`. Any other
+import succeeds, because scripts often keep one that they never use.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import linecache
+import sys
+from collections.abc import Callable
+from types import FrameType
+from typing import Any
+
+from ..._worker.user_code.sources import SOURCES
+from ..callers import OWN_PACKAGE, package_of
+from ..script import REFUSED_PACKAGES
+from .hooks import PYTHON
+
+#: The special methods that use an object. Naming one, as in `comm = MPI.COMM_WORLD`, does not.
+_USES = (
+    "add bool call enter eq float floordiv format ge getitem gt index int iter le len lt mod "
+    "mro_entries mul ne radd rfloordiv rmod rmul rsub rtruediv str sub truediv"
+)
+
+
+def install(refuse: Callable[[str], Any]) -> None:
+    """`refuse` gets the name of a feature, and ends the run."""
+    original = builtins.__import__
+
+    def import_module(
+        name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
+    ) -> Any:
+        title = REFUSED_PACKAGES.get(name.partition(".")[0])
+        if title and level == 0 and not _is_probe(sys._getframe(1)):
+            return _placeholder(lambda *_, **__: refuse(f"{title}; use torch.distributed"))
+        return original(name, globals, locals, fromlist, level)
+
+    # A placeholder never enters `sys.modules`, where a later probe would find it.
+    sys.modules.update(dict.fromkeys(REFUSED_PACKAGES))
+    PYTHON.replace(builtins, "__import__", import_module)
+
+
+def _placeholder(on_use: Callable[..., Any]) -> Any:
+    """Returns an object that stands for a package and for everything in it."""
+
+    class Placeholder:
+        def __getattr__(self, name: str) -> Placeholder:
+            if name.startswith("_"):  # libraries inspect the program's variables
+                raise AttributeError(name)
+            return self
+
+    for method in _USES.split():
+        setattr(Placeholder, f"__{method}__", on_use)
+    return Placeholder()
+
+
+def _is_probe(frame: FrameType | None) -> bool:
+    """Whether this import, or one that has led to it, is prepared for a failure."""
+    while frame:
+        if package_of(frame) not in (OWN_PACKAGE, "importlib"):
+            if _handles_errors(frame):
+                return True
+            if frame.f_code.co_name != "<module>":
+                break
+        frame = frame.f_back
+    return False
+
+
+def _handles_errors(frame: FrameType) -> bool:
+    """Whether the frame's line is within `try` with `except`, or within `with suppress`."""
+    file = frame.f_code.co_filename
+    for statement in ast.walk(
+        ast.parse(SOURCES.content(file) or "".join(linecache.getlines(file)))
+    ):
+        if isinstance(statement, ast.Try):
+            catches = bool(statement.handlers)
+        elif isinstance(statement, ast.With):
+            catches = any("suppress(" in ast.unparse(item) for item in statement.items)
+        else:
+            continue
+        if catches and statement.lineno <= frame.f_lineno <= (statement.body[-1].end_lineno or 0):
+            return True
+    return False
