@@ -123,13 +123,27 @@ void program_role::end_wait_if_done() {
         return completed_.contains(id);
       }))
     return end_wait();
-  while (!pending.empty() && completed_.contains(pending.back()))
+  while (pending.size() > 1 && completed_.contains(pending.back()))
     pending.pop_back();
-  if (pending.empty())
+  if (pending.empty() || completed_.contains(pending.back()))
     end_wait();
 }
 
+void program_role::attribute_wait() {
+  const auto& awaited = blocked_->operations;
+  // A wait without a call is a sleep, which operations only interrupt.
+  if (awaited.empty() || blocked_->text.empty() || !work_.empty())
+    return;
+  // If several threads wait, the operation that lets one continue counts.
+  auto ended = std::ranges::find_if(awaited, [this](int64_t operation) {
+    return completed_.contains(operation);
+  });
+  count_wait(ended != awaited.end() ? *ended : awaited.front(),
+             node().now() - blocked_->since);
+}
+
 void program_role::end_wait() {
+  attribute_wait();
   if (auto timer = std::exchange(blocked_, std::nullopt)->timer)
     cancel(*timer);
   process_->post(program_wire::resume{node().now().count(),

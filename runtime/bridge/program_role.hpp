@@ -37,6 +37,9 @@ protected:
   /// Returns a node that a pending operation waits for; `no_node` for any.
   virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
 
+  /// The program has waited for an operation while its device was idle.
+  virtual void count_wait(int64_t /*operation*/, duration /*time*/) {}
+
   virtual std::vector<node_id> absent_clients() const { return {}; }
 
   /// Keeps an operation's result for the answer to the current or next "wait".
@@ -74,6 +77,7 @@ private:
   void end_work();
   void end_wait_if_done();
   void end_wait();
+  void attribute_wait();
 
   const program_factory& options_;
   std::string name_;

@@ -96,6 +96,8 @@ struct rank_call {
   std::string kind{};
   /// The program's call and its source line.
   std::string text{};
+  /// The same without arguments, such as "all_reduce at train.py:12".
+  std::string call_site{};
   /// Unset for a send or a receive.
   std::optional<program_wire::collective> collective{};
   std::variant<ring, schedule> algorithm{};

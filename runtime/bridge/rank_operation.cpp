@@ -5,7 +5,8 @@
 namespace caps {
 
 rank_operation::rank_operation(program_wire::rank_call call)
-  : key_(call.key), kind_(std::move(call.kind)) {
+  : key_(call.key), kind_(std::move(call.kind)),
+    call_site_(std::move(call.call_site)) {
   if (call.collective)
     group_ = call.collective->group;
   for (auto& [name, value] : call.slots)

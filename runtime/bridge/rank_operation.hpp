@@ -36,6 +36,9 @@ public:
   /// Labels its messages, such as "all_reduce".
   const std::string& kind() const noexcept { return kind_; }
 
+  /// Such as "all_reduce at train.py:12".
+  const std::string& call_site() const noexcept { return call_site_; }
+
   /// The process group of a collective; unset for a send or a receive.
   std::optional<int64_t> group() const noexcept { return group_; }
 
@@ -53,6 +56,7 @@ private:
 
   int64_t key_;
   std::string kind_;
+  std::string call_site_;
   std::optional<int64_t> group_;
   std::map<std::string, at::Tensor> slots_;
   std::vector<program_wire::transfer> schedule_;

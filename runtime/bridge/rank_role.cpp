@@ -72,11 +72,17 @@ private:
     std::map<int64_t, named_values> early;
   };
 
+  struct call_totals {
+    int64_t calls = 0;
+    duration waited{0};
+  };
+
   void begin_operation(program_wire::start_operation command) override {
     auto& call = std::get<program_wire::rank_call>(command.operation);
     if (call.collective)
       checks_.calls.enter(node().id(), call);
     compare_step(call.step_flops);
+    ++call_sites_[call.call_site].calls;
     operations_.emplace(command.id, std::move(call));
     advance();
   }
@@ -96,6 +102,20 @@ private:
   node_id awaited_node(int64_t id) const override {
     auto i = operations_.find(id);
     return i != operations_.end() ? i->second.awaited() : no_node;
+  }
+
+  void count_wait(int64_t operation, duration time) override {
+    if (auto i = operations_.find(operation); i != operations_.end())
+      call_sites_[i->second.call_site()].waited += time;
+  }
+
+  void add_metrics(std::vector<metric_value>& values) override {
+    for (const auto& [call_site, totals] : call_sites_) {
+      values.push_back(
+        {"call_count", call_site, 0, static_cast<double>(totals.calls)});
+      values.push_back(
+        {"call_wait_seconds", call_site, 0, to_seconds(totals.waited)});
+    }
   }
 
   void receive(const event& message) {
@@ -160,6 +180,7 @@ private:
   /// In the order of the program's calls.
   std::map<int64_t, rank_operation> operations_;
   std::map<node_id, connection> connections_;
+  std::map<std::string, call_totals> call_sites_;
   /// By key, the messages that no operation has taken yet.
   std::map<int64_t, std::list<rank_operation::incoming>> arrived_;
 };

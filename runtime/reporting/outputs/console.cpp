@@ -33,15 +33,28 @@ bool is_scored(const metrics_row& row) {
   return !row.validation.empty() || !row.test.empty();
 }
 
-std::string train_loss_text(const metric_set& train) {
-  return metric_format{loss_metric}.text(train.get(loss_metric));
+/// The scalar on which a launched script calls `backward`; see _launch/node.py.
+constexpr auto backward_loss_metric = "backward_loss";
+
+/// Selects the training loss to print. One that a script logs is preferred.
+std::string shown_loss(const metric_names& train) {
+  return train.contains(backward_loss_metric) && !train.contains(loss_metric)
+           ? backward_loss_metric
+           : loss_metric;
+}
+
+std::string train_loss_text(const metric_set& train, const std::string& name) {
+  return metric_format{loss_metric}.text(train.get(name));
 }
 
 /// Formats the training loss and all metrics of one split: test if available,
 /// else validation, else training.
 std::string progress_metrics(const metric_aggregate& x) {
   auto train = x.train.mean();
-  auto result = "  train loss " + train_loss_text(train);
+  auto loss_name = shown_loss(train.names());
+  auto result = fmt::format("  train {} {}", loss_name,
+                            train_loss_text(train, loss_name));
+  train.set(backward_loss_metric, std::nullopt);
   train.set(loss_metric, std::nullopt);
   for (const auto& [split, metrics] :
        {std::pair{"test", x.test.mean()}, std::pair{"val", x.validation.mean()},
@@ -294,11 +307,16 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
 
 void console::print_table(const std::vector<node_id>& excluded) {
   metric_names names;
-  for (const auto& [node, row] : last_)
+  metric_names train_names;
+  for (const auto& [node, row] : last_) {
     names.merge(row.test.names());
+    train_names.merge(row.train.names());
+  }
+  auto loss_name = shown_loss(train_names);
+  auto loss_title = " train " + loss_name;
   metric_text_columns test{"test", names};
-  print(fmt::format("\n{:>6} {:>7} {:>11}{} {:>12} {:>10}\n", "node", "step",
-                    "train loss", test.header(), "sent", "messages"));
+  print(fmt::format("\n{:>6} {:>7} {}{} {:>12} {:>10}\n", "node", "step",
+                    loss_title, test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
     // The first server may have the test metrics.
@@ -312,8 +330,9 @@ void console::print_table(const std::vector<node_id>& excluded) {
       remark += "  crashed";
     else if (std::ranges::binary_search(excluded, node))
       remark += "  excluded";
-    print(fmt::format("{:>6} {:>7} {:>11}{} {:>12} {:>10}{}\n", node, row.step,
-                      train_loss_text(row.train), test.row(row.test),
+    print(fmt::format("{:>6} {:>7} {:>{}}{} {:>12} {:>10}{}\n", node, row.step,
+                      train_loss_text(row.train, loss_name), loss_title.size(),
+                      test.row(row.test),
                       human_bytes(static_cast<double>(row.bytes_sent)),
                       row.messages_sent, remark));
   }

@@ -2,6 +2,7 @@
 
 #include "actors/node/node_context.hpp"
 #include "actors/observation/link_table.hpp"
+#include "messages/base/csv_text.hpp"
 #include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 
@@ -75,9 +76,10 @@ void add_protocol_csv(observers& all, const std::filesystem::path& file,
     auto time = static_cast<double>(metrics.time) / 1e9;
     std::string lines;
     for (const auto& y : metrics.values)
-      lines += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
-                           metrics.position, metrics.stamp.step, to_text(time),
-                           y.name, y.subject, y.bin, to_text(y.value));
+      lines
+        += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
+                       metrics.position, metrics.stamp.step, to_text(time),
+                       y.name, csv_text(y.subject), y.bin, to_text(y.value));
     out->append(lines);
   });
 }

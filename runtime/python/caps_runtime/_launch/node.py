@@ -159,7 +159,10 @@ class Node:
     def charge(self) -> None:
         """Lets the time of this thread's work pass. Other threads and ranks continue meanwhile."""
         if not self.scheduler.has_turn():
-            self.refuse("communication in a child process, or in a thread that a library started")
+            if os.getpid() != self._process:
+                self.refuse("communication in a child process")
+            name = threading.current_thread().name
+            self.refuse(f"communication in the thread '{name}', which a library started")
         if not (work := self._take_work()):
             return
         if not self.scheduler.is_concurrent:
@@ -203,7 +206,13 @@ class Node:
         self.charge()
         self.files.begin_training()
         self.steps += 1
+        self._log_backward_loss()
         self._link.send(wire.CountStep())
+
+    def _log_backward_loss(self) -> None:
+        """It is not named "loss", because it may have penalties or factors that we do not know."""
+        if (loss := self.meter.take_loss()) is not None:
+            self._link.send(wire.LogMetrics([wire.Metric("backward_loss", loss)]))
 
     def log(self, metrics: Mapping[str, SupportsFloat]) -> None:
         """See `caps_runtime.log`."""
@@ -237,5 +246,6 @@ class Node:
         if of_daemons := [x for x in self._computations if x not in self.results]:
             self._link.wait(of_daemons)
         self.watchdog.check_children()
+        self._log_backward_loss()
         self._link.send(wire.EndNode(uncounted_steps, list(self._warnings), self.files.report()))
         Node.current = None

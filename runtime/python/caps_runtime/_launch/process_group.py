@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import os
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from types import SimpleNamespace
 from typing import Any
@@ -277,6 +279,7 @@ class ProcessGroup(dist.ProcessGroup):
             key=_key(self._key, receiver, tag),
             kind="send" if name == "send" else "received",
             text=_describe(name, tensors, {"tag": tag}),
+            call_site=_call_site(name, source_line()),
             collective=None,
             algorithm=self._schedule(schedule),
             slots={"0": _bytes(tensors[0])} if name == "send" else {},
@@ -330,6 +333,7 @@ class ProcessGroup(dist.ProcessGroup):
             key=_key(self._key, self._collectives),
             kind=kind,
             text=_describe(kind, compared, details),
+            call_site=_call_site(kind, source_line()),
             collective=wire.Collective(self._key, self._size, signature),
             algorithm=algorithm,
             slots=slots,
@@ -393,6 +397,13 @@ def _assign(output: Tensor, data: Tensor) -> Tensor:
 
 def _shape(tensor: Tensor) -> str:
     return f"{str(tensor.dtype).removeprefix('torch.')} {list(tensor.shape)}"
+
+
+@functools.cache
+def _call_site(name: str, line: str) -> str:
+    """Names the file as an import would find it, so that reports have no paths of this machine."""
+    paths = [line.removeprefix(os.path.abspath(root) + os.sep) for root in sys.path]
+    return f"{name} at {min([line, *paths], key=len)}".encode(errors="replace").decode()
 
 
 def _describe(name: str, tensors: list[Tensor], details: dict[str, Any]) -> str:

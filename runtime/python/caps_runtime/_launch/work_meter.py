@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from .._worker.transport.program_wire import Settings
 
@@ -60,6 +60,9 @@ class WorkMeter:
         #: Each of these steps costs a whole one, although it had no FLOPs.
         self._empty_steps = 0
         self._operators = 0
+        #: The scalars of the backward passes of the current step, and their sum in the last one.
+        self._losses: list[float] = []
+        self._step_loss: float | None = None
 
     @property
     def scale(self) -> float:
@@ -83,6 +86,11 @@ class WorkMeter:
         self._taken_steps = max(total, self._taken_steps)
         return steps, flops
 
+    def take_loss(self) -> float | None:
+        """Returns, once, the sum of the scalars on which the last step called `backward`."""
+        loss, self._step_loss = self._step_loss, None
+        return loss
+
     # -- the program's events
 
     def count(self, flops: float, records_gradients: bool) -> None:
@@ -94,12 +102,13 @@ class WorkMeter:
             self._training_flops += flops
 
     @contextlib.contextmanager
-    def backward_pass(self, accumulates: bool) -> Iterator[None]:
+    def backward_pass(self, accumulates: bool, losses: Sequence[float]) -> Iterator[None]:
         """`accumulates` is false for `autograd.grad`, whose result `zero_grad` does not discard."""
         self._report_step()
         self.thread.is_in_backward = self.thread.has_trained = True
         self._on_phase()
         self._passes += 1
+        self._losses += losses
         try:
             yield
         finally:
@@ -129,6 +138,7 @@ class WorkMeter:
         if self._passes and not self.steps:
             self._assume("no optimizer took a step, so all work was charged at the end")
             self.steps, self.step_flops = self._passes, self._gradient_flops / self._passes
+            self._step_loss = sum(self._losses) / self._passes if self._losses else None
         elif self._flops and not self.step_flops:
             if not self._known_step_flops:
                 self._assume("without a step, the longest computation counted as a forward pass")
@@ -155,6 +165,8 @@ class WorkMeter:
     def _end_step(self, training_flops: float) -> None:
         self._report_step()
         self.steps += 1
+        self._step_loss = sum(self._losses) if self._losses else None
+        self._losses = []
         self._passes, self._has_gradients, self._is_update_in_backward = 0, False, False
         self._is_step_unreported = True
         self.step_flops = self.step_flops or training_flops

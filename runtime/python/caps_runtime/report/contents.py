@@ -13,7 +13,7 @@ from ..figures.confusion import confusion_matrix
 from ..figures.picture import Picture
 from . import page, tables
 from .curves import outliers, overlay_charts, run_charts, step_loss_chart
-from .data import Record, RunData, display_names
+from .data import BACKWARD_LOSS, Record, RunData, display_names
 from .formats import Metric, duration, significant, size
 from .protocol_curves import protocol_charts
 from .table import Table
@@ -88,6 +88,7 @@ class RunReport:
             self.curves.append(bars.staleness_histogram(staleness))
         self.time_picture = _time_picture(analysis.time_breakdown)
         self.time_table = tables.time_table(analysis)
+        self.call_table = tables.call_table(run)
         self.speedup_table = tables.speedup_table(analysis)
         self.link_table = links = tables.link_table(analysis)
         self.busiest_links = replace(
@@ -138,6 +139,7 @@ class RunReport:
         if not tested:
             yield f"validation {primary.label}", "mean_val", primary
             yield "training loss", "mean_train", Metric("loss")
+            yield "loss passed to backward", "mean_train", Metric(BACKWARD_LOSS)
 
     def headlines(self) -> Iterator[tuple[str, str]]:
         """Yield the name and text of each key result, the primary metric in most detail."""
@@ -193,6 +195,7 @@ class RunReport:
         candidates = [
             self.node_table,
             self.time_table,
+            self.call_table,
             self.speedup_table,
             self.link_table,
             self.edge_table,

@@ -11,7 +11,7 @@ import pandas as pd
 
 from ..figures.lines import Axis, Line, LineChart
 from ..figures.style import PALETTE
-from .data import RunData, display_names, in_display_order, x_choices
+from .data import BACKWARD_LOSS, RunData, display_names, in_display_order, x_choices
 from .formats import Metric
 
 #: More nodes share one color.
@@ -71,7 +71,8 @@ def quantities(runs: Sequence[RunData]) -> list[Quantity]:
             f"{split}_{metric.file_stem}",
             f"{_SPLITS[split]} {metric.label}",
             Axis(metric.label, "percent" if metric.is_percentage else "auto"),
-            by_cost=split == main_split and (metric in primary or metric.name == "loss"),
+            by_cost=metric.name == BACKWARD_LOSS
+            or (split == main_split and (metric in primary or metric.name == "loss")),
         )
 
     main_split = "test" if any(run.tested_nodes for run in runs) else "train"

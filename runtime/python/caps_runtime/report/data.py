@@ -22,6 +22,11 @@ from .formats import Metric
 
 Record = dict[str, Any]
 
+#: The training metric for the scalar on which a launched script calls `backward`.
+BACKWARD_LOSS = "backward_loss"
+#: A launched script's protocol metrics. Their subject is a communication call with its source line.
+CALL_METRICS = ("call_count", "call_wait_seconds")
+
 #: The keys of [compute] that determine the step time, and their defaults in TOML syntax.
 _DEFAULT_STEP = {
     "step_time": '"10ms"',

@@ -9,7 +9,7 @@ import pandas as pd
 
 from ..figures.lines import Axis, Line, LineChart
 from .curves import TIME_AXIS, mean_of_nodes, node_lines
-from .data import Analysis, Record, RunData
+from .data import CALL_METRICS, Analysis, Record, RunData
 
 #: More lines would be indistinguishable.
 _LINES_MAX = 12
@@ -17,7 +17,8 @@ _LINES_MAX = 12
 
 def protocol_charts(run: RunData, analysis: Analysis) -> list[LineChart]:
     """Return the charts for which the run has data."""
-    names = {row["name"] for row in run.protocol_metrics} - {"waiting_seconds", "server_version"}
+    names = {row["name"] for row in run.protocol_metrics}
+    names -= {"waiting_seconds", "server_version", *CALL_METRICS}
     charts = [
         _waiting_chart(run, analysis.idle_times),
         _staleness_chart(analysis.staleness_by_time),

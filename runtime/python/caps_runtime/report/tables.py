@@ -7,7 +7,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ..figures.bars import time_parts
-from .data import Analysis, Record, RunData, common_unit, display_names, in_display_order
+from .data import (
+    BACKWARD_LOSS,
+    CALL_METRICS,
+    Analysis,
+    Record,
+    RunData,
+    common_unit,
+    display_names,
+    in_display_order,
+)
 from .formats import Metric, duration, fixed, significant, size
 from .table import Column, Table
 
@@ -43,6 +52,7 @@ def final_table(runs: Sequence[RunData]) -> Table:
     """Tabulate the final metrics of each run."""
     primary = in_display_order(run.primary_metric for run in runs)
     others = [metric for metric in tested_metrics(runs) if metric not in primary]
+    losses = ["loss", *{BACKWARD_LOSS for run in runs if BACKWARD_LOSS in run.metrics}]
     unit = common_unit(runs)
     columns = [Column("run", "run"), Column("protocol", "protocol")]
     columns += map(_count, ["nodes", "seed", f"{unit}s"])
@@ -55,7 +65,7 @@ def final_table(runs: Sequence[RunData]) -> Table:
         ]
     columns += [
         *(_metric(metric, "test") for metric in others),
-        _metric(Metric("loss"), "train"),
+        *(_metric(Metric(name), "train") for name in losses),
         Column("consensus distance", "consensus_distance", significant),
         *([Column("epsilon", "epsilon", significant)] if any(x.epsilon for x in runs) else []),
         _SENT,
@@ -73,7 +83,7 @@ def final_table(runs: Sequence[RunData]) -> Table:
             "seed": run.seed,
             "epsilon": run.epsilon,
             f"{unit}s": _length_in(unit, run),
-            "train_loss": run.final["mean_train_loss"],
+            **{f"train_{name}": run.final.get(f"mean_train_{name}") for name in losses},
             "wall_seconds": run.wall_seconds,
             "status": run.status,
         }
@@ -167,6 +177,33 @@ def time_table(analysis: Analysis) -> Table:
     parts = ["total", *time_parts(rows)]
     columns = [Column("node", "node"), *(Column(x, x, fixed(3)) for x in parts)]
     return Table("time", "Seconds per node", columns, rows)
+
+
+def call_table(run: RunData) -> Table:
+    """Tabulate a launched script's communication calls by source line, the longest wait first."""
+    # The metrics are cumulative, so the last value of each rank counts.
+    totals: dict[str, dict[str, dict[int, float]]] = {name: {} for name in CALL_METRICS}
+    for row in sorted(run.protocol_metrics, key=lambda row: row["position"]):
+        if row["name"] in totals:
+            totals[row["name"]].setdefault(row["subject"], {})[row["node"]] = row["value"]
+    counts, waits = totals.values()
+    rows: list[Record] = [
+        {
+            "call": call,
+            "count": sum(counts.get(call, {}).values()),
+            "mean_wait_seconds": sum(by_rank.values()) / run.nodes,
+            "max_wait_seconds": max(by_rank.values()),
+        }
+        for call, by_rank in waits.items()
+    ]
+    rows.sort(key=lambda row: (-row["mean_wait_seconds"], row["call"]))
+    columns = [
+        Column("call", "call"),
+        Column("calls of all ranks", "count", fixed(0)),
+        Column("mean over ranks (s)", "mean_wait_seconds", fixed(3)),
+        Column("maximum (s)", "max_wait_seconds", fixed(3)),
+    ]
+    return Table("calls", "Waiting time by source line", columns, rows)
 
 
 def _saving(seconds: float) -> str:

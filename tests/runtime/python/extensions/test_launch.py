@@ -10,7 +10,19 @@ import pytest
 import torch
 from pytest import approx
 
-from launching import SLOW, launch, launch_code, needs_current, printed, run_on_gloo, saved, summary
+from caps_runtime.report.data import parse
+from caps_runtime.report.tables import call_table
+from launching import (
+    PROLOG,
+    SLOW,
+    launch,
+    launch_code,
+    needs_current,
+    printed,
+    run_on_gloo,
+    saved,
+    summary,
+)
 
 needs_transformers = pytest.mark.skipif(
     not importlib.util.find_spec("transformers"), reason="needs transformers"
@@ -166,6 +178,52 @@ def test_logged_metrics_become_columns(sandbox):
     assert (data["model"], data["nodes_text"]) == ("script.py", "3 nodes (full)")
 
 
+def test_the_scalars_of_backward_are_recorded(sandbox):
+    source = """
+        weight = torch.ones((), device="cuda", requires_grad=True)
+        optimizer, scaler = torch.optim.SGD([weight], lr=0), torch.cuda.amp.GradScaler()
+        for step in range(1, 6):
+            torch.autograd.grad(100 * weight, weight)
+            (100 * weight).backward(torch.ones(()))
+            for _ in range(2):
+                scaler.scale(step * weight / 2).backward()
+            scaler.step(optimizer)
+            scaler.update()
+    """
+    settings = "nodes.count=1", "evaluation.every_steps=2"
+    output = launch_code(sandbox, source, *settings, flags="--emulate-cuda")
+    assert [float(row["train_backward_loss"]) for row in sandbox.metrics()] == [1.5, 3.5, 5]
+    assert "train backward_loss 3.5000" in output and "train loss" not in output
+
+
+def test_the_report_ranks_lines_by_waiting_time(sandbox):
+    source = """
+        for _ in range(3):
+            hidden = dist.all_reduce(torch.ones(1), async_op=True)
+            time.sleep(5)
+            hidden.wait()
+            dist.all_reduce(torch.ones(1))
+            time.sleep(10 * rank)
+            dist.all_reduce(torch.ones(1))
+            torch.ones(1, requires_grad=True).backward()
+            time.sleep(100 - time.monotonic() % 100)
+    """
+    (sandbox.path / "a,b.py").write_text(PROLOG + textwrap.dedent(source).lstrip())
+    launch(sandbox, "a,b.py", "nodes.count=2", "link.latency=1s", "evaluation.every_steps=1")
+    for run in "out", "out/run.caps":
+        data = parse(sandbox.command("report-data", "--metrics-only", run).encode())
+        # A ring of two takes two hops. The late rank finds its first message waiting.
+        assert call_table(data).cells() == [
+            ["all_reduce at a,b.py:9", "6", "19.500", "33.000"],
+            ["all_reduce at a,b.py:7", "6", "6.000", "6.000"],
+            ["all_reduce at a,b.py:4", "6", "0.000", "0.000"],
+        ]
+    sandbox.command("report", "out")
+    page = (sandbox.path / "out/report.html").read_text()
+    assert "all_reduce at a,b.py:9" in page and "Training backward_loss by time" in page
+    assert not re.search(r"fashion_mnist|lenet5|\bsgd\b", page)
+
+
 def test_compare_shows_the_logged_metrics(sandbox):
     source = """
         import caps_runtime, torch
@@ -179,7 +237,9 @@ def test_compare_shows_the_logged_metrics(sandbox):
     (sandbox.path / "a.toml").write_text(f"nodes.count = 2\nevaluation.every_steps = 2\n{protocol}")
     sandbox.command("compare", "a.toml", "--out=compared")
     header, _, row = (sandbox.path / "compared/table.md").read_text().splitlines()
-    assert header.startswith("| scenario | mean test acc % | val loss | train loss | sent |")
+    assert header.startswith(
+        "| scenario | mean test acc % | val loss | train loss | train backward_loss | sent |"
+    )
     assert row.startswith("| a | 50.00 | 2.0000 | 0.2500 |")
     for run in "compared/a-seed1", "compared/a-seed1/run.caps":
         final = json.loads(sandbox.command("report-data", "--metrics-only", run))["final"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable
 from typing import Any
 
@@ -19,7 +20,10 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
             meter.warn("a thread outside the simulation computed, which took no simulated time")
         if not is_simulated() or meter.thread.is_in_backward:
             return original(*arguments, **options)
-        with meter.backward_pass(accumulates=original.__name__ == "backward"):
+        accumulates = original.__name__ == "backward"
+        with meter.backward_pass(
+            accumulates, _losses(*arguments, **options) if accumulates else []
+        ):
             return original(*arguments, **options)
 
     def followed_by(report: Callable[[], None]) -> Function:
@@ -40,9 +44,49 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
 
     for name in ("backward", "grad"):
         PYTORCH.wrap(torch.autograd, name, backward)
+    scaler = getattr(torch.amp, "GradScaler", None) or torch.cuda.amp.GradScaler
+    PYTORCH.wrap(scaler, "scale", _scale)
     for name in ("__init__", "__setstate__"):
         PYTORCH.wrap(torch.optim.Optimizer, name, create)
     for owner in (torch.optim.Optimizer, torch.nn.Module):
         PYTORCH.wrap(owner, "zero_grad", followed_by(meter.discard_gradients))
     if hasattr(torch.autograd, "set_multithreading_enabled"):  # a GPU has a thread of its own
         torch.autograd.set_multithreading_enabled(False)
+
+
+def _scale(original: Function, scaler: Any, outputs: Any) -> Any:
+    """Remembers each loss without its scale, whose changes would dominate the curve."""
+    results = original(scaler, outputs)
+    for result, output in zip(_as_list(results), _as_list(outputs)):
+        if result is not output and isinstance(result, torch.Tensor):
+            result._caps_unscaled = output.detach()
+    return results
+
+
+def _losses(tensors: Any, grad_tensors: Any = None, *_: Any, **__: Any) -> list[float]:
+    """Returns the scalars among the arguments of `torch.autograd.backward`.
+
+    A tensor that comes with a gradient is an activation, as in the early stages of a pipeline.
+    """
+    losses = []
+    for tensor, gradient in itertools.zip_longest(_as_list(tensors), _as_list(grad_tensors)):
+        tensor = getattr(tensor, "_caps_unscaled", tensor)
+        tensor = getattr(tensor, "_local_tensor", tensor)  # reading a DTensor may communicate
+        if gradient is None and _is_readable_scalar(tensor):
+            losses.append(tensor.item())
+    return losses
+
+
+def _is_readable_scalar(tensor: Any) -> bool:
+    """A subclass with its own operators may have no value, or wait for a collective to get it."""
+    return (
+        isinstance(tensor, torch.Tensor)
+        and tensor.numel() == 1
+        and tensor.is_floating_point()
+        and not tensor.is_meta
+        and not torch._C._dispatch_keys(tensor).has(torch._C.DispatchKey.Python)
+    )
+
+
+def _as_list(values: Any) -> list[Any]:
+    return list(values) if isinstance(values, (list, tuple)) else [values]

@@ -67,6 +67,7 @@ class RankCall:
     key: int
     kind: str
     text: str
+    call_site: str
     collective: Optional[Collective]
     algorithm: Union[Ring, Schedule]
     slots: Tensors

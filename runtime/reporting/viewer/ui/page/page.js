@@ -66,10 +66,10 @@ e)})}catch{throw new Ft("Cannot reach the server. Restart caps_runtime view.")}i
 error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
 for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.view,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,$o=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
 r),1e3)],speed:e/En/$o}}function $e({metrics:t,ended:e,nodes:n}){let r=e?.status==="diverged",o=n[0]?.role==="client"&&!r,i=(...a)=>a.find(c=>t.includes(c))??[],
-s=[i(...o?["train_loss"]:[],"loss","train_loss","steps"),r?i("norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","waited")].flat();return s.
-length>0?s:t.slice(0,2)}var Ye=class{constructor(e){this.state=e}#e=new Set;set(e){let n=new Set;for(let r of Object.keys(e))this.state[r]!==e[r]&&n.add(r);if(n.
-size!==0){this.state={...this.state,...e};for(let r of[...this.#e])r(n)}}subscribe(e){return this.#e.add(e),()=>this.#e.delete(e)}redraw(e,n){let r=!1,o=()=>{r||
-(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(i=>{e.some(s=>i.has(s))&&o()}),o(),o}};var Rn={reading:250,growing:1500};function Qe(t){let{run:e,following:n}=t.state;t.set({following:!n&&e.state===1,playing:!1})}var Je=class{constructor(e,n){this.
+s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","wai\
+ted")].flat();return s.length>0?s:t.slice(0,2)}var Ye=class{constructor(e){this.state=e}#e=new Set;set(e){let n=new Set;for(let r of Object.keys(e))this.state[r]!==
+e[r]&&n.add(r);if(n.size!==0){this.state={...this.state,...e};for(let r of[...this.#e])r(n)}}subscribe(e){return this.#e.add(e),()=>this.#e.delete(e)}redraw(e,n){
+let r=!1,o=()=>{r||(r=!0,requestAnimationFrame(()=>{r=!1,n()}))};return this.subscribe(i=>{e.some(s=>i.has(s))&&o()}),o(),o}};var Rn={reading:250,growing:1500};function Qe(t){let{run:e,following:n}=t.state;t.set({following:!n&&e.state===1,playing:!1})}var Je=class{constructor(e,n){this.
 store=e;this.cursor=n;this.#n=e.state.run.state===0,e.subscribe(r=>{r.has("run")&&this.#t()}),this.#t(),e.state.following&&this.#r()}#e=!1;#n;async seekWhenAvailable(e){
 let{recording:n}=this.store.state,r=()=>{let{run:o}=this.store.state;return o.first+o.events>e||o.state===2};for(;this.store.state.recording===n&&!r();)await new Promise(
 o=>setTimeout(o,100));this.store.state.recording===n&&await this.cursor.go(`goto ${e}`)}#t(){let{state:e}=this.store.state.run;this.#e||e===2||(this.#e=!0,setTimeout(

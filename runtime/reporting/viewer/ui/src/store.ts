@@ -83,7 +83,13 @@ export function defaultMetrics({ metrics, ended, nodes }: Run): string[] {
   const first = (...names: string[]) =>
     names.find((x) => metrics.includes(x)) ?? [];
   const known = [
-    first(...(byRound ? ["train_loss"] : []), "loss", "train_loss", "steps"),
+    first(
+      ...(byRound ? ["train_loss"] : []),
+      "loss",
+      "train_loss",
+      "train_backward_loss",
+      "steps",
+    ),
     diverged
       ? first("norm", "test_loss")
       : first("test_acc", "val_acc", "test_loss", "val_loss", "norm", "waited"),
