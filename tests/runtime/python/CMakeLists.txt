@@ -54,7 +54,7 @@ caps_pytest_folder(extensions
   model_functions peer_algorithm plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
-  availability late_start losses recovery rejoin resume_locks server_faults)
+  availability late_start losses recovery rejoin resume_locks server_faults slow_hosts)
 caps_pytest_folder(generated
   generated)
 caps_pytest_folder(methods
@@ -70,7 +70,7 @@ caps_pytest_folder(reports
   landscape_figures report report_figures study study_file study_rules
   time_curves)
 caps_pytest_folder(security
-  approval non_interference policy privacy private_data)
+  approval non_interference policy privacy private_data sensitivity)
 caps_pytest_folder(training
   data_loading evaluation federated_data gpt gradients loss_scaling metrics
   steps stopping task_optimizers task_semantics tensor_policies)
@@ -96,7 +96,8 @@ set_property(TEST python.example_protocols APPEND PROPERTY ENVIRONMENT_MODIFICAT
 caps_pytest(policy_variants ${python} ${here}/security/test_policy_variants.py
   LABELS long REQUIRES python.pip_install)
 set_property(TEST python.peer_algorithm python.policy python.policy_variants python.privacy
-  python.approval python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  python.approval python.sensitivity python.slow_hosts
+  python.capabilities APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_ALGORITHMS=set:$<TARGET_FILE:test_algorithms>)
 set_property(TEST python.plugin_crashes APPEND PROPERTY ENVIRONMENT_MODIFICATION
   CAPS_TEST_CRASHING=set:$<TARGET_FILE:crashing>)

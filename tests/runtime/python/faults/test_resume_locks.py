@@ -1,4 +1,4 @@
-"""`resume` while another program has the recording open."""
+"""Commands on a run that another program is writing or reading."""
 
 import contextlib
 import os
@@ -43,3 +43,24 @@ def test_resume_names_a_reader_that_stays(sandbox, shard):
     with reading(shard, "ro"):
         output = sandbox.command("resume", "out", code=1)
     assert f"part-3.caps: in use by process {os.getpid()};" in output
+
+
+@pytest.mark.matrix(4)
+@pytest.mark.parametrize(
+    "command",
+    [
+        "--scenario=tiny.toml --force --out=out",
+        "resume out",
+        "fork done/run.caps --at=0 --force --out=out",
+        "compare tiny.toml --force --out=out",
+    ],
+)
+def test_no_command_writes_to_the_directory_of_a_live_run(sandbox, command):
+    short = ["training.epochs=1", "report.html=false"]
+    sandbox.train("tiny", *short, out="done")
+    slow = ["--clock=real", "--record=off", "--set=compute.delay=10s", "--set=name=first"]
+    with running(sandbox, "--scenario=tiny.toml", "--out=out", "--threads=1", *slow) as run:
+        wait_for((sandbox.path / "out/metrics.csv").exists, run)
+        assert f"out: in use by process {run.pid};" in sandbox.command(*command.split(), code=1)
+        assert '"first"' in (sandbox.path / "out/scenario.toml").read_text()
+    sandbox.train("tiny", *short, flags=["--force"])  # the lock has died with its process

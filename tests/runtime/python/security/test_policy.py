@@ -60,10 +60,13 @@ class Pair:
         self.write(
             "head/hosts.toml", f'listen = "{address}"\nhost = [{{name = "b", nodes = [1]}}]\n'
         )
+        self.create_cluster()
+        self.log, self.exit_code = "", None
+
+    def create_cluster(self):
         self.head.command("cluster", "init", "cluster", "--name=head")
         with self.head.start("cluster", "add", "b", "--identity=cluster") as add:
             self.write("host/token", add.communicate()[0]).chmod(0o600)
-        self.log = ""
 
     def write(self, name, text):
         file = self.path / name
@@ -81,6 +84,7 @@ class Pair:
                 if "--once" not in flags:
                     agent.terminate()
                 self.log = agent.communicate(timeout=60)[0]
+                self.exit_code = agent.returncode
             finally:
                 agent.kill()
 
@@ -92,7 +96,9 @@ class Pair:
     def train(self, *settings, allow=(), code=5):
         """Serves one run, and returns the head's output."""
         with self.serve("--once", *allow):
-            return self.request(*settings, code=code)
+            output = self.request(*settings, code=code)
+        assert self.exit_code == code, self.log
+        return output
 
     def assert_secret_stays_on_host(self, output):
         assert SECRET not in output
@@ -208,3 +214,13 @@ def test_evaluate_asks_for_a_scenario_that_it_is_given(stranger):
     output = stranger.command("evaluate", "out/0.safetensors", "--scenario=other.toml", code=2)
     assert "protocol.python: loading" in output
     assert not (stranger.path / "executed").exists()
+
+
+@pytest.mark.long
+def test_another_version_of_pytorch_gets_a_warning(pair):
+    protocol = pair.write("reader.py", PROTOCOL)
+    patch = pair.write("patch/sitecustomize.py", "import torch\ntorch.__version__ += '.other'")
+    pair.host.environment["PYTHONPATH"] = f"{patch.parent}:{os.environ.get('PYTHONPATH', '')}"
+    output = pair.train(f"protocol.python={protocol}:Reader", allow=["--trust"], code=0)
+    assert "warning: host b has PyTorch" in output
+    assert ".other, but the head has" in (pair.head.path / "out/summary.json").read_text()

@@ -4,6 +4,7 @@ import contextlib
 import csv
 import functools
 import json
+import shutil
 import signal
 import sqlite3
 import sys
@@ -543,7 +544,19 @@ def test_a_host_enforces_its_budget_over_all_runs(clinic):
     private = ["privacy.level=sample", "privacy.noise_multiplier=5", "training.batch_size=0"]
     assert rdp_epsilon(5, 1, 1) < 1 < rdp_epsilon(5, 1, 2)
     attack(*private, code=0)
+    for folder in "head/cluster", "host/identity":  # a new identity gets no new budget
+        shutil.rmtree(clinic.path / folder)
+    clinic.create_cluster()
     assert f"epsilon from {rdp_epsilon(5, 1, 1):.4g} to" in attack(*private)
+    assert f"epsilon {rdp_epsilon(5, 1, 1):.4g} of 1 is spent" in clinic.log
+
+
+@pytest.mark.long
+def test_an_owner_keeps_another_ledger_for_other_data(clinic):
+    private = ["privacy.level=sample", "privacy.noise_multiplier=5", "training.batch_size=0"]
+    (clinic.path / "other").mkdir()
+    for flags, code in ([], 0), (["--ledger=../other"], 0), (["--ledger=../other"], 5):
+        clinic.train(*clinic.ATTACK, *private, allow=[*clinic.approve(*private), *flags], code=code)
 
 
 def test_an_error_in_private_data_stays_on_a_host_that_trusts_the_head(clinic):

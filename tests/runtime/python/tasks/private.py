@@ -31,11 +31,12 @@ def classifier(flaw="", dropout=0):
         "centered": lambda m, b: functional.cross_entropy(m(b[0] - b[0].mean(0)), b[1]),
         "sum": lambda m, b: functional.cross_entropy(m(b[0]), b[1], reduction="sum"),
         "weights": lambda m, b: functional.cross_entropy(m(b[0]), b[1], weight=torch.ones(3)),
-        "penalty": lambda m, b: functional.cross_entropy(m(b[0]), b[1]) + m[0].weight.norm(),
     }
     task = caps.Task(
         network(norms.get(flaw), dropout, inplace=True), data, data, loss=losses.get(flaw)
     )
+    if flaw == "max_norm":
+        task.model[0].table = nn.Embedding(3, 2, max_norm=1e9)
     if flaw == "overlap":
         task.train = lambda node: data
     if flaw == "sampler":
@@ -62,7 +63,7 @@ def rare(flaw):
 
     def loss(model, batch):
         logits = model[0](batch[0].clamp(max=1))
-        if batch[0].any():  # the hooks of Opacus do not see this use
+        if batch[0].any():
             logits = logits + functional.linear(batch[0], model[1].weight)
         return functional.cross_entropy(logits, batch[1])
 
@@ -84,6 +85,22 @@ def tokens():
         loss=lambda m, b: functional.cross_entropy(m(b[0]).transpose(1, 2), b[1]),
         count=lambda b: (b[1] >= 0).sum(),
     )
+
+
+def sequences(layer):
+    """Models for which Opacus has no per-sample gradients."""
+    model = {
+        "penalty": nn.Linear(4, 4),
+        "lstm": nn.LSTM(4, 4, batch_first=True),
+        "attention": nn.TransformerEncoderLayer(4, 2, 8, dropout=0, batch_first=True),
+    }[layer]
+
+    def loss(model, batch):
+        outputs = model(batch[0])[0] if layer == "lstm" else model(batch[0])
+        penalty = model.weight.norm() if layer == "penalty" else 0
+        return functional.cross_entropy(outputs[:, -1], batch[1]) + penalty
+
+    return caps.Task(model, TensorDataset(torch.randn(16, 3, 4), torch.arange(16) % 4), loss=loss)
 
 
 def prepared(noise=100.0, clip=0.01):

@@ -1,0 +1,117 @@
+"""How far one row moves a private sum under weights that are crafted against it."""
+
+import json
+
+import numpy as np
+import pytest
+import torch
+from safetensors.torch import save_file
+
+import caps_runtime as caps
+from security.test_policy import HERE, pair  # noqa: F401
+from tasks import crafted
+
+CLIP_NORM = 0.01
+SCENARIO = f"""
+nodes.count = 2
+data.node_sizes = [{crafted.ROWS}, {crafted.ROWS}]
+protocol.name = "sync_sgd"
+training = {{ steps = 1, batch_size = 0 }}
+privacy = {{ level = "sample", noise_multiplier = 1e-12, clip_norm = {CLIP_NORM} }}
+report.html = false
+"""
+TASK = "task.python=crafted.py:task"
+
+
+@pytest.fixture
+def train(sandbox):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    return lambda *settings: sandbox.train("s", *settings, flags=["--force"])
+
+
+def influence(sandbox):
+    """Returns the distance between the two nodes' sums, in clipping norms."""
+    sums = []
+    with caps.load(sandbox.path / "out", trust=True).replay(threads=1) as cursor:
+        for node in 0, 1:
+            cursor.goto(node=node, step=1)
+            sums.append(torch.cat([x.double().flatten() for x in cursor.gradient(node).values()]))
+    return float((sums[0] - sums[1]).norm()) * crafted.ROWS / CLIP_NORM
+
+
+@pytest.mark.matrix(4)
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "task.options.dtype=float32",
+        "task.options.dtype=float64",
+        "task.options.dtype=bfloat16",
+        "task.autocast=bfloat16",
+        "task.options.reaction=raise",
+        "task.options.reaction=exit",
+        "task.options.reaction=skip",
+        "task.options.prefetch=1",
+    ],
+)
+def test_a_row_that_overflows_in_a_task_counts_as_zero(sandbox, train, setting):
+    output = train(TASK, setting)
+    assert influence(sandbox) == pytest.approx(1, abs=1e-3)
+    assert ("counts each sample as zero" in output) == ("reaction" in setting)
+    assert "as zero" not in (sandbox.path / "out/log.txt").read_text()
+
+
+@pytest.mark.matrix(4)
+@pytest.mark.parametrize("dtype", ["float32", "float64"])
+@pytest.mark.parametrize("model", ["mlp", "logistic", "lenet5"])
+def test_an_extreme_row_in_a_built_in_model_changes_no_other(sandbox, train, model, dtype):
+    shape = (1, 28, 28) if model == "lenet5" else (2,)
+    public = np.stack([np.ones(shape), -np.ones(shape)] * 8)  # standardization changes nothing
+    np.savez(sandbox.path / "test.npz", x_test=public, y_test=np.arange(crafted.CLASSES))
+    for node in 0, 1:
+        features = np.zeros((crafted.ROWS, *shape))
+        features[7] = node * 1e30
+        np.savez(sandbox.path / f"{node}.npz", x_train=features, y_train=crafted.rows(node)[1])
+    settings = ["data.name=npz", "data.path=test.npz", "data.node_path='{node}.npz'"]
+    settings += [f"model.name={model}", f"model.dtype={dtype}"]
+    settings += [f"model.hidden=[{crafted.HIDDEN}]"] if model == "mlp" else []
+    train(*settings)
+    weights = {name: x.clone() for name, x in sorted(sandbox.weights(node=2).items())}
+    if model == "mlp":
+        by_shape = {x.shape: x for x in crafted.crafted_weights(getattr(torch, dtype))}
+        weights = {name: by_shape[x.shape] for name, x in weights.items()}
+    else:
+        first = next(x for x in weights.values() if x.dim() > 1)
+        first.fill_(torch.finfo(first.dtype).max ** 0.44)
+    save_file(weights, sandbox.path / "crafted.safetensors")
+    train(*settings, "model.init_from=crafted.safetensors")
+    assert 0.5 < influence(sandbox) < 2.001  # replacing a row removes one and adds one
+
+
+@pytest.mark.matrix(3)
+@pytest.mark.parametrize(
+    ("privacy", "has_step"),
+    [
+        ("level='client', noise_at='clients'", "false"),
+        ("level='client', noise_at='clients'", "true"),
+        ("level='sample'", "false"),
+    ],
+)
+def test_a_head_does_not_learn_that_a_pass_has_failed(pair, privacy, has_step):  # noqa: F811
+    pair.write(
+        "s.toml",
+        f"""
+        nodes.count = 2
+        data.node_sizes = [{crafted.ROWS}, {crafted.ROWS}]
+        protocol = {{ name = "fedavg", local_steps = 2 }}
+        training = {{ rounds = 1, batch_size = 0 }}
+        privacy = {{ {privacy}, noise_multiplier = 50, clip_norm = 1e-30 }}
+        task.python = "{HERE}/crafted.py:task"
+        task.options = {{ reaction = "raise", has_step = {has_step} }}
+        report.html = false
+        """,
+    )
+    pair.train(allow=["--scenario=../s.toml", "--max-epsilon=1", "--allow-code=."], code=0)
+    assert "as zero for which the task raises ValueError" in pair.log
+    summary = (pair.head.path / "out/summary.json").read_text()
+    assert json.loads(summary)["status"] == "ok"
+    assert "as zero" not in summary
