@@ -91,7 +91,11 @@ void local_trainer::end_event() {
     parts_.environment, training, std::move(steps),
     parts_.protocol->correction(), time_limit);
   sequence_->notify(0, *std::exchange(deferred_, std::nullopt));
-  gradients_.in_progress()->unbind();
+  // Nothing can ask for a gradient that the job was about to overwrite.
+  auto& job = *gradients_.in_progress();
+  if (job.tensors.gradient.is_same(training.vectors().gradient().read()))
+    training.release_gradient();
+  job.unbind();
   is_job_in_sequence_ = true;
   taken_ = 0;
   training.before_access([this] { end_sequence(); });
@@ -142,6 +146,7 @@ void local_trainer::inspect(const std::function<void()>& read) {
     parts_.environment->compute->pool().finish(ticket_);
     sequence_->commit(taken_, training);
   }
+  training.ensure_gradient();
   job.bind(training);
   gradients_.submit({});
   gradients_.wait();
@@ -163,6 +168,7 @@ void local_trainer::end_sequence() noexcept {
       fmt::format("node {} cannot repeat its last {} local steps: {}",
                   parts_.id(), taken_, message_of(problem)));
   }
+  parts_.training.ensure_gradient();
   if (std::exchange(is_job_in_sequence_, false))
     parts_.status.guarded([this] {
       gradients_.in_progress()->bind(parts_.training);

@@ -7,6 +7,7 @@
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/zeros.h>
+#include <ATen/ops/zeros_like.h>
 
 #include <algorithm>
 #include <cmath>
@@ -107,6 +108,11 @@ step_rate training_state::rate_after(int64_t ahead) const {
 optimizer_copies training_state::copy_optimizers() {
   catch_up();
   return {*environment_, vectors_, *optimizer_, personal_optimizer_.get()};
+}
+
+void training_state::ensure_gradient() {
+  if (!vectors_.gradient().read().defined())
+    vectors_.gradient().commit(at::zeros_like(vectors_.weights().read()));
 }
 
 void training_state::note_remote_update(tensor_mask missing) {

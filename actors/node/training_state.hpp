@@ -80,6 +80,12 @@ public:
 
   optimizer_copies copy_optimizers();
 
+  /// Frees the gradient, until `take_vectors` or `ensure_gradient`.
+  void release_gradient() { vectors_.gradient().commit({}); }
+
+  /// Replaces a released gradient by zeros.
+  void ensure_gradient();
+
   /// Notes that the worker has updated the weights.
   void note_remote_update(tensor_mask missing);
 
