@@ -233,17 +233,24 @@ void peer_cuts::report_edges(const position_record& record,
     auto i = ended_.find(id);
     return i != ended_.end() ? &i->second.edges : nullptr;
   };
+  // Both directions of an edge share one pass over the models.
+  std::map<std::pair<node_id, node_id>, double> distances;
+  auto distance_between = [&](node_id a, node_id b) {
+    auto [entry, is_new]
+      = distances.try_emplace({std::min(a, b), std::max(a, b)});
+    if (is_new)
+      entry->second = distance(to_tensor(nodes.at(a).weights).to(device),
+                               to_tensor(nodes.at(b).weights).to(device));
+    return entry->second;
+  };
   for (const auto& [from, edges] : record.edges) {
-    auto own = nodes.find(from);
     for (const auto& edge : edges) {
       if (edge.messages_sent == 0)
         continue;
       auto row = edge_row_of(record.rows.at(from).position, from, edge,
                              counters_of(edge.peer));
-      auto other = nodes.find(edge.peer);
-      if (own != nodes.end() && other != nodes.end())
-        row.distance = distance(to_tensor(own->second.weights).to(device),
-                                to_tensor(other->second.weights).to(device));
+      if (nodes.contains(from) && nodes.contains(edge.peer))
+        row.distance = distance_between(from, edge.peer);
       notify(row);
     }
   }
