@@ -145,11 +145,15 @@ resident_memory resident_memory_of(pid_t pid) {
 memory_meter::process_usage memory_meter::read_usage(pid_t pid) {
   auto x = read_proc_sizes(pid, "smaps_rollup");
   auto rss = resident_memory_of(pid);
+  std::error_code exited;
+  auto is_this_program = std::filesystem::equivalent(
+    fmt::format("/proc/{}/exe", pid), "/proc/self/exe", exited);
   if (!x.contains("Pss_Anon:")) // before Linux 5.3
-    return {{rss.anonymous, 0, 0}, rss};
+    return {{rss.anonymous, 0, 0}, rss, is_this_program};
   // The process may have allocated memory between the two reads.
   rss.anonymous = x["Anonymous:"];
-  return {{x["Pss_Anon:"], x["Pss_File:"], x["Pss_Shmem:"]}, rss};
+  return {
+    {x["Pss_Anon:"], x["Pss_File:"], x["Pss_Shmem:"]}, rss, is_this_program};
 }
 
 void memory_meter::sample_until(const std::stop_token& stop) {
@@ -194,7 +198,8 @@ void memory_meter::update_peak(const process_map& all) {
     sum.file += x.pss.file;
     sum.shared += x.pss.shared;
     largest.file = std::max(largest.file, now.file);
-    largest.shared = std::max(largest.shared, now.shared);
+    if (x.is_this_program)
+      largest.shared = std::max(largest.shared, now.shared);
   }
   // A sum of PSS may be outdated, and omits the shares of unrelated processes
   // in the same libraries. The RSS of any one process is also a lower bound.

@@ -57,6 +57,9 @@ private:
     resident_memory pss;
     /// At the time of `pss`.
     resident_memory rss;
+    /// A Python worker maps shared pages several times, and its RSS counts
+    /// each.
+    bool is_this_program = false;
   };
 
   using process_map = std::map<pid_t, process_usage>;
