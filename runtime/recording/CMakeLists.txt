@@ -1,6 +1,11 @@
 # The recording format, its writer, replay and the replay debugger.
+
+# The codec loops over whole models, so it is vectorized.
+caps_library(delta_codec OBJECT OPTIMIZE -O3 LINK caps::base caps::zstd)
+target_sources(caps_delta_codec PRIVATE format/delta_codec.cpp)
+target_sources(caps_recording PRIVATE $<TARGET_OBJECTS:caps_delta_codec>)
+
 caps_sources(recording GROUP store
-  format/delta_codec.cpp
   format/lock_probe.cpp
   format/metric_reader.cpp
   format/node_states.cpp

@@ -372,7 +372,7 @@ double output_memory(const run_plan& plan, const memory_cost& state) {
     // Queued versions, delta bases, and the buffers of one row.
     result += std::min(reported_bytes(plan), 2.0 * recorder::queued_bytes_max)
               + std::min(reported_bytes(plan), bases_max)
-              + 3 * vector_bytes(plan);
+              + 2 * vector_bytes(plan);
   }
   if (run_snapshots(plan, state) > 0)
     result += 1.1 * run_snapshot_bytes(plan, state);

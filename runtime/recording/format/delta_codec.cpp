@@ -5,8 +5,13 @@
 #include <fmt/format.h>
 #include <zstd.h>
 
+#include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
+#include <memory>
+#include <new>
+#include <utility>
 
 namespace caps {
 
@@ -15,29 +20,38 @@ namespace {
 /// The low bytes are noise, so higher levels gain nothing.
 constexpr int zstd_level = 1;
 
+/// Small enough for the L1 cache.
+constexpr size_t piece_bytes = 16384;
+
 /// Sampling stride of `distance`.
 constexpr size_t words_per_sample = 16;
 
 template <class Word>
 constexpr Word sign_bit = Word{1} << (8 * sizeof(Word) - 1);
 
+/// All ones if the sign bit is set, and otherwise 0. Unlike a branch, it is
+/// cheap for random signs.
+template <class Word>
+constexpr Word sign_mask(Word bits) {
+  return Word{0} - (bits >> (8 * sizeof(Word) - 1));
+}
+
 /// Maps a floating-point bit pattern to an unsigned integer with the same
 /// ordering.
 template <class Word>
 constexpr Word ordered(Word bits) {
-  return (bits & sign_bit<Word>) != 0 ? ~bits : bits | sign_bit<Word>;
+  return bits ^ (sign_mask(bits) | sign_bit<Word>);
 }
 
 template <class Word>
 constexpr Word unordered(Word x) {
-  return (x & sign_bit<Word>) != 0 ? x & ~sign_bit<Word> : ~x;
+  return x ^ (~sign_mask(x) | sign_bit<Word>);
 }
 
 /// Maps small differences of either sign to small unsigned integers.
 template <class Word>
 constexpr Word zigzag_encode(Word difference) {
-  auto sign = (difference & sign_bit<Word>) != 0 ? ~Word{0} : Word{0};
-  return (difference << 1) ^ sign;
+  return (difference << 1) ^ sign_mask(difference);
 }
 
 template <class Word>
@@ -61,22 +75,71 @@ Word difference_at(std::span<const std::byte> bytes,
                              - ordered(word_at<Word>(base, i)));
 }
 
-/// Splits the differences into byte planes, least significant first. A trailing
-/// partial word is copied unchanged.
-template <class Word>
-std::string to_planes(std::span<const std::byte> bytes,
-                      std::span<const std::byte> base) {
-  auto words = bytes.size() / sizeof(Word);
-  std::string result(bytes.size(), '\0');
-  for (size_t i = 0; i < words; ++i) {
-    auto x = difference_at<Word>(bytes, base, i);
-    for (size_t k = 0; k < sizeof(Word); ++k)
-      result[k * words + i] = static_cast<char>(x >> (8 * k));
+/// Compresses a known number of bytes, piece by piece, into one zstd frame.
+class frame_writer {
+public:
+  explicit frame_writer(size_t size) {
+    if (!context_)
+      throw std::bad_alloc{};
+    checked(ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel,
+                                   zstd_level));
+    checked(ZSTD_CCtx_setPledgedSrcSize(context_.get(), size));
+    frame_.reserve(ZSTD_compressBound(size));
   }
-  auto rest = words * sizeof(Word);
-  if (rest < bytes.size())
-    std::memcpy(result.data() + rest, bytes.data() + rest, bytes.size() - rest);
-  return result;
+
+  void append(std::span<const std::byte> piece) {
+    ZSTD_inBuffer input{piece.data(), piece.size(), 0};
+    while (input.pos < input.size)
+      compress(input, ZSTD_e_continue);
+  }
+
+  std::string finish() {
+    ZSTD_inBuffer nothing{};
+    for (size_t pending = 1; pending > 0;)
+      pending = compress(nothing, ZSTD_e_end);
+    return std::move(frame_);
+  }
+
+private:
+  static size_t checked(size_t code) {
+    if (ZSTD_isError(code) != 0)
+      throw error(fmt::format("zstd cannot compress a snapshot: {}",
+                              ZSTD_getErrorName(code)));
+    return code;
+  }
+
+  /// Returns 0 if zstd has no output left.
+  size_t compress(ZSTD_inBuffer& input, ZSTD_EndDirective directive) {
+    std::array<char, piece_bytes> piece;
+    ZSTD_outBuffer output{piece.data(), piece.size(), 0};
+    auto pending = checked(
+      ZSTD_compressStream2(context_.get(), &output, &input, directive));
+    frame_.append(piece.data(), output.pos);
+    return pending;
+  }
+
+  std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context_{
+    ZSTD_createCCtx(), ZSTD_freeCCtx};
+  std::string frame_;
+};
+
+/// Appends the differences as byte planes, least significant first. A trailing
+/// partial word is copied unchanged. Reading the input once per plane is
+/// cheaper than faulting in a buffer for all of them.
+template <class Word>
+void append_planes(std::span<const std::byte> bytes,
+                   std::span<const std::byte> base, frame_writer& frame) {
+  auto words = bytes.size() / sizeof(Word);
+  std::array<std::byte, piece_bytes> piece;
+  for (unsigned shift = 0; shift < 8 * sizeof(Word); shift += 8)
+    for (size_t first = 0; first < words; first += piece.size()) {
+      auto count = std::min(piece.size(), words - first);
+      for (size_t i = 0; i < count; ++i)
+        piece[i] = static_cast<std::byte>(
+          difference_at<Word>(bytes, base, first + i) >> shift);
+      frame.append({piece.data(), count});
+    }
+  frame.append(bytes.subspan(words * sizeof(Word)));
 }
 
 template <class Word>
@@ -112,16 +175,12 @@ double word_distance(std::span<const std::byte> bytes,
 
 std::string delta_encode(std::span<const std::byte> bytes,
                          std::span<const std::byte> base, word_size word) {
-  auto planes = word == word_size::four ? to_planes<uint32_t>(bytes, base)
-                                        : to_planes<uint64_t>(bytes, base);
-  std::string result(ZSTD_compressBound(planes.size()), '\0');
-  auto size = ZSTD_compress(result.data(), result.size(), planes.data(),
-                            planes.size(), zstd_level);
-  if (ZSTD_isError(size) != 0)
-    throw error(fmt::format("zstd cannot compress {} bytes: {}", planes.size(),
-                            ZSTD_getErrorName(size)));
-  result.resize(size);
-  return result;
+  frame_writer frame{bytes.size()};
+  if (word == word_size::four)
+    append_planes<uint32_t>(bytes, base, frame);
+  else
+    append_planes<uint64_t>(bytes, base, frame);
+  return frame.finish();
 }
 
 std::string delta_decode(std::span<const std::byte> packed,

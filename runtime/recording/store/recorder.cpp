@@ -445,9 +445,13 @@ void recorder::write(const event_row& row, const model_snapshot& snapshot) {
     auto host = to_tensor(content).cpu();
     std::span bytes{static_cast<const std::byte*>(host.data_ptr()),
                     host.nbytes()};
+    // Holding a view could pin a larger tensor, or a slot of the transport.
+    auto owns_memory = host.storage().allocator() != nullptr
+                       && host.storage().nbytes() == host.nbytes();
     writer_->add(recording_writer::snapshot_row{
       row.sequence, row.destination, row.node_step, snapshot.position, kind,
-      std::string{to_string(content.type())}, bytes});
+      std::string{to_string(content.type())}, bytes,
+      owns_memory ? std::make_shared<at::Tensor>(host) : nullptr});
   };
   add("parameters", snapshot.weights);
   add("buffers", snapshot.buffers);

@@ -24,7 +24,7 @@ public:
     : bytes_(bytes), remaining_bytes_(bytes), steps_between_(steps_between) {}
 
   /// The size of the largest node snapshot that is stored. A single one would
-  /// otherwise use up the budget, and writing it takes three times its size in
+  /// otherwise use up the budget, and writing it takes twice its size in
   /// memory.
   size_t snapshot_bytes_max() const noexcept;
 

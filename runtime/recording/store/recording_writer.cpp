@@ -232,16 +232,17 @@ void recording_writer::add(const note_row& x) {
 }
 
 void recording_writer::add(const snapshot_row& x) {
-  auto packed
-    = packer_.delta_encode(++snapshots_, x.node, x.kind, x.content, x.bytes);
+  auto packed = packer_.delta_encode(++snapshots_, x.node, x.kind, x.content,
+                                     x.bytes, x.owner);
   auto bytes = std::as_bytes(std::span{packed.bytes});
   guarded([&] {
     open_transaction();
-    row_digest digest{snapshot_chain_};
-    digest.add(x.sequence).add(int64_t{x.node}).add(x.step).add(x.position);
-    digest.add(std::string_view{x.kind});
-    digest.add(std::string_view{packed.encoding});
-    snapshot_chain_ = digest.add(bytes).result();
+    // As a temporary, the digest frees its copy before SQLite makes one.
+    snapshot_chain_ = row_digest{snapshot_chain_}
+                        .add(x.sequence, int64_t{x.node}, x.step, x.position,
+                             std::string_view{x.kind},
+                             std::string_view{packed.encoding}, bytes)
+                        .result();
     (*put_snapshot_ << x.sequence << int64_t{x.node} << x.step << x.position
                     << x.kind << packed.encoding << bytes
                     << signed_bits(snapshot_chain_))

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -75,6 +76,8 @@ public:
     /// Format of `bytes`: an element type or "safetensors".
     std::string content;
     std::span<const std::byte> bytes;
+    /// If set, it keeps `bytes` alive and unchanged, which saves a copy.
+    std::shared_ptr<const void> owner{};
   };
 
   void add(const snapshot_row& x);

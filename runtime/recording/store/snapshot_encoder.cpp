@@ -1,5 +1,8 @@
 #include "runtime/recording/store/snapshot_encoder.hpp"
 
+#include <cstring>
+#include <vector>
+
 namespace caps {
 
 namespace {
@@ -15,7 +18,7 @@ constexpr int common_depth_max = 1;
 
 snapshot_encoder::result snapshot_encoder::delta_encode(
   int64_t id, node_id node, const std::string& kind, const std::string& content,
-  std::span<const std::byte> bytes) {
+  std::span<const std::byte> bytes, std::shared_ptr<const void> owner) {
   snapshot_encoding encoding{content};
   if (bytes.size() < packed_bytes_min)
     return {encoding.text(),
@@ -23,9 +26,9 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
   encoding.packed = true;
   auto& own = own_[{kind, node}];
   auto& common = common_[kind];
-  const base* nearest = nullptr;
+  base_ptr nearest;
   auto least = distance(bytes, {}, encoding.word());
-  for (const auto* candidate : {own.get(), common.get()}) {
+  for (const auto& candidate : {own, common}) {
     if (candidate == nullptr || candidate->depth >= snapshot_depth_max
         || candidate->bytes.size() != bytes.size())
       continue;
@@ -35,31 +38,41 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
       nearest = candidate;
     }
   }
-  auto added = std::make_shared<base>();
-  added->id = id;
+  auto added = std::make_shared<base>(base{id, 0, bytes, std::move(owner)});
   std::span<const std::byte> from;
   if (nearest != nullptr) {
     encoding.base = nearest->id;
     added->depth = nearest->depth + 1;
     from = nearest->bytes;
   }
-  result x{encoding.text(), caps::delta_encode(bytes, from, encoding.word())};
-  if (bytes.size() > base_bytes_max)
-    return x;
-  added->bytes.assign(bytes.begin(), bytes.end());
-  if (added->depth <= common_depth_max)
-    retain_base(common, added);
-  retain_base(own, added);
-  return x;
+  result encoded{encoding.text(),
+                 caps::delta_encode(bytes, from, encoding.word())};
+  // Equal replicas share one base, which also keeps their chains short.
+  if (nearest != nullptr
+      && std::memcmp(bytes.data(), from.data(), bytes.size()) == 0) {
+    retain_base(own, nearest);
+    return encoded;
+  }
+  auto is_common
+    = added->depth <= common_depth_max && retain_base(common, added);
+  auto is_own = retain_base(own, added);
+  if ((is_common || is_own) && added->owner == nullptr) {
+    auto copy
+      = std::make_shared<std::vector<std::byte>>(bytes.begin(), bytes.end());
+    added->bytes = *copy;
+    added->owner = std::move(copy);
+  }
+  return encoded;
 }
 
-void snapshot_encoder::retain_base(base_ptr& place, const base_ptr& added) {
+bool snapshot_encoder::retain_base(base_ptr& place, const base_ptr& added) {
   // A base held in two slots is conservatively counted twice.
   auto freed = place ? place->bytes.size() : 0;
   if (base_bytes_ - freed + added->bytes.size() > base_bytes_max)
-    return;
+    return false;
   base_bytes_ += added->bytes.size() - freed;
   place = added;
+  return true;
 }
 
 } // namespace caps

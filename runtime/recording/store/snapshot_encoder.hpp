@@ -10,7 +10,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace caps {
 
@@ -31,9 +30,11 @@ public:
   };
 
   /// Compresses the snapshot that will be stored with row id `id`.
+  /// @param owner keeps `bytes` alive and unchanged; if null, a base is a copy
   result delta_encode(int64_t id, node_id node, const std::string& kind,
                       const std::string& content,
-                      std::span<const std::byte> bytes);
+                      std::span<const std::byte> bytes,
+                      std::shared_ptr<const void> owner);
 
 private:
   /// An earlier snapshot that can serve as a delta base.
@@ -41,12 +42,14 @@ private:
     int64_t id = 0;
     /// Number of other snapshots needed to decode this one.
     int depth = 0;
-    std::vector<std::byte> bytes;
+    std::span<const std::byte> bytes;
+    std::shared_ptr<const void> owner;
   };
 
   using base_ptr = std::shared_ptr<const base>;
 
-  void retain_base(base_ptr& place, const base_ptr& added);
+  /// Stores `added` in `place` if it fits, and returns whether it does.
+  bool retain_base(base_ptr& place, const base_ptr& added);
 
   std::map<std::pair<std::string, node_id>, base_ptr> own_;
   /// The base shared by all nodes, keyed by snapshot kind.

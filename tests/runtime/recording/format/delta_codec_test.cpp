@@ -4,7 +4,9 @@
 #include "messages/base/random_stream.hpp"
 #include "runtime/recording/format/delta_codec.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
+#include "runtime/recording/store/snapshot_encoder.hpp"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -33,7 +35,7 @@ TEST_CASE("delta encoding round-trips", "[delta_codec]") {
     return result;
   };
   auto word = GENERATE(word_size::four, word_size::eight);
-  size_t size = GENERATE(0, 1, 3, 4, 7, 8, 15, 1000, 4099);
+  size_t size = GENERATE(0, 1, 3, 4, 7, 8, 15, 1000, 4099, 140001);
   for (const auto& x : {noise(size), std::string(size, '\0'),
                         std::string(size, '\xff'), std::string(size, '\x80')})
     for (const auto& base : {std::string{}, noise(size), x}) {
@@ -69,6 +71,28 @@ TEST_CASE("a closer delta base compresses better", "[delta_codec]") {
   CHECK(size(far, base) < size(far, ""));
   CHECK(apart(first) == 0);
   CHECK(apart(near) < apart(far));
+}
+
+TEST_CASE("equal replicas share one delta base", "[delta_codec]") {
+  auto has_owner = GENERATE(false, true);
+  snapshot_encoder encoder;
+  int64_t id = 0;
+  std::weak_ptr<std::string> last;
+  auto base_of = [&](node_id node, float value) {
+    auto model = std::make_shared<std::string>(
+      text_of_floats(std::vector<float>(1000, value)));
+    last = model;
+    auto row = encoder.delta_encode(++id, node, "parameters", "float32",
+                                    bytes_of_text(*model),
+                                    has_owner ? model : nullptr);
+    return parse_snapshot_encoding(row.encoding).base;
+  };
+  CHECK(base_of(0, 1.0F) == 0);
+  CHECK(last.expired() != has_owner);
+  CHECK(base_of(1, 1.0F) == 1);
+  CHECK(last.expired());
+  CHECK(base_of(0, 1.001F) == 1);
+  CHECK(base_of(1, 1.001F) == 3);
 }
 
 TEST_CASE("malformed encoded snapshots are rejected", "[delta_codec]") {
