@@ -53,6 +53,7 @@ set(worker_files
   process/request_loop.py
   protocols/__init__.py protocols/compression.py protocols/declarations.py
   protocols/handlers.py protocols/node_link.py protocols/protocol_worker.py
+  protocols/role_link.py
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
   tasks/per_sample.py tasks/private_failures.py tasks/training.py tasks/worker.py
   transport/__init__.py transport/arena.py transport/tensors.py

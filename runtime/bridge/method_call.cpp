@@ -1,7 +1,5 @@
 #include "runtime/bridge/method_call.hpp"
 
-#include "models/io/safetensors_header.hpp"
-
 #include <ATen/ops/empty.h>
 
 #include <fmt/format.h>
@@ -14,8 +12,8 @@ namespace caps {
 
 namespace {
 
-nlohmann::json describe_copy(const at::Tensor& x, size_t offset) {
-  return {dtype_name(x.scalar_type()), x.sizes().vec(), offset};
+protocol_wire::place describe_copy(const at::Tensor& x, size_t offset) {
+  return {x.scalar_type(), x.sizes().vec(), offset};
 }
 
 std::string field_label(std::string_view table, std::string_view name) {
@@ -33,22 +31,7 @@ at::Tensor available(at::Tensor value, const std::string& label) {
 
 } // namespace
 
-std::optional<at::ScalarType> parse_dtype(const nlohmann::json& name) {
-  if (name.is_null())
-    return std::nullopt;
-  for (auto x : {at::kFloat, at::kDouble, at::kHalf, at::kBFloat16, at::kLong,
-                 at::kInt, at::kShort, at::kChar, at::kByte, at::kBool})
-    if (dtype_name(x) == name.get_ref<const std::string&>())
-      return x;
-  throw error(
-    fmt::format("unknown dtype {} from a Python worker", name.dump()));
-}
-
 // -- setup --------------------------------------------------------------------
-
-void method_call::add_argument(std::string_view kind, nlohmann::json fields) {
-  arguments_.push_back(nlohmann::json::array({kind, std::move(fields)}));
-}
 
 void method_call::bind(std::string label, getter get, setter set,
                        bool takes_any_shape) {
@@ -56,8 +39,9 @@ void method_call::bind(std::string label, getter get, setter set,
     = {std::move(get), std::move(set), takes_any_shape};
 }
 
-nlohmann::json method_call::bind(const std::string& label, state_table& state) {
-  auto names = nlohmann::json::array();
+std::vector<std::string> method_call::bind(const std::string& label,
+                                           state_table& state) {
+  std::vector<std::string> names;
   for (const auto& entry : state.entries()) {
     const auto& name = entry.field.name;
     bind(
@@ -69,71 +53,59 @@ nlohmann::json method_call::bind(const std::string& label, state_table& state) {
   return names;
 }
 
-nlohmann::json method_call::bind(const std::string& label,
-                                 const named_values& message) {
-  auto names = nlohmann::json::array();
+std::vector<std::string> method_call::bind(const std::string& label,
+                                           const named_values& message) {
+  std::vector<std::string> names;
   for (const auto& field : message.fields()) {
-    bind(field_label(label, field.name),
-         [&message, name = field.name] { return message[name]; });
+    bind(field_label(label, field.name), [&message, name = field.name] {
+      const auto* value = message.find(name); // `set_message` may remove it
+      return value != nullptr ? *value : at::Tensor{};
+    });
     names.push_back(field.name);
   }
   return names;
 }
 
-void method_call::define_query(std::string name, function f) {
-  functions_[std::move(name)] = std::move(f);
-}
-
-void method_call::define(std::string name, function f) {
-  if (mode_ == access::read_write)
-    define_query(std::move(name), std::move(f));
+void method_call::prepare(std::string options, uint64_t seed, bool returns) {
+  request_.options = std::move(options);
+  request_.seed = seed;
+  request_.returns = returns;
 }
 
 // -- requests -----------------------------------------------------------------
 
-void method_call::log_call(nlohmann::json request,
-                           const std::vector<std::string>& first_reads) {
-  log_.emplace_back();
-  request["method"] = method_;
-  request["arguments"] = std::move(arguments_);
-  auto& lent = request["lent"] = nlohmann::json::object();
-  for (const auto& label : first_reads)
-    if (bindings_.contains(label) && bindings_.at(label).get().defined())
-      lent[label] = lend(label);
-  request["free"] = free_;
-  log_.back().content.fields = std::move(request);
-}
-
 named_values method_call::run(worker_channel& channel, shared_arena& arena,
-                              const nlohmann::json& request,
                               std::chrono::nanoseconds timeout,
-                              std::vector<std::string>& first_reads) {
+                              read_labels& reads) {
   using clock = std::chrono::steady_clock;
   arena_ = &arena;
-  if (log_.empty())
-    log_call(request, first_reads);
+  if (log_.empty()) {
+    log_.emplace_back();
+    request_.lent = lend_ahead(reads);
+    request_.free = free_;
+  }
   size_t sent = 0;
-  auto send_next = [&](const char* kind) {
-    const auto& next = log_[sent++];
-    for (const auto& [offset, host] : next.tensors)
+  auto send_next = [&](const auto& record) {
+    for (const auto& [offset, host] : log_[sent++].tensors)
       if (auto size = host.nbytes(); size > 0)
         std::memcpy(arena.at(offset, size), host.data_ptr(), size);
-    return channel.call(kind, next.content, timeout).fields;
+    channel.post(record, timeout);
+    return channel.next_message();
   };
-  auto reply = send_next("call");
+  auto reply = send_next(request_);
   for (clock::duration spent{0};
-       sent < log_.size() || reply.at("request") != "return";) {
+       sent < log_.size() || !reply.holds<protocol_wire::returned>();) {
     auto start = clock::now();
-    auto hash = std::hash<nlohmann::json>{}(reply);
+    auto hash = std::hash<std::string_view>{}(reply.bytes());
     if (sent == log_.size()) {
       log_.push_back({hash});
-      log_.back().content.fields = answer(reply);
+      log_.back().answer = answer(reply, reads);
     } else if (log_[sent].request_hash != hash) {
       throw worker_lost_error(
         "its Python worker ended, and the method behaves differently in a new "
         "one; make it depend only on its arguments and on seeded generators");
     }
-    reply = send_next("answer");
+    reply = send_next(log_[sent].answer);
     // Ends a loop that keeps making requests. The cap on each term excludes the
     // time for which this process is suspended.
     spent += std::min<clock::duration>(clock::now() - start,
@@ -141,50 +113,50 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
     if (timeout.count() > 0 && spent > timeout)
       channel.fail_with_timeout();
   }
-  reply.at("first_reads").get_to(first_reads);
+  auto result = reply.as<protocol_wire::returned>();
+  reads = std::move(result.reads);
   write_back();
   check_loans();
-  return unpack(reply.at("values"));
+  return values(result.values);
 }
 
-/// Python raises an error at the line that made the request.
-nlohmann::json method_call::answer(const nlohmann::json& request) {
-  nlohmann::json reply;
+protocol_wire::answer method_call::answer(const wire_reader& request,
+                                          const read_labels& reads) {
+  protocol_wire::answer result;
   try {
-    reply = execute(request);
+    if (request.holds<protocol_wire::get_value>()) {
+      auto wanted = request.as<protocol_wire::get_value>();
+      free_ = wanted.free;
+      result.outcome = lend(wanted.label);
+    } else {
+      ++operations_done_;
+      result.outcome = execute(request);
+      if (device_.is_cpu()) // elsewhere, a wrong guess costs a transfer
+        result.lent = lend_ahead(reads);
+    }
   } catch (const c10::Error& e) {
-    reply["error"] = e.what_without_backtrace();
+    result.outcome = protocol_wire::refusal{e.what_without_backtrace()};
   } catch (const std::exception& e) {
-    reply["error"] = e.what();
+    result.outcome = protocol_wire::refusal{e.what()};
   }
-  reply["free"] = free_;
-  return reply;
+  result.free = free_;
+  return result;
 }
 
-nlohmann::json method_call::execute(const nlohmann::json& request) {
-  const auto& name = request.at("request").get_ref<const std::string&>();
-  nlohmann::json reply;
-  if (name == "get") {
-    reply["tensor"] = lend(request.at("label"));
-    return reply;
-  }
+method_call::outcome method_call::execute(const wire_reader& request) {
   write_back();
-  auto values = unpack(request.at("values"));
-  result outcome;
-  if (name == "set")
-    assign(values.fields().at(0).name, values.fields().at(0).value);
-  else if (auto f = functions_.find(name); f != functions_.end())
-    outcome = f->second(request, values);
-  else
+  if (request.holds<protocol_wire::set_value>()) {
+    auto [label, value] = request.as<protocol_wire::set_value>();
+    assign(label, tensor(value));
+    return {};
+  }
+  auto latest = std::ranges::find(operations_.rbegin(), operations_.rend(),
+                                  request.name(), &offered_operation::name);
+  if (latest == operations_.rend())
     throw error(fmt::format("{} is not available in {}, which must not change "
                             "the node",
-                            name, method_));
-  if (outcome.tensor.defined())
-    reply["tensor"] = describe_copy(outcome.tensor,
-                                    attach(outcome.tensor.cpu().contiguous()));
-  else
-    reply["value"] = std::move(outcome.value);
-  return reply;
+                            request.name(), method()));
+  return latest->perform(*this, request);
 }
 
 void method_call::assign(const std::string& label, const at::Tensor& value) {
@@ -198,21 +170,38 @@ void method_call::assign(const std::string& label, const at::Tensor& value) {
 
 // -- tensors ------------------------------------------------------------------
 
-nlohmann::json method_call::lend(const std::string& label) {
+std::map<std::string, protocol_wire::place>
+method_call::lend_ahead(const read_labels& reads) {
+  std::map<std::string, protocol_wire::place> result;
+  if (operations_done_ >= reads.size())
+    return result;
+  for (const auto& label : reads[operations_done_]) {
+    try {
+      if (bindings_.contains(label) && bindings_.at(label).get().defined())
+        result[label] = lend(label);
+    } catch (const error&) {
+      // A withheld value is an error only if the method asks for it.
+    }
+  }
+  return result;
+}
+
+protocol_wire::place method_call::lend(const std::string& label) {
   for (const auto& x : loans_)
     if (x.label == label && is_current(x))
       return describe_copy(x.host, x.offset);
   auto value = available(bindings_.at(label).get(), label);
   auto host = value.cpu().contiguous();
-  loans_.push_back({label, value, host, attach(host)});
-  return describe_copy(host, loans_.back().offset);
+  loans_.push_back({label, value, host, free_});
+  return attach(host);
 }
 
-size_t method_call::attach(const at::Tensor& host) {
+protocol_wire::place method_call::attach(const at::Tensor& host) {
   constexpr size_t alignment = 64;
   auto size = host.nbytes();
   log_.back().tensors.emplace_back(free_, host);
-  return std::exchange(free_, free_ + (size / alignment + 1) * alignment);
+  return describe_copy(
+    host, std::exchange(free_, free_ + (size / alignment + 1) * alignment));
 }
 
 at::Tensor method_call::copy_from_arena(at::ScalarType type,
@@ -224,20 +213,28 @@ at::Tensor method_call::copy_from_arena(at::ScalarType type,
 }
 
 /// A value that Python only passes back needs no copy.
-named_values method_call::unpack(const nlohmann::json& values) {
-  named_values unpacked;
-  for (const auto& value : values) {
-    auto type = parse_dtype(value.at(1)).value();
-    auto shape = value.at(2).get<std::vector<int64_t>>();
-    auto offset = value.at(3).get<size_t>();
-    auto lent = std::ranges::find(loans_, offset, &loan::offset);
-    auto is_lent = lent != loans_.end() && lent->host.scalar_type() == type
-                   && lent->host.sizes() == shape;
-    unpacked.set(
-      {value.at(0).get<std::string>(),
-       is_lent ? lent->original : copy_from_arena(type, shape, offset)});
-  }
-  return unpacked;
+at::Tensor method_call::tensor(const protocol_wire::place& source) {
+  const auto& [type, shape, offset] = source;
+  auto lent = std::ranges::find(loans_, offset, &loan::offset);
+  auto is_lent = lent != loans_.end() && lent->host.scalar_type() == type
+                 && lent->host.sizes() == shape;
+  return is_lent ? lent->original : copy_from_arena(type, shape, offset);
+}
+
+std::vector<at::Tensor>
+method_call::tensors(const std::vector<protocol_wire::place>& sources) {
+  std::vector<at::Tensor> result;
+  for (const auto& source : sources)
+    result.push_back(tensor(source));
+  return result;
+}
+
+named_values
+method_call::values(const std::vector<protocol_wire::named_place>& sources) {
+  named_values result;
+  for (const auto& [name, source] : sources)
+    result.set({name, tensor(source)});
+  return result;
 }
 
 // -- changes in place ---------------------------------------------------------
@@ -289,7 +286,7 @@ void method_call::refuse_change(const std::string& label) const {
     "{} is read-only{}; compute a new tensor (a + b, not a += b or a.add_(b))",
     label,
     bindings_.at(label).set != nullptr
-      ? fmt::format(" in {}, which must not change the node", method_)
+      ? fmt::format(" in {}, which must not change the node", method())
       : ""));
 }
 

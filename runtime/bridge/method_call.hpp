@@ -2,24 +2,19 @@
 
 #include "actors/protocols/core/named_values.hpp"
 #include "actors/protocols/core/state_table.hpp"
+#include "runtime/bridge/protocol_wire.hpp"
 #include "runtime/bridge/shared_arena.hpp"
 #include "runtime/bridge/worker_channel.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 namespace caps {
-
-/// Converts a safetensors name such as "F32"; unset for null.
-/// @throws error if it is unknown
-std::optional<at::ScalarType> parse_dtype(const nlohmann::json& name);
 
 /// One call of a Python protocol's method. It serves the method's requests for
 /// the values and functions of its node; the other end is `NodeLink` in
@@ -37,28 +32,23 @@ class method_call {
 public:
   enum class access : uint8_t { read_only, read_write };
 
-  /// The result of a function: a tensor if defined, and otherwise JSON.
-  struct result {
-    at::Tensor tensor{};
-    nlohmann::json value{};
-  };
+  using argument = decltype(protocol_wire::call_method::arguments)::value_type;
+  /// See `protocol_wire::returned::reads`.
+  using read_labels = std::vector<std::vector<std::string>>;
 
   /// Returns an undefined tensor if the value is not available.
   using getter = std::function<at::Tensor()>;
   using setter = std::function<void(const at::Tensor&)>;
-  /// Receives the request's JSON fields and its tensors.
-  using function
-    = std::function<result(const nlohmann::json&, const named_values&)>;
 
   /// @param device where tensors from Python are moved
   method_call(std::string method, access mode, c10::Device device)
-    : method_(std::move(method)), mode_(mode), device_(device) {}
+    : mode_(mode), device_(device), request_{.method = std::move(method)} {}
 
-  const std::string& method() const noexcept { return method_; }
+  const std::string& method() const noexcept { return request_.method; }
 
-  /// Appends an argument. See `_ARGUMENTS` in
-  /// _worker/protocols/protocol_worker.py.
-  void add_argument(std::string_view kind, nlohmann::json fields);
+  void add_argument(argument next) {
+    request_.arguments.push_back(std::move(next));
+  }
 
   /// Offers a value, which is read-only without `set`.
   /// @param label its Python expression, which errors quote
@@ -68,26 +58,54 @@ public:
 
   /// Offer each field as `label['name']`, and return the names. The argument
   /// must outlive the call.
-  nlohmann::json bind(const std::string& label, state_table& state);
-  nlohmann::json bind(const std::string& label, const named_values& message);
+  std::vector<std::string> bind(const std::string& label, state_table& state);
+  std::vector<std::string> bind(const std::string& label,
+                                const named_values& message);
 
-  /// Offers a function that leaves the node unchanged.
-  void define_query(std::string name, function f);
+  /// Offers an operation that leaves the node unchanged, in place of an earlier
+  /// definition. `perform` takes its record. It returns its `result` or the
+  /// only field of that, a tensor for a `place`, or nothing.
+  template <class Operation, class Function>
+  void define_query(Function perform) {
+    operations_.push_back(
+      {record_name<Operation>(),
+       [perform](method_call& call, const wire_reader& encoded) {
+         return call.outcome_of(perform, encoded.as<Operation>());
+       }});
+  }
 
-  /// Offers a function, unless the call is read-only.
-  void define(std::string name, function f);
+  /// Offers any operation, unless the call is read-only.
+  template <class Operation, class Function>
+  void define(Function perform) {
+    if (mode_ == access::read_write)
+      define_query<Operation>(std::move(perform));
+  }
 
-  /// Sends `request` and the arguments, and returns the method's result.
+  /// Return arguments of the current operation, which outlive the call.
+  at::Tensor tensor(const protocol_wire::place& source);
+  std::vector<at::Tensor>
+  tensors(const std::vector<protocol_wire::place>& sources);
+  named_values values(const std::vector<protocol_wire::named_place>& sources);
+
+  /// Sets these fields of `protocol_wire::call_method`.
+  void prepare(std::string options, uint64_t seed, bool returns);
+
+  /// Calls the method, and returns its result.
   /// Throws like `worker_channel::call`, or `error` for a refused change.
   /// After `worker_exit_error`, it may be called again with a new worker.
-  /// @param first_reads the labels that the method's previous call read before
-  ///   it changed the node. Sending their values at once saves round trips.
+  /// @param reads those of the method's previous call, and then of this one.
+  ///   Sending their values unasked saves round trips.
   named_values run(worker_channel& channel, shared_arena& arena,
-                   const nlohmann::json& request,
-                   std::chrono::nanoseconds timeout,
-                   std::vector<std::string>& first_reads);
+                   std::chrono::nanoseconds timeout, read_labels& reads);
 
 private:
+  using outcome = decltype(protocol_wire::answer::outcome);
+
+  struct offered_operation {
+    std::string_view name;
+    std::function<outcome(method_call&, const wire_reader&)> perform;
+  };
+
   struct binding {
     getter get;
     setter set;
@@ -106,21 +124,36 @@ private:
   /// The call itself, or the answer to one of the method's requests.
   struct sent_message {
     size_t request_hash = 0;
-    worker_message content{};
+    /// Unused for the call itself.
+    protocol_wire::answer answer{};
     /// The contiguous CPU tensors that go with it, by offset in the arena.
     std::vector<std::pair<size_t, at::Tensor>> tensors{};
   };
 
-  void log_call(nlohmann::json request,
-                const std::vector<std::string>& first_reads);
-  nlohmann::json answer(const nlohmann::json& request);
-  nlohmann::json execute(const nlohmann::json& request);
-  nlohmann::json lend(const std::string& label);
-  /// Adds a tensor to the last message of the log, and returns its offset.
-  size_t attach(const at::Tensor& host);
+  template <class Function, class Operation>
+  outcome outcome_of(const Function& perform, const Operation& operation) {
+    using result = typename Operation::result;
+    if constexpr (std::is_same_v<result, protocol_wire::nothing>) {
+      perform(operation);
+      return {};
+    } else if constexpr (std::is_same_v<result, protocol_wire::place>) {
+      return attach(perform(operation).cpu().contiguous());
+    } else {
+      return result{perform(operation)};
+    }
+  }
+
+  protocol_wire::answer answer(const wire_reader& request,
+                               const read_labels& reads);
+  outcome execute(const wire_reader& request);
+  /// Lends what the previous call has read after as many operations.
+  std::map<std::string, protocol_wire::place>
+  lend_ahead(const read_labels& reads);
+  protocol_wire::place lend(const std::string& label);
+  /// Adds a tensor to the last message of the log.
+  protocol_wire::place attach(const at::Tensor& host);
   at::Tensor copy_from_arena(at::ScalarType type, at::IntArrayRef shape,
                              size_t offset);
-  named_values unpack(const nlohmann::json& values);
   void assign(const std::string& label, const at::Tensor& value);
 
   /// Whether the node still holds the value.
@@ -133,12 +166,12 @@ private:
   void check_loans();
   [[noreturn]] void refuse_change(const std::string& label) const;
 
-  std::string method_;
   access mode_;
   c10::Device device_;
-  nlohmann::json arguments_ = nlohmann::json::array();
+  protocol_wire::call_method request_;
   std::map<std::string, binding> bindings_;
-  std::map<std::string, function> functions_;
+  std::vector<offered_operation> operations_;
+  size_t operations_done_ = 0;
   std::vector<loan> loans_;
   std::vector<sent_message> log_;
   shared_arena* arena_ = nullptr;

@@ -4,6 +4,7 @@
 #include "runtime/scenario/task_options.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -13,63 +14,67 @@ namespace caps {
 namespace {
 
 template <class T>
-interval<T> declared_range(const nlohmann::json& option) {
+interval<T> declared_range(std::optional<T> min, std::optional<T> max) {
   interval<T> result;
-  if (!option.at("min").is_null())
-    option.at("min").get_to(result.min);
-  if (!option.at("max").is_null())
-    option.at("max").get_to(result.max);
+  result.min = min.value_or(result.min);
+  result.max = max.value_or(result.max);
   return result;
 }
 
 /// Declares an option of the type of its value.
 struct option_declarer {
   option_visitor& visitor;
-  const nlohmann::json& option;
-  std::string name = option.at("name");
-  std::string doc = option.at("doc");
+  const std::string& name;
+  const std::string& doc;
 
-  void operator()(bool& x) const { visitor.boolean(name, x, doc); }
-
-  void operator()(int64_t& x) const {
-    visitor.integer(name, x, declared_range<int64_t>(option), doc);
+  void operator()(protocol_wire::flag_option& option) const {
+    visitor.boolean(name, option.value, doc);
   }
 
-  void operator()(double& x) const {
-    visitor.real(name, x, declared_range<double>(option), doc);
+  void operator()(protocol_wire::integer_option& option) const {
+    visitor.integer(name, option.value, declared_range(option.min, option.max),
+                    doc);
   }
 
-  void operator()(std::string& x) const {
-    auto choices = option.at("choices").get<std::vector<std::string>>();
-    if (option.value("path", false))
-      visitor.file(name, x, doc);
+  void operator()(protocol_wire::real_option& option) const {
+    visitor.real(name, option.value, declared_range(option.min, option.max),
+                 doc);
+  }
+
+  void operator()(protocol_wire::text_option& option) const {
+    auto& [value, choices, is_path] = option;
+    if (is_path)
+      visitor.file(name, value, doc);
     else if (choices.empty())
-      visitor.text(name, x, doc);
+      visitor.text(name, value, doc);
     else
-      visitor.choice(name, x, {choices.begin(), choices.end()}, doc);
+      visitor.choice(name, value, {choices.begin(), choices.end()}, doc);
   }
 };
 
-state_field parse_state_field(const nlohmann::json& x) {
-  const auto& start = x.at("initial");
-  const auto& copied = x.at("copied_on_join");
-  return {.name = x.at("name"),
-          .start = start.is_number()    ? initial::scalar
+state_field to_state_field(const protocol_wire::state_field& declared) {
+  const auto& start = declared.initial;
+  return {.name = declared.name,
+          .start = start.empty()        ? initial::scalar
                    : start == "weights" ? initial::weights
                    : start == "buffers" ? initial::buffers
                    : start == "empty"   ? initial::empty
                                         : initial::zeros,
-          .value = start.is_number() ? start.get<double>() : 0,
-          .per_neighbor = x.at("per_neighbor"),
-          .reset_on_view_change = x.at("reset_on_view_change"),
-          .copied_on_join
-          = copied.is_null() ? std::nullopt : std::optional{copied.get<bool>()},
-          .shape = x.at("shape"),
-          .type = parse_dtype(x.at("dtype"))};
+          .value = declared.value,
+          .per_neighbor = declared.per_neighbor,
+          .reset_on_view_change = declared.reset_on_view_change,
+          .copied_on_join = declared.copied_on_join,
+          .shape = declared.shape,
+          .type = declared.dtype};
 }
 
-nlohmann::json parameter_shapes(const parameter_layout* layout) {
-  auto result = nlohmann::json::array();
+node_id id_if_peer(const node_context& node) {
+  return node.role() == node_role::peer ? node.id() : no_node;
+}
+
+std::vector<std::vector<int64_t>>
+parameter_shapes(const parameter_layout* layout) {
+  std::vector<std::vector<int64_t>> result;
   if (layout != nullptr)
     for (const auto& parameter : layout->entries())
       result.push_back(parameter.shape);
@@ -100,20 +105,8 @@ void require_digest(const python_protocol_source& source,
 protocol_class::protocol_class(std::shared_ptr<protocol_worker> worker,
                                python_protocol_source source)
   : worker_(std::move(worker)), source_(std::move(source)),
-    name_(entry_point_name(source_.entry_point)) {
-  for (const auto& x : worker_->description().at("options")) {
-    const auto& value = x.at("default");
-    auto& added = options_.emplace_back(option{&x, {}}).value;
-    if (value.is_boolean())
-      added = value.get<bool>();
-    else if (value.is_number_integer())
-      added = value.get<int64_t>();
-    else if (value.is_number())
-      added = value.get<double>();
-    else
-      added = value.get<std::string>();
-  }
-}
+    name_(entry_point_name(source_.entry_point)),
+    options_(worker_->description().options) {}
 
 void protocol_class::describe(option_visitor& visitor) {
   source_.describe(visitor);
@@ -129,40 +122,44 @@ std::unique_ptr<protocol_class> protocol_class::clone() const {
 }
 
 void protocol_class::describe_options(option_visitor& visitor) {
-  for (auto& x : options_)
-    std::visit(option_declarer{visitor, *x.declaration}, x.value);
+  for (auto& [key, doc, domain] : options_)
+    std::visit(option_declarer{visitor, key, doc}, domain);
   attributed(name_, "its declaration", [this] { configure(); });
 }
 
 void protocol_class::configure() {
   auto values = nlohmann::json::object();
-  for (const auto& x : options_)
-    std::visit(
-      [&](const auto& y) {
-        values[x.declaration->at("name").get<std::string>()] = y;
-      },
-      x.value);
-  worker_message request;
-  request.fields["options"] = values.dump();
-  if (request.fields["options"] == configuration_)
+  for (const auto& option : options_)
+    std::visit([&](const auto& domain) { values[option.name] = domain.value; },
+               option.domain);
+  protocol_wire::configure request{values.dump()};
+  if (request.options == configuration_)
     return;
   use_worker([&](worker_channel& channel, shared_arena&) {
-    instance_ = channel.call("configure", request, source_.timeout).fields;
+    instance_ = channel.call(request, source_.timeout);
   });
-  configuration_ = values.dump();
+  configuration_ = request.options;
+}
+
+std::string protocol_class::locate(const std::string& method) const {
+  std::string result;
+  wire_writer{result}.message(protocol_wire::function_locator{
+    worker_->entry_point(), description().file_digests, configuration_,
+    method});
+  return result;
 }
 
 std::vector<state_field>
 protocol_class::state(const std::string& attribute) const {
   std::vector<state_field> result;
-  for (const auto& x : trait(attribute))
-    result.push_back(parse_state_field(x));
+  for (const auto& declared : instance_.states.at(attribute))
+    result.push_back(to_state_field(declared));
   return result;
 }
 
 std::vector<communication_mode> protocol_class::modes() const {
   std::vector<communication_mode> result;
-  for (const auto& mode : trait("modes"))
+  for (const auto& mode : instance_.modes)
     result.push_back(mode == "sync"    ? communication_mode::sync
                      : mode == "async" ? communication_mode::async
                                        : communication_mode::overlap);
@@ -172,11 +169,10 @@ std::vector<communication_mode> protocol_class::modes() const {
 std::vector<field_size> protocol_class::field_sizes() const {
   std::shared_ptr<const protocol_class> code = clone();
   std::vector<field_size> result;
-  for (const auto& declared : trait("field_sizes")) {
-    auto field = declared.at("name").get<std::string>();
-    if (declared.at("size") == "fixed")
+  for (const auto& [field, rule] : instance_.field_sizes) {
+    if (rule == "fixed")
       result.push_back(field_size::fixed(field));
-    else if (declared.at("size") == "proportional")
+    else if (rule == "proportional")
       result.push_back(field_size::proportional(field));
     else
       result.push_back(
@@ -187,26 +183,22 @@ std::vector<field_size> protocol_class::field_sizes() const {
 
 int64_t protocol_class::count_elements(const std::string& field,
                                        const parameter_layout& layout) const {
-  worker_message request, reply;
-  request.fields["options"] = configuration_;
-  request.fields["field"] = field;
-  request.fields["shapes"] = parameter_shapes(&layout);
+  protocol_wire::count_elements request{configuration_, field,
+                                        parameter_shapes(&layout)};
+  protocol_wire::integer reply;
   try {
     use_worker([&](worker_channel& channel, shared_arena&) {
-      reply = channel.call("count_elements", request, source_.timeout);
+      reply = channel.call(request, source_.timeout);
     });
   } catch (const error& e) {
     throw input_error(fmt::format("target: {}.field_sizes[\"{}\"]: {}", name_,
                                   field, e.what()));
   }
-  return reply.fields.at("elements");
+  return reply.value;
 }
 
 bool protocol_class::overrides(std::string_view method) const {
-  return std::ranges::any_of(worker_->description().at("attributes"),
-                             [&](const nlohmann::json& x) {
-                               return x.get_ref<const std::string&>() == method;
-                             });
+  return std::ranges::count(description().attributes, method) > 0;
 }
 
 void protocol_class::start() const {
@@ -228,28 +220,26 @@ void protocol_class::use_worker(
 }
 
 named_values protocol_class::invoke(method_call& call, uint64_t seed,
-                                    bool returns) const {
-  nlohmann::json request;
-  request["options"] = configuration_;
-  request["seed"] = seed;
-  request["returns"] = returns;
+                                    bool returns, node_id peer) const {
+  call.prepare(configuration_, seed, returns);
   named_values result;
   use_worker([&](worker_channel& channel, shared_arena& arena) {
-    result = call.run(channel, arena, request, source_.timeout,
-                      first_reads_[call.method()]);
+    result = call.run(channel, arena, source_.timeout,
+                      reads_[{peer, call.method()}]);
   });
   return result;
 }
 
 void protocol_class::run(method_call& call, const node_context& node,
                          std::initializer_list<int64_t> position) const {
-  invoke(call, seed_of_call(call, node, position), false);
+  invoke(call, seed_of_call(call, node, position), false, id_if_peer(node));
 }
 
 named_values
 protocol_class::message(method_call& call, const node_context& node,
                         std::initializer_list<int64_t> position) const {
-  return invoke(call, seed_of_call(call, node, position), true);
+  return invoke(call, seed_of_call(call, node, position), true,
+                id_if_peer(node));
 }
 
 void protocol_class::validate(const node_setting& node) const {
@@ -261,16 +251,16 @@ named_values protocol_class::inspect(const std::string& method,
                                      const node_setting& node,
                                      bool returns) const {
   method_call call{method, method_call::access::read_only, at::kCPU};
-  call.add_argument("setting",
-                    {{"id", node.id},
-                     {"nodes", node.nodes},
-                     {"is_server", node.role == node_role::parameter_server},
-                     {"in_neighbors", node.in_neighbors},
-                     {"out_neighbors", node.out_neighbors},
-                     {"directed", node.directed},
-                     {"shared_init", node.shared_init},
-                     {"shapes", parameter_shapes(node.layout)},
-                     {"learning_rate", node.learning_rate}});
+  call.add_argument(protocol_wire::node_setting{
+    .id = node.id,
+    .nodes = node.nodes,
+    .is_server = node.role == node_role::parameter_server,
+    .in_neighbors = node.in_neighbors,
+    .out_neighbors = node.out_neighbors,
+    .directed = node.directed,
+    .shared_init = node.shared_init,
+    .learning_rate = node.learning_rate,
+    .shapes = parameter_shapes(node.layout)});
   try {
     return attributed(name_, method, [&] { return invoke(call, 0, returns); });
   } catch (const error& e) {

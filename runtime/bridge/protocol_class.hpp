@@ -29,7 +29,9 @@ public:
   const std::string& name() const noexcept { return name_; }
 
   /// What does not depend on options; see `protocol_worker::description`.
-  const nlohmann::json& description() const { return worker_->description(); }
+  const protocol_wire::class_description& description() const {
+    return worker_->description();
+  }
 
   /// Declares the options, and instantiates the class with their values.
   /// @throws input_error if the class refuses them or is invalid
@@ -44,11 +46,19 @@ public:
   /// The values of the options, as a JSON object.
   const std::string& configuration() const noexcept { return configuration_; }
 
-  /// A trait of the instance, by the name of its attribute.
+  /// The traits of the instance, whose type depends on its base class.
   /// @pre `describe` was called, as for the functions below
-  const nlohmann::json& trait(const std::string& name) const {
-    return instance_.at(name);
+  template <class Traits>
+  const Traits& traits() const {
+    return std::get<Traits>(instance_.traits);
   }
+
+  const protocol_wire::capabilities& capabilities() const noexcept {
+    return instance_.capabilities;
+  }
+
+  /// Returns the `model_function::locator` of a method.
+  std::string locate(const std::string& method) const;
 
   /// The state that an attribute of the instance declares.
   std::vector<state_field> state(const std::string& attribute) const;
@@ -67,7 +77,9 @@ public:
 
   /// Runs a method with its generators seeded by `seed`.
   /// @param returns whether it returns named values
-  named_values invoke(method_call& call, uint64_t seed, bool returns) const;
+  /// @param peer the node, if it has neighbors of its own
+  named_values invoke(method_call& call, uint64_t seed, bool returns,
+                      node_id peer = no_node) const;
 
   /// Runs a method that returns nothing.
   /// @param position identifies the call within the run; seeds its generators
@@ -88,12 +100,6 @@ public:
   void validate(const node_setting& node) const;
 
 private:
-  struct option {
-    /// An entry of "options" in the worker's description.
-    const nlohmann::json* declaration;
-    std::variant<bool, int64_t, double, std::string> value;
-  };
-
   void configure();
   /// Calls the function that `field_sizes` has for `field`.
   int64_t count_elements(const std::string& field,
@@ -104,15 +110,17 @@ private:
   std::shared_ptr<protocol_worker> worker_;
   python_protocol_source source_;
   std::string name_;
-  std::vector<option> options_;
+  /// With their current values.
+  std::vector<protocol_wire::option> options_;
   /// The options of `instance_`, as a JSON object.
   std::string configuration_;
-  /// The worker's reply to "configure".
-  nlohmann::json instance_;
+  protocol_wire::instance_description instance_;
   /// Once the worker is lost, other nodes fail at once instead of in turn.
   mutable std::optional<worker_lost_error> loss_;
-  /// By method; see `method_call::run`.
-  mutable std::map<std::string, std::vector<std::string>> first_reads_;
+  /// By peer, since labels name its neighbors, and by method; see
+  /// `method_call::run`.
+  mutable std::map<std::pair<node_id, std::string>, method_call::read_labels>
+    reads_;
   mutable std::mutex mutex_;
 };
 

@@ -37,22 +37,24 @@ protocol_worker::protocol_worker(std::string entry_point,
     load_timeout_(timeout.count() == 0
                     ? timeout
                     : std::max<duration>(timeout, std::chrono::minutes{2})),
-    description_(start()) {}
+    encoded_description_(start()),
+    description_(
+      wire_reader{encoded_description_}.as<protocol_wire::load::reply>()) {}
 
 protocol_worker::~protocol_worker() {
   abandon_if_inherited();
 }
 
-nlohmann::json protocol_worker::start() {
-  worker_message request, reply;
-  request.fields["entry_point"] = entry_point_;
+std::string protocol_worker::start() {
+  std::string reply;
   retry_on_worker_exit([&] {
     auto started = std::make_unique<process>(sources_, load_timeout_);
-    reply = started->channel.call("load", request, load_timeout_);
+    started->channel.post(protocol_wire::load{entry_point_}, load_timeout_);
+    reply = started->channel.next_message().bytes();
     process_ = std::move(started);
   });
   parent_ = ::getpid();
-  return std::move(reply.fields);
+  return reply;
 }
 
 /// The destructor of `process` would end the worker of the parent process.
@@ -66,7 +68,7 @@ void protocol_worker::use(
   std::lock_guard lock{mutex_};
   abandon_if_inherited();
   retry_on_worker_exit([&] {
-    if (process_ == nullptr && start() != description_) {
+    if (process_ == nullptr && start() != encoded_description_) {
       process_.reset();
       throw input_error(
         "the code of " + entry_point_

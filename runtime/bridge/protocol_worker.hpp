@@ -27,8 +27,11 @@ public:
                   duration timeout);
   ~protocol_worker();
 
-  /// The reply to "load"; see _worker/protocols/protocol_worker.py.
-  const nlohmann::json& description() const noexcept { return description_; }
+  const std::string& entry_point() const noexcept { return entry_point_; }
+
+  const protocol_wire::class_description& description() const noexcept {
+    return description_;
+  }
 
   /// Calls `job` with exclusive use of a running process, under
   /// `retry_on_worker_exit`.
@@ -44,8 +47,8 @@ private:
     worker_channel channel;
   };
 
-  /// Returns the description.
-  nlohmann::json start();
+  /// Returns the encoded description.
+  std::string start();
   void abandon_if_inherited() noexcept;
 
   std::string entry_point_;
@@ -54,7 +57,8 @@ private:
   std::mutex mutex_;
   std::unique_ptr<process> process_;
   pid_t parent_ = -1;
-  nlohmann::json description_;
+  std::string encoded_description_;
+  protocol_wire::class_description description_;
 };
 
 } // namespace caps

@@ -45,9 +45,7 @@ protected:
 
 /// Offers the members of `Node` in nodes.py, and returns its attributes.
 template <class Node>
-nlohmann::json bind_node(method_call& call, Node& node) {
-  using json = nlohmann::json;
-  using result = method_call::result;
+protocol_wire::common_node bind_node(method_call& call, Node& node) {
   call.bind(
     "node.weights", [&] { return node.weights(); },
     [&](const at::Tensor& x) { node.set_weights(x); });
@@ -57,25 +55,20 @@ nlohmann::json bind_node(method_call& call, Node& node) {
     [&](const at::Tensor& x) {
       node.context().parameters().buffers().adopt(x);
     });
-  call.define("optimizer_step", [&](const json&, const named_values& x) {
-    node.optimizer_step(x["direction"]);
-    return result{};
+  call.define<protocol_wire::optimizer_step>([&](const auto& request) {
+    node.optimizer_step(call.tensor(request.direction));
   });
-  call.define_query("layout", [&](const json&, const named_values&) {
-    auto shapes = json::array();
-    for (const auto& x : node.context().parameters().layout().entries())
-      shapes.push_back(json::array({x.name, x.shape}));
-    return result{.value = std::move(shapes)};
+  call.define_query<protocol_wire::layout>([&](const auto&) {
+    std::vector<protocol_wire::parameter> result;
+    for (const auto& entry : node.context().parameters().layout().entries())
+      result.push_back({entry.name, entry.shape});
+    return result;
   });
-  call.define_query("shared_seed", [&](const json& x, const named_values&) {
-    auto purpose = x.at("purpose").get<std::string>();
-    return result{.value = node.context().shared_seed(purpose)};
+  call.define_query<protocol_wire::shared_seed>([&](const auto& request) {
+    return node.context().shared_seed(request.purpose);
   });
-  json attributes;
-  attributes["id"] = node.id();
-  attributes["learning_rate"] = node.learning_rate();
-  attributes["state"] = call.bind("node.state", node.state());
-  return attributes;
+  return {node.id(), node.learning_rate(),
+          call.bind("node.state", node.state())};
 }
 
 /// Offers `node.gradient`.

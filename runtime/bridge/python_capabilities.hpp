@@ -18,24 +18,28 @@ public:
     : Factory(std::forward<Arguments>(arguments)...), class_(code) {}
 
   bool elastic_membership() const final {
-    return declared("elastic_membership", Factory::elastic_membership());
+    return class_.capabilities().elastic_membership.value_or(
+      Factory::elastic_membership());
   }
 
   bool data_independent() const final {
-    return declared("data_independent", Factory::data_independent());
+    return class_.capabilities().data_independent.value_or(
+      Factory::data_independent());
   }
 
   bool client_privacy() const final {
-    return declared("client_privacy", Factory::client_privacy());
+    return class_.capabilities().client_privacy.value_or(
+      Factory::client_privacy());
   }
 
   bool needs_gradients() const final {
-    return declared("needs_gradients", Factory::needs_gradients());
+    return class_.capabilities().needs_gradients.value_or(
+      Factory::needs_gradients());
   }
 
   bool needs_shared_parameters() const final {
-    return declared("needs_shared_parameters",
-                    Factory::needs_shared_parameters());
+    return class_.capabilities().needs_shared_parameters.value_or(
+      Factory::needs_shared_parameters());
   }
 
   std::vector<field_size> field_sizes() const override {
@@ -43,11 +47,6 @@ public:
   }
 
 private:
-  bool declared(const std::string& name, bool otherwise) const {
-    const auto& value = class_.trait(name);
-    return value.is_null() ? otherwise : value.template get<bool>();
-  }
-
   const protocol_class& class_;
 };
 

@@ -42,8 +42,6 @@ public:
   }
 
 private:
-  using request = const operation_request&;
-
   /// Loads the model of a request, and averages the buffers of uploads.
   bool prepare(const std::string& handler, const event& cause) override {
     if (model_ && cause.request && cause.values.contains("@accepted")) {
@@ -73,46 +71,41 @@ private:
     if (!model_ || !cause.request || cause.request.from != round_request_.from
         || cause.request.number != round_request_.number)
       return;
-    define_operation(call, "local_steps",
-                     [this](request) { return model_->local_steps(); });
-    define_operation(call, "was_accepted",
-                     [this](request) { return model_->was_accepted(); });
-    define_operation(call, "upload", [this, &cause](request r) {
-      model_->upload(cause, r.values);
+    call.define<protocol_wire::local_steps>(
+      [&](const auto&) { return model_->local_steps(); });
+    call.define<protocol_wire::was_accepted>(
+      [&](const auto&) { return model_->was_accepted(); });
+    call.define<protocol_wire::upload>([&](const auto& request) {
+      model_->upload(cause, call.values(request.values));
     });
-    define_operation(call, "reply", [this, &cause](request r) {
-      model_->reply(cause, r.values);
+    call.define<protocol_wire::reply>([&](const auto& request) {
+      model_->reply(cause, call.values(request.values));
     });
   }
 
   void offer_clients(method_call& call) {
-    using node_list = std::vector<node_id>;
-    define_operation(call, "clients.options", [this](request) {
-      return nlohmann::json{{"per_round", options_.concurrency},
-                            {"buffer_size", options_.buffer_size},
-                            {"site_rounds", options_.site_rounds}};
+    call.define<protocol_wire::get_round_options>([&](const auto&) {
+      return protocol_wire::round_options{.per_round = options_.concurrency,
+                                          .buffer_size = options_.buffer_size,
+                                          .site_rounds = options_.site_rounds};
     });
-    define_operation(call, "clients.members",
-                     [this](request) { return clients_->members(); });
-    define_operation(call, "clients.available",
-                     [this](request) { return clients_->available(); });
-    define_operation(call, "clients.sample", [this](request r) {
-      return clients_->sample(r.get<int64_t>("count"));
+    call.define<protocol_wire::list_clients>(
+      [&](const auto&) { return clients_->members(); });
+    call.define<protocol_wire::available_clients>(
+      [&](const auto&) { return clients_->available(); });
+    call.define<protocol_wire::sample_clients>(
+      [&](const auto& request) { return clients_->sample(request.count); });
+    call.define<protocol_wire::client_weight>(
+      [&](const auto& request) { return clients_->weight(request.client); });
+    call.define<protocol_wire::gather_clients>([&](const auto& request) {
+      clients_->gather(
+        request.clients, request.handler, call.values(request.values),
+        continuation_of(call, request.then),
+        with_limits(request.limits, options_.round_end()), request.send_model);
     });
-    define_operation(call, "clients.weight", [this](request r) {
-      return clients_->weight(r.get<node_id>("node"));
-    });
-    define_operation(call, "clients.gather", [this](request r) {
-      clients_->gather(r.get<node_list>("nodes"), r.get<std::string>("handler"),
-                       r.values, r.then, r.waiting(options_.round_end()),
-                       r.get<bool>("send_model"));
-    });
-    define_operation(call, "clients.mean", [this](request r) {
-      std::vector<at::Tensor> values;
-      for (const auto& field : r.values.fields())
-        values.push_back(field.value);
-      return clients_->mean(r.get<node_list>("nodes"), values,
-                            r.get<std::string>("name"));
+    call.define<protocol_wire::mean_of_clients>([&](const auto& request) {
+      return clients_->mean(request.clients, call.tensors(request.values),
+                            request.field);
     });
   }
 
@@ -136,18 +129,18 @@ public:
     if (!traits().hierarchical)
       defaults().sites = 0;
     else if (defaults().sites == 0)
-      defaults().sites = code_.code().trait("sites");
+      defaults().sites = code_.traits().sites;
   }
 
   federated_traits traits() const override {
-    const auto& code = code_.code();
-    return {.asynchronous = code.trait("asynchronous"),
-            .broadcast_vectors = code.trait("message_vectors"),
-            .upload_vectors = code.trait("message_vectors"),
+    const auto& declared = code_.traits();
+    return {.asynchronous = declared.asynchronous,
+            .broadcast_vectors = declared.message_vectors,
+            .upload_vectors = declared.message_vectors,
             .compressible = code_.is_compressible(),
             .uses_server_optimizer = false, // the class declares its own
-            .personal_models = code.trait("reported_weights") != "",
-            .hierarchical = code.trait("hierarchical")};
+            .personal_models = !declared.reported_weights.empty(),
+            .hierarchical = declared.hierarchical};
   }
 
   void validate(const node_setting& node) const override { code_.check(node); }

@@ -2,7 +2,6 @@
 
 #include "actors/protocols/core/attributed.hpp"
 #include "models/compression/external_compressor.hpp"
-#include "models/io/safetensors_header.hpp"
 #include "runtime/bridge/protocol_class.hpp"
 #include "runtime/scenario/task_options.hpp"
 
@@ -20,16 +19,15 @@ at::Tensor call_codec(const protocol_class& code, const char* method,
                       at::ScalarType type, uint64_t seed) {
   method_call call{method, method_call::access::read_only, at::kCPU};
   call.bind("the compressor's input", [&] { return input; });
-  call.add_argument("vector", {{"numel", numel}, {"dtype", dtype_name(type)}});
+  call.add_argument(protocol_wire::compressor_input{numel, type});
   return attributed(code.name(), method,
                     [&] { return code.invoke(call, seed, true)["result"]; });
 }
 
 /// Equal on all hosts that have the same code and options.
 uint64_t format_of(const protocol_class& code) {
-  return derive_seed(0, 0,
-                     code.description().at("digest").get<std::string>()
-                       + code.name() + code.configuration());
+  return derive_seed(
+    0, 0, code.description().digest + code.name() + code.configuration());
 }
 
 class class_compressor final : public compressor {
@@ -46,19 +44,19 @@ public:
             .seed = format_};
   }
 
-  bool is_contraction() const noexcept override { return is_contraction_; }
+  bool is_contraction() const noexcept override { return !traits_.unbiased; }
 
   double retained_fraction(int64_t) const override {
-    return code_->trait("retained_fraction");
+    return traits_.retained_fraction;
   }
 
-  bool fixed_size() const noexcept override { return fixed_size_; }
+  bool fixed_size() const noexcept override { return traits_.fixed_size; }
 
 private:
   std::shared_ptr<const protocol_class> code_;
   uint64_t format_;
-  bool is_contraction_ = !code_->trait("unbiased").get<bool>();
-  bool fixed_size_ = code_->trait("fixed_size").get<bool>();
+  protocol_wire::compressor_traits traits_
+    = code_->traits<protocol_wire::compressor_traits>();
 };
 
 class class_compressor_factory final : public compressor_factory {
@@ -75,8 +73,7 @@ public:
       return;
     visitor.text("compressor_digest", source_.digest,
                  "expected SHA-256 of its code; empty: accept any");
-    require_digest(source_, code_->description().at("digest"),
-                   "compressor_digest");
+    require_digest(source_, code_->description().digest, "compressor_digest");
     code_->describe_options(visitor);
     configured_ = code_->clone();
     auto decode
@@ -102,9 +99,9 @@ private:
       if (!names_python_protocol(source_.entry_point))
         throw error("expected \"file.py:Class\" or \"module:Class\"");
       auto worker = protocol_worker::of(source_.entry_point, source_.timeout);
-      if (worker->description().at("kind") != "compressor")
+      if (worker->description().kind != "compressor")
         throw error("the class must derive from caps_runtime.Compressor");
-      source_.digest = worker->description().at("digest");
+      source_.digest = worker->description().digest;
       code_ = std::make_unique<protocol_class>(std::move(worker), source_);
     } catch (const error& e) {
       throw input_error(fmt::format("protocol.compressor_class: {}", e.what()));

@@ -10,52 +10,39 @@ namespace caps {
 
 namespace {
 
-nlohmann::json bind_federated_node(method_call& call, federated_node& node) {
-  auto attributes = bind_node(call, node);
-  attributes["clients"] = node.clients();
-  attributes["round"] = node.round();
-  return attributes;
-}
-
 /// Adds the argument `FederatedClient` of nodes.py.
 void add_client_argument(method_call& call, federated_client& client) {
-  auto attributes = bind_federated_node(call, client);
   bind_gradient(call, client.context());
-  attributes["steps"] = client.steps();
-  attributes["received"] = call.bind("client.received", client.received());
-  call.add_argument("client", std::move(attributes));
-}
-
-/// The request names a field, or else has one value per upload.
-at::Tensor requested_mean(federated_server& server,
-                          const nlohmann::json& request,
-                          const named_values& values) {
-  if (request.contains("field"))
-    return server.mean(request.at("field").get<std::string>());
-  std::vector<at::Tensor> tensors;
-  for (const auto& x : values.fields())
-    tensors.push_back(x.value);
-  return server.mean(tensors);
+  call.add_argument(protocol_wire::federated_client{
+    .common = bind_node<federated_node>(call, client),
+    .clients = client.clients(),
+    .round = client.round(),
+    .steps = client.steps(),
+    .received = call.bind("client.received", client.received())});
 }
 
 /// Adds the argument `FederatedServer` of nodes.py.
 void add_server_argument(method_call& call, federated_server& server) {
-  auto attributes = bind_federated_node(call, server);
-  call.define_query("mean",
-                    [&](const nlohmann::json& x, const named_values& y) {
-                      return method_call::result{requested_mean(server, x, y)};
-                    });
-  auto& uploads = attributes["uploads"] = nlohmann::json::array();
-  for (const auto& x : server.uploads()) {
-    auto label = fmt::format("server.uploads[{}].message", uploads.size());
-    uploads.push_back({{"id", x.id},
-                       {"weight", x.weight},
-                       {"steps", x.steps},
-                       {"staleness", x.staleness},
-                       {"label", label},
-                       {"names", call.bind(label, x.message)}});
+  call.define_query<protocol_wire::mean_of_field>(
+    [&](const auto& request) { return server.mean(request.field); });
+  call.define_query<protocol_wire::mean_of_values>([&](const auto& request) {
+    return server.mean(call.tensors(request.values));
+  });
+  protocol_wire::federated_server argument{
+    .common = bind_node<federated_node>(call, server),
+    .clients = server.clients(),
+    .round = server.round()};
+  for (const auto& upload : server.uploads()) {
+    auto label
+      = fmt::format("server.uploads[{}].message", argument.uploads.size());
+    argument.uploads.push_back(
+      {.id = upload.id,
+       .weight = upload.weight,
+       .steps = upload.steps,
+       .staleness = upload.staleness,
+       .content = {label, call.bind(label, upload.message)}});
   }
-  call.add_argument("server", std::move(attributes));
+  call.add_argument(std::move(argument));
 }
 
 /// Methods that the class does not override run in C++.
@@ -64,11 +51,12 @@ public:
   using python_algorithm::python_algorithm;
 
   federated_traits traits() const override {
-    return {.asynchronous = code_->trait("asynchronous"),
-            .broadcast_vectors = code_->trait("broadcast_vectors"),
-            .upload_vectors = code_->trait("upload_vectors"),
-            .compressible = code_->trait("compressible"),
-            .uses_server_optimizer = code_->trait("uses_server_optimizer")};
+    const auto& declared = code_->traits<protocol_wire::federated_traits>();
+    return {.asynchronous = declared.asynchronous,
+            .broadcast_vectors = declared.broadcast_vectors,
+            .upload_vectors = declared.upload_vectors,
+            .compressible = declared.compressible,
+            .uses_server_optimizer = declared.uses_server_optimizer};
   }
 
   std::vector<state_field> server_state() const override {

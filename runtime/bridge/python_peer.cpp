@@ -12,24 +12,25 @@ namespace caps {
 namespace {
 
 peer_traits parse_peer_traits(const protocol_class& code) {
-  return {.order = code.trait("order") == "update_then_exchange"
+  const auto& declared = code.traits<protocol_wire::peer_traits>();
+  return {.order = declared.order == "update_then_exchange"
                      ? exchange_order::update_then_exchange
                      : exchange_order::exchange_within_update,
           .modes = code.modes(),
-          .message_vectors = code.trait("message_vectors"),
-          .same_message_to_all = code.trait("same_message_to_all"),
-          .compressible = code.trait("compressible"),
-          .only_averages = code.trait("only_averages"),
-          .fresh_messages_only = code.trait("fresh_messages_only"),
-          .tolerates_drops = code.trait("tolerates_drops"),
-          .needs_undirected_graph = code.trait("needs_undirected_graph"),
-          .needs_tree = code.trait("needs_tree"),
-          .needs_every_step = code.trait("needs_every_step"),
-          .uses_mixing = code.trait("uses_mixing"),
-          .uses_optimizer = code.trait("uses_optimizer"),
-          .uses_duals = code.trait("uses_duals"),
-          .zero_sum = code.trait("zero_sum"),
-          .zero_sum_sign = code.trait("zero_sum_sign")};
+          .message_vectors = declared.message_vectors,
+          .same_message_to_all = declared.same_message_to_all,
+          .compressible = declared.compressible,
+          .only_averages = declared.only_averages,
+          .fresh_messages_only = declared.fresh_messages_only,
+          .tolerates_drops = declared.tolerates_drops,
+          .needs_undirected_graph = declared.needs_undirected_graph,
+          .needs_tree = declared.needs_tree,
+          .needs_every_step = declared.needs_every_step,
+          .uses_mixing = declared.uses_mixing,
+          .uses_optimizer = declared.uses_optimizer,
+          .uses_duals = declared.uses_duals,
+          .zero_sum = declared.zero_sum,
+          .zero_sum_sign = declared.zero_sum_sign};
 }
 
 std::string message_label(const peer_neighbor& x) {
@@ -37,21 +38,19 @@ std::string message_label(const peer_neighbor& x) {
 }
 
 /// Offers the members of `Neighbor` in nodes.py, and returns its attributes.
-nlohmann::json bind_neighbor(method_call& call, const peer_neighbor& x) {
-  nlohmann::json result;
-  result["id"] = x.id;
-  result["weight"] = x.weight;
-  result["fresh"] = x.fresh;
-  result["active"] = x.active;
-  result["state"] = call.bind(fmt::format("neighbor({}).state", x.id), x.state);
-  result["message"] = call.bind(message_label(x), x.message);
-  return result;
+protocol_wire::neighbor bind_neighbor(method_call& call,
+                                      const peer_neighbor& peer) {
+  return {.id = peer.id,
+          .weight = peer.weight,
+          .fresh = peer.fresh,
+          .active = peer.active,
+          .state
+          = call.bind(fmt::format("neighbor({}).state", peer.id), peer.state),
+          .message = call.bind(message_label(peer), peer.message)};
 }
 
-peer_neighbor& requested_neighbor(peer_node& node,
-                                  const nlohmann::json& request) {
+peer_neighbor& requested_neighbor(peer_node& node, node_id id) {
   auto all = node.all_neighbors();
-  auto id = request.at("neighbor").get<node_id>();
   auto result = std::ranges::find(all, id, &peer_neighbor::id);
   if (result == all.end())
     throw error(fmt::format("node {} is not an in-neighbor", id));
@@ -59,47 +58,38 @@ peer_neighbor& requested_neighbor(peer_node& node,
 }
 
 void define_peer_functions(method_call& call, peer_node& node) {
-  using json = nlohmann::json;
-  using result = method_call::result;
-  auto field = [](const json& x) { return x.at("field").get<std::string>(); };
-  call.define("average", [&, field](const json& x, const named_values& y) {
-    return result{node.average(y["own"], field(x))};
+  call.define<protocol_wire::average>([&](const auto& request) {
+    return node.average(call.tensor(request.own), request.field);
   });
-  call.define("average_weights", [&](const json&, const named_values&) {
-    node.average_weights();
-    return result{};
+  call.define<protocol_wire::average_weights>(
+    [&](const auto&) { node.average_weights(); });
+  call.define<protocol_wire::average_state>(
+    [&](const auto& request) { node.average_state(request.field); });
+  call.define<protocol_wire::record_flow>([&](const auto& request) {
+    const auto& from = requested_neighbor(node, request.neighbor);
+    auto own = call.tensor(request.own);
+    require_like(own, node.weights(), "the argument 'own'");
+    require_like(from.message[request.field], node.weights(), request.field);
+    node.record_flow(from, request.field, own, request.factor);
   });
-  call.define("average_state", [&, field](const json& x, const named_values&) {
-    node.average_state(field(x));
-    return result{};
-  });
-  call.define("record_flow", [&, field](const json& x, const named_values& y) {
-    const auto& from = requested_neighbor(node, x);
-    require_like(y["own"], node.weights(), "the argument 'own'");
-    require_like(from.message[field(x)], node.weights(), field(x));
-    node.record_flow(from, field(x), y["own"], y.scalar("factor"));
-    return result{};
-  });
-  call.define("set_message", [&](const json& x, const named_values& y) {
-    auto& from = requested_neighbor(node, x);
-    from.message = y;
+  call.define<protocol_wire::set_message>([&](const auto& request) {
+    auto& from = requested_neighbor(node, request.neighbor);
+    from.message = call.values(request.values);
     call.bind(message_label(from), from.message);
-    return result{};
   });
 }
 
 /// Adds the argument `PeerNode` of nodes.py.
 void add_peer_argument(method_call& call, peer_node& node) {
-  auto attributes = bind_node(call, node);
+  protocol_wire::peer_node argument{.common = bind_node(call, node),
+                                    .nodes = node.nodes(),
+                                    .step = node.step(),
+                                    .self_weight = node.self_weight()};
   bind_gradient(call, node.context());
   define_peer_functions(call, node);
-  attributes["nodes"] = node.nodes();
-  attributes["step"] = node.step();
-  attributes["self_weight"] = node.self_weight();
-  auto& neighbors = attributes["neighbors"] = nlohmann::json::array();
-  for (const auto& x : node.all_neighbors())
-    neighbors.push_back(bind_neighbor(call, x));
-  call.add_argument("peer", std::move(attributes));
+  for (const auto& peer : node.all_neighbors())
+    argument.neighbors.push_back(bind_neighbor(call, peer));
+  call.add_argument(std::move(argument));
 }
 
 class python_peer final : public python_algorithm<peer_algorithm> {
@@ -121,8 +111,9 @@ public:
                        const peer_neighbor& to) const override {
     method_call call{"message", access::read_only, node.weights().device()};
     add_peer_argument(call, const_cast<peer_node&>(node)); // only read
-    call.add_argument("neighbor", bind_neighbor(call, to));
-    auto is_shared = code_->trait("same_message_to_all").get<bool>();
+    call.add_argument(bind_neighbor(call, to));
+    auto is_shared
+      = code_->traits<protocol_wire::peer_traits>().same_message_to_all;
     return code_->message(call, node.context(),
                           {node.step(), is_shared ? no_node : to.id});
   }
@@ -133,9 +124,9 @@ public:
       return peer_algorithm::receive(node, from, std::move(content));
     method_call call{"receive", access::read_write, node.weights().device()};
     add_peer_argument(call, node);
-    call.add_argument("neighbor", bind_neighbor(call, from));
-    call.add_argument("message", {{"label", "message"},
-                                  {"names", call.bind("message", content)}});
+    call.add_argument(bind_neighbor(call, from));
+    call.add_argument(
+      protocol_wire::message{"message", call.bind("message", content)});
     code_->run(call, node.context(), {node.step(), from.id});
   }
 

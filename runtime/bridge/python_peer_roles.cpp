@@ -15,12 +15,14 @@ namespace caps {
 
 namespace {
 
-void offer_collective(method_call& call, const std::string& name, auto& group) {
-  define_operation(call, name + ".average", [&](const operation_request& r) {
-    group.average(r.values["own"], r.then);
+void offer_collective(method_call& call, auto& group) {
+  call.define<protocol_wire::group_average>([&](const auto& request) {
+    group.average(call.tensor(request.own),
+                  continuation_of(call, request.then));
   });
-  define_operation(call, name + ".all_gather", [&](const operation_request& r) {
-    group.all_gather(r.values, r.then);
+  call.define<protocol_wire::all_gather>([&](const auto& request) {
+    group.all_gather(call.values(request.values),
+                     continuation_of(call, request.then));
   });
 }
 
@@ -30,9 +32,11 @@ public:
   explicit python_peer_factory(role_class code)
     : python_capabilities(code.code()), code_(std::move(code)) {}
 
-  int64_t local_steps() const final { return trait("steps_per_round"); }
+  int64_t local_steps() const final { return code_.traits().steps_per_round; }
 
-  bool has_asynchronous_peers() const final { return trait("asynchronous"); }
+  bool has_asynchronous_peers() const final {
+    return code_.traits().asynchronous;
+  }
 
   std::optional<double> outer_optimizer_vectors() const final {
     return code_.outer_vectors();
@@ -47,10 +51,6 @@ public:
   }
 
 protected:
-  const nlohmann::json& trait(const std::string& name) const {
-    return code_.code().trait(name);
-  }
-
   role_class code_;
 };
 
@@ -90,29 +90,25 @@ private:
   }
 
   void offer_group(method_call& call, const event&) override {
-    offer_collective(call, "neighbors", neighbors_);
-    define_operation(call, "neighbors.exchange",
-                     [this](const operation_request& r) {
-                       neighbors_.exchange(r.values, r.then);
-                     });
-    define_operation(call, "neighbors.exchange_each",
-                     [this](const operation_request& r) { exchange_each(r); });
+    offer_collective(call, neighbors_);
+    call.define<protocol_wire::exchange>([&](const auto& request) {
+      neighbors_.exchange(call.values(request.values),
+                          continuation_of(call, request.then));
+    });
+    call.define<protocol_wire::exchange_each>(
+      [&](const auto& request) { exchange_each(call, request); });
   }
 
-  /// The fields for node 3 have the names "3:name".
-  void exchange_each(const operation_request& request) {
+  void exchange_each(method_call& call,
+                     const protocol_wire::exchange_each& request) {
     if (neighbors_.codec() != nullptr)
       throw error("exchange_each cannot use protocol.compressor, which encodes "
                   "one message for all neighbors");
     auto values_for = [&](node_id to) {
-      auto prefix = std::to_string(to) + ':';
-      named_values result;
-      for (const auto& [name, value] : request.values.fields())
-        if (name.starts_with(prefix))
-          result.set({name.substr(prefix.size()), value});
-      return result;
+      return request.values.contains(to) ? call.values(request.values.at(to))
+                                         : named_values{};
     };
-    neighbors_.exchange_each(values_for, request.then);
+    neighbors_.exchange_each(values_for, continuation_of(call, request.then));
   }
 
   dynamic_neighbor_group neighbors_;
@@ -124,10 +120,10 @@ public:
 
   void describe(option_visitor& visitor) override {
     code_.describe(visitor);
-    if (trait("aggregates"))
+    if (code_.traits().aggregates)
       aggregation_.describe(visitor);
     if (code_.is_compressible())
-      compression_.describe(visitor, trait("compressible"));
+      compression_.describe(visitor, code_.traits().compressible);
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -149,19 +145,19 @@ public:
   }
 
   bool tolerates_drops() const override {
-    return trait("tolerates_drops").get<bool>()
-           && replicas().compressor == nullptr;
+    return code_.traits().tolerates_drops && replicas().compressor == nullptr;
   }
 
   used_settings uses(const exchange_plan& communication) const override {
-    return {.mixing = trait("uses_mixing")
+    return {.mixing = code_.traits().uses_mixing
                       && !communication.schedule->averages_in_groups()
                       && !aggregation_.is_order_statistic(),
             .buffers = true};
   }
 
   round_cost cost(const node_setting& node) const override {
-    return code_.cost(node, exchange_cost(node, trait("message_vectors")));
+    return code_.cost(node,
+                      exchange_cost(node, code_.traits().message_vectors));
   }
 
   void check(const node_setting& node) const override {
@@ -173,7 +169,8 @@ public:
 
 private:
   replica_options replicas() const {
-    return trait("compressible") ? compression_.options() : replica_options{};
+    return code_.traits().compressible ? compression_.options()
+                                       : replica_options{};
   }
 
   aggregation_rule aggregation_;
@@ -184,7 +181,7 @@ private:
 
 /// The compressor may be meant only for `compressed_messages`.
 ring_options options_of_averages(const role_class& code, ring_options options) {
-  if (!code.code().trait("compressible").get<bool>())
+  if (!code.traits().compressible)
     options.compression = ring_options{}.compression;
   return options;
 }
@@ -205,7 +202,7 @@ public:
 
 private:
   void offer_group(method_call& call, const event&) override {
-    offer_collective(call, "ring", ring_);
+    offer_collective(call, ring_);
   }
 
   bool awaits_group() const override { return ring_.is_awaited(); }
@@ -220,7 +217,7 @@ public:
   void describe(option_visitor& visitor) override {
     code_.describe(visitor);
     ring_.allreduce.describe(visitor);
-    if (trait("aggregates"))
+    if (code_.traits().aggregates)
       ring_.aggregation.describe(visitor);
     if (code_.is_compressible())
       ring_.compression.describe(visitor);
@@ -232,7 +229,7 @@ public:
 
   round_cost cost(const node_setting& node) const override {
     auto usual = options_of_averages(code_, ring_).cost(node, local_steps());
-    usual.vectors *= trait("message_vectors").get<double>();
+    usual.vectors *= code_.traits().message_vectors;
     return code_.cost(node, usual);
   }
 

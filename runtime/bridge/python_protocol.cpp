@@ -9,7 +9,7 @@ namespace {
 
 std::unique_ptr<protocol_factory>
 make_factory(std::unique_ptr<protocol_class> code) {
-  auto kind = code->description().at("kind").get<std::string>();
+  auto kind = code->description().kind;
   if (kind == "peer")
     return make_python_peer(std::move(code));
   if (kind == "federated")
@@ -26,9 +26,9 @@ make_factory(std::unique_ptr<protocol_class> code) {
 components with_python_protocol(components components,
                                 const python_protocol_source& source) {
   auto worker = protocol_worker::of(source.entry_point, source.timeout);
-  auto digest = worker->description().at("digest").get<std::string>();
+  auto digest = worker->description().digest;
   require_digest(source, digest, "python_digest");
-  if (worker->description().at("kind") == "compressor")
+  if (worker->description().kind == "compressor")
     throw input_error("the class is a compressor; set protocol.compressor = "
                       "\"python\" and name it in protocol.compressor_class");
   python_protocol_source defaults{source.entry_point, digest};

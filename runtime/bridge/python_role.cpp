@@ -82,8 +82,8 @@ void python_role::declare_state(const std::string& attribute) {
 void python_role::declare_messages() {
   auto options_of = [this](const std::string& kind) {
     message_options options{code_.fields_of(kind, weights().numel())};
-    const auto& compressed = code_.code().trait("compressed_messages");
-    if (std::ranges::count(compressed, nlohmann::json(kind)) > 0
+    const auto& compressed = code_.traits().compressed_messages;
+    if (std::ranges::count(compressed, kind) > 0
         && !setup_.compression->none()) {
       auto& added = codecs_.emplace_back(node(), setup_.compression->factory());
       state("compression." + kind, added, never_copied);
@@ -99,23 +99,22 @@ void python_role::declare_messages() {
     else
       on(name, function);
   }
-  for (const auto& kind : code_.code().trait("messages").items())
+  for (const auto& kind : code_.traits().messages)
     if (std::ranges::none_of(code_.handlers(), [&](const auto& handler) {
-          return handler.is_remote && handler.name == kind.key();
+          return handler.is_remote && handler.name == kind.first;
         }))
-      declare_message(kind.key(), options_of(kind.key()));
+      declare_message(kind.first, options_of(kind.first));
 }
 
 at::Tensor python_role::reported_weights() {
-  return reported_state("reported_weights");
+  return reported_state(code_.traits().reported_weights);
 }
 
 at::Tensor python_role::reported_buffers() {
-  return reported_state("reported_buffers");
+  return reported_state(code_.traits().reported_buffers);
 }
 
-at::Tensor python_role::reported_state(const std::string& attribute) const {
-  auto name = code_.code().trait(attribute).get<std::string>();
+at::Tensor python_role::reported_state(const std::string& name) const {
   if (name.empty() || std::string_view{setup_.state} != "state")
     return {};
   return state_[name];
@@ -125,11 +124,7 @@ std::string python_role::locate_function(const std::string& name) const {
   // The name may come from a snapshot or from another node.
   if (!code_.has_handler(name))
     throw error(fmt::format("the protocol has no method '{}'", name));
-  const auto& own = code_.code();
-  return nlohmann::json{{"origin", own.description().at("origin")},
-                        {"options", own.configuration()},
-                        {"name", name}}
-    .dump();
+  return code_.code().locate(name);
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -181,13 +176,18 @@ named_values python_role::call_python(const std::string& method,
   if (edges_)
     edges_->initialize();
   method_call call{method, access, weights().device()};
-  auto attributes = bind_node(call, *this);
-  offer_state(call, attributes);
-  offer_operations(call, *this, attributes);
+  call.add_argument(
+    protocol_wire::role_node{.common = bind_node(call, *this),
+                             .attribute = setup_.state,
+                             .progress = progress_of(*this),
+                             .nodes = node().nodes(),
+                             .steps_total = node().steps_total(),
+                             .is_late_joiner = is_late_joiner()});
+  offer_state(call);
+  offer_operations(call, *this);
   offer_group(call, cause);
-  call.add_argument("role", std::move(attributes));
   if (handler.takes_event)
-    call.add_argument("event", bind_event(call, cause));
+    call.add_argument(bind_event(call, cause));
   auto& calls = calls_[static_cast<size_t>(&handler - code_.handlers().data())];
   if (access == method_call::access::read_only)
     return code_.code().message(call, node(), {step(), calls++});
@@ -198,17 +198,14 @@ named_values python_role::call_python(const std::string& method,
 }
 
 /// Offers the functions that need the members of this class.
-void python_role::offer_state(method_call& call, nlohmann::json& attributes) {
-  using json = nlohmann::json;
-  using result = method_call::result;
-  attributes["attribute"] = setup_.state;
-  call.define_query("state_of", [&](const json& request, const named_values&) {
-    auto peer = request.at("neighbor").get<node_id>();
+void python_role::offer_state(method_call& call) {
+  call.define_query<protocol_wire::state_of>([&](const auto& request) {
+    node_id peer = request.neighbor;
     if (!edges_ || !peers().is_reachable(peer))
       throw error(edges_ ? fmt::format("node {} is not a neighbor", peer)
                          : "no state is declared with per_neighbor=True");
     // A view may remove the neighbor before the method returns.
-    auto names = json::array();
+    std::vector<std::string> names;
     for (const auto& [field, value] : edges_->of_neighbor(peer).entries()) {
       call.bind(
         fmt::format("node.state_of({})['{}']", peer, field.name),
@@ -223,28 +220,32 @@ void python_role::offer_state(method_call& call, nlohmann::json& attributes) {
         field.start == initial::empty);
       names.push_back(field.name);
     }
-    return result{.value = std::move(names)};
+    return names;
   });
-  call.define(
-    "outer_step", [this](const json& request, const named_values& values) {
-      for (const auto& [name, value] : values.fields())
-        require_like(value, weights(), fmt::format("the argument '{}'", name));
-      flat_buffer next{values["weights"]};
-      update(*optimizers_.at(request.at("optimizer").get<std::string>()), next,
-             values["direction"]);
-      return result{next.read()};
+  auto vector_at
+    = [&](const protocol_wire::place& source, std::string_view name) {
+        auto result = call.tensor(source);
+        require_like(result, weights(), fmt::format("the argument '{}'", name));
+        return result;
+      };
+  call.define<protocol_wire::outer_step>(
+    [this, vector_at](const auto& request) {
+      auto before = vector_at(request.weights, "weights");
+      flat_buffer next{before};
+      update(*optimizers_.at(request.optimizer), next,
+             vector_at(request.direction, "direction"));
+      return next.read();
     });
-  call.define("aggregate", [this](const json&, const named_values& values) {
+  call.define<protocol_wire::aggregate>([this, vector_at](const auto& request) {
     std::vector<at::Tensor> vectors;
-    for (const auto& [name, value] : values.fields()) {
-      require_like(value, weights(), fmt::format("the argument '{}'", name));
-      if (name != "center")
-        vectors.push_back(value);
-    }
-    flat_buffer mean{values["center"]};
+    for (const auto& source : request.vectors)
+      vectors.push_back(
+        vector_at(source, fmt::format("vectors[{}]", vectors.size())));
+    auto center = vector_at(request.center, "center");
+    flat_buffer mean{center};
     setup_.aggregation->aggregate(
       vectors, std::vector<int64_t>(vectors.size(), 1), mean);
-    return result{mean.read()};
+    return mean.read();
   });
 }
 

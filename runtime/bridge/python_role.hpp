@@ -88,10 +88,10 @@ private:
   void declare_state(const std::string& attribute);
   void declare_messages();
   /// Returns the entry of the state that an attribute of the class names.
-  at::Tensor reported_state(const std::string& attribute) const;
+  at::Tensor reported_state(const std::string& name) const;
   named_values call_python(const std::string& method, const event& cause,
                            method_call::access access);
-  void offer_state(method_call& call, nlohmann::json& attributes);
+  void offer_state(method_call& call);
   void schedule_callback(const char* name, node_id peer = no_node);
   void run_callback(const char* name, const event& timer);
   void require_progress(int64_t step_before, bool has_updated);

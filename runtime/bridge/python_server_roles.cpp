@@ -29,48 +29,48 @@ private:
   bool awaits_group() const override { return is_merging_; }
 
   void offer_group(method_call& call, const event& cause) override {
-    using request = const operation_request&;
-    define_operation(call, "servers.pull",
-                     [this](request r) { servers_.pull(r.then); });
-    define_operation(call, "servers.push", [this, &cause](request r) {
-      require_like(r.values["vector"], weights(), "the argument 'vector'");
-      servers_.push(r.values["vector"], cause.batches, r.then,
-                    r.get_or<std::string>("merge", ""));
+    call.define<protocol_wire::pull>([&](const auto& request) {
+      servers_.pull(continuation_of(call, request.then));
     });
-    define_operation(call, "servers.pseudo_gradient",
-                     [this](request) { return servers_.pseudo_gradient(); });
-    define_operation(call, "servers.round_length", [this](request r) {
-      return servers_.round_length(r.get<int64_t>("steps"));
+    call.define<protocol_wire::push>([&](const auto& request) {
+      auto vector = call.tensor(request.vector);
+      require_like(vector, weights(), "the argument 'vector'");
+      servers_.push(vector, cause.batches, continuation_of(call, request.then),
+                    request.merge);
+    });
+    call.define<protocol_wire::pseudo_gradient>(
+      [&](const auto&) { return servers_.pseudo_gradient(); });
+    call.define<protocol_wire::round_length>([&](const auto& request) {
+      return servers_.round_length(request.steps);
     });
     offer_shards(call, cause);
   }
 
   void offer_shards(method_call& call, const event& cause) {
-    using request = const operation_request&;
-    define_operation(call, "servers.shards", [this](request) {
-      auto result = nlohmann::json::array();
+    call.define<protocol_wire::list_shards>([&](const auto&) {
+      auto last_version = static_cast<uint64_t>(node().steps_total());
+      std::vector<protocol_wire::shard> result;
       for (const auto& shard : servers_.shards())
-        result.push_back({{"offset", shard.part.offset},
-                          {"numel", shard.part.numel},
-                          {"version", shard.is_final() ? static_cast<uint64_t>(
-                                                           node().steps_total())
-                                                       : shard.version},
-                          {"is_pending", shard.pending != 0},
-                          {"is_finished", shard.is_final()}});
+        result.push_back(
+          {.offset = shard.part.offset,
+           .numel = shard.part.numel,
+           .version = shard.is_final() ? last_version : shard.version,
+           .is_pending = shard.pending != 0,
+           .is_finished = shard.is_final()});
       return result;
     });
-    define_operation(call, "servers.parameters", [this](request r) {
-      auto result = servers_.shards().at(r.get<size_t>("shard")).parameters;
+    call.define<protocol_wire::shard_parameters>([&](const auto& request) {
+      auto result = servers_.shards().at(request.shard).parameters;
       if (!result.defined())
         throw error("a shard has no parameters before the first pull");
       return result;
     });
-    define_operation(call, "servers.push_to", [this, &cause](request r) {
-      servers_.push_to(r.get<size_t>("shard"), r.values["values"],
-                       cause.batches, r.then);
+    call.define<protocol_wire::push_to>([&](const auto& request) {
+      servers_.push_to(request.shard, call.tensor(request.values),
+                       cause.batches, continuation_of(call, request.then));
     });
-    define_operation(call, "finish_step",
-                     [this](request) { return servers_.finish_step(); });
+    call.define<protocol_wire::finish_step>(
+      [&](const auto&) { return servers_.finish_step(); });
   }
 
   dynamic_server_group servers_;
@@ -93,36 +93,37 @@ public:
 
 private:
   void offer_group(method_call& call, const event&) override {
-    using request = const operation_request&;
-    define_operation(call, "workers.members", [this](request) {
-      auto result = nlohmann::json::array();
+    call.define<protocol_wire::list_workers>([&](const auto&) {
+      std::vector<protocol_wire::worker> result;
       for (const auto& worker : workers_.members())
-        result.push_back({{"id", worker.id},
-                          {"steps", worker.steps},
-                          {"is_active", worker.is_active()},
-                          {"is_waiting", static_cast<bool>(worker.request)}});
+        result.push_back({.id = worker.id,
+                          .steps = worker.steps,
+                          .is_active = worker.is_active(),
+                          .is_waiting = static_cast<bool>(worker.request)});
       return result;
     });
-    define_operation(call, "workers.reply", [this](request r) {
-      workers_.reply(r.get<node_id>("node"), r.values);
+    call.define<protocol_wire::reply_to_worker>([&](const auto& request) {
+      workers_.reply(request.worker, call.values(request.values));
     });
-    define_operation(call, "workers.weighted", [this](request r) {
-      return workers_.weighted(workers_[r.get<node_id>("node")].id,
-                               r.values["gradient"]);
+    call.define<protocol_wire::weigh_gradient>([&](const auto& request) {
+      return workers_.weighted(workers_[request.worker].id,
+                               call.tensor(request.gradient));
     });
-    define_operation(call, "workers.aggregate", [this](request r) {
+    call.define<protocol_wire::aggregate_workers>([&](const auto& request) {
       std::vector<at::Tensor> vectors(workers_.members().size());
-      for (const auto& [id, value] : r.values.fields()) {
-        require_like(value, weights(), "the vector of worker " + id);
-        vectors[static_cast<size_t>(workers_[std::stoi(id)].id)] = value;
+      for (const auto& [id, source] : request.vectors) {
+        auto value = call.tensor(source);
+        require_like(value, weights(),
+                     "the vector of worker " + std::to_string(id));
+        vectors[static_cast<size_t>(workers_[id].id)] = value;
       }
       return workers_.aggregate(vectors);
     });
-    define_operation(call, "workers.finish_update", [this](request r) {
-      return workers_.finish_update(r.get<int64_t>("steps"));
+    call.define<protocol_wire::finish_update>([&](const auto& request) {
+      return workers_.finish_update(request.steps);
     });
-    define_operation(call, "finish_step",
-                     [this](request) { return workers_.finish_update(); });
+    call.define<protocol_wire::finish_step>(
+      [&](const auto&) { return workers_.finish_update(); });
   }
 
   dynamic_worker_group workers_;
@@ -137,8 +138,8 @@ public:
   void describe(option_visitor& visitor) override {
     code_.describe(visitor);
     options_.supports_compression = code_.is_compressible();
-    options_.asynchronous = code_.code().trait("asynchronous");
-    options_.workers_update = code_.code().trait("workers_update");
+    options_.asynchronous = code_.traits().asynchronous;
+    options_.workers_update = code_.traits().workers_update;
     options_.describe(visitor);
   }
 
@@ -151,7 +152,7 @@ public:
   server_requirements servers() const override { return options_.demand(); }
 
   int64_t local_steps() const override {
-    return code_.code().trait("steps_per_round");
+    return code_.traits().steps_per_round;
   }
 
   used_settings uses(const exchange_plan&) const override {

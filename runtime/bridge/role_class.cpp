@@ -8,22 +8,18 @@
 namespace caps {
 
 role_class::role_class(std::unique_ptr<protocol_class> code)
-  : code_(std::move(code)) {
-  for (const auto& x : code_->description().at("handlers"))
-    handlers_.push_back({x.at("name"), x.at("takes_event"), x.at("is_remote")});
-}
+  : code_(std::move(code)) {}
 
 void role_class::describe(option_visitor& visitor) {
   code_->describe(visitor);
-  const auto& declarations = code_->trait("optimizers");
+  const auto& declarations = traits().optimizers;
   if (std::exchange(optimizer_declarations_, declarations) != declarations) {
     optimizers_.clear();
     for (const auto& entry : declarations) {
-      sgd_options defaults{.learning_rate = entry.at("lr"),
-                           .momentum = entry.at("momentum"),
-                           .nesterov = entry.at("nesterov")};
-      optimizers_.push_back({entry.at("attribute"), entry.at("name"),
-                             entry.at("key"),
+      sgd_options defaults{.learning_rate = entry.learning_rate,
+                           .momentum = entry.momentum,
+                           .nesterov = entry.nesterov};
+      optimizers_.push_back({entry.attribute, entry.name, entry.key,
                              outer_optimizer_choice{defaults}});
     }
   }
@@ -32,34 +28,32 @@ void role_class::describe(option_visitor& visitor) {
 }
 
 bool role_class::has_handler(std::string_view name) const {
-  return std::ranges::count(handlers_, name, &handler::name) > 0;
+  return std::ranges::count(handlers(), name, &handler::name) > 0;
 }
 
 bool role_class::is_compressible() const {
-  return code_->trait("compressible").get<bool>()
-         || !code_->trait("compressed_messages").empty();
+  return traits().compressible || !traits().compressed_messages.empty();
 }
 
 std::optional<std::vector<field_spec>>
 role_class::fields_of(const std::string& kind, int64_t parameters) const {
-  const auto& messages = code_->trait("messages");
+  const auto& messages = traits().messages;
   auto fields = messages.find(kind);
-  if (fields == messages.end() || fields->is_null())
+  if (fields == messages.end() || !fields->second)
     return std::nullopt;
   std::vector<field_spec> result;
-  for (const auto& field : *fields) {
+  for (const auto& field : *fields->second) {
     std::vector<int64_t> shape;
-    for (const auto& extent : field.at("shape"))
-      shape.push_back(extent.is_string() ? parameters : extent.get<int64_t>());
-    result.push_back({field.at("name"), std::move(shape),
-                      parse_dtype(field.at("dtype")), field.at("bounded"),
-                      field.at("optional")});
+    for (const auto& extent : field.shape)
+      shape.push_back(extent.value_or(parameters));
+    result.push_back({field.name, std::move(shape), field.dtype,
+                      field.is_bounded, field.is_optional});
   }
   return result;
 }
 
 bool role_class::needs_whole_tensors() const {
-  return code_->trait("needs_whole_tensors").get<bool>()
+  return traits().needs_whole_tensors
          || std::ranges::any_of(optimizers_,
                                 &outer_optimizer_choice::needs_whole_tensors,
                                 &declared_optimizer::choice);

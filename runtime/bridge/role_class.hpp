@@ -16,12 +16,7 @@ namespace caps {
 /// and the roles of all nodes.
 class role_class {
 public:
-  struct handler {
-    std::string name;
-    bool takes_event = false;
-    /// Whether other nodes may call it.
-    bool is_remote = false;
-  };
+  using handler = protocol_wire::handler;
 
   /// A `caps_runtime.Optimizer`.
   struct declared_optimizer {
@@ -41,7 +36,13 @@ public:
   /// functions below reflect their values.
   void describe(option_visitor& visitor);
 
-  const std::vector<handler>& handlers() const noexcept { return handlers_; }
+  const std::vector<handler>& handlers() const {
+    return code_->description().handlers;
+  }
+
+  const protocol_wire::role_traits& traits() const {
+    return code_->traits<protocol_wire::role_traits>();
+  }
 
   bool has_handler(std::string_view name) const;
 
@@ -74,10 +75,9 @@ public:
 
 private:
   std::unique_ptr<protocol_class> code_;
-  std::vector<handler> handlers_;
   std::vector<declared_optimizer> optimizers_;
   /// The trait from which they have their defaults.
-  nlohmann::json optimizer_declarations_;
+  std::vector<protocol_wire::optimizer> optimizer_declarations_;
 };
 
 /// Return the factory of a class by its attribute `group`.

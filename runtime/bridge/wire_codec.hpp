@@ -29,7 +29,7 @@
 /// | uint64_t, size_t     | UInt64        | 8 bytes                   |
 /// | double               | float         | 8 bytes                   |
 /// | string, binary_data  | str, bytes    | size, bytes               |
-/// | at::ScalarType       | torch.dtype   | its name in safetensors   |
+/// | at::ScalarType       | DType         | its name in safetensors   |
 /// | at::Tensor, defined  | torch.Tensor  | dtype, shape, elements    |
 /// | optional             | Optional      | bool, the value if set    |
 /// | vector               | list          | size, elements            |

@@ -7,13 +7,14 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, Optional
 
 from ._worker.errors import ProtocolError
+from ._worker.protocols.role_link import RoleLink, wait_limits
+from ._worker.transport import protocol_wire as wire
 from .nodes import Value
 
 if TYPE_CHECKING:
     import torch
 
     from .messages import ReceivedMessage
-    from .role_node import RoleNode
 
 #: A method of the protocol, as in ``then=self.synchronize``.
 Handler = Callable[..., None]
@@ -22,10 +23,8 @@ Values = Optional[Mapping[str, Value]]
 
 
 class _Group:
-    def __init__(self, node: RoleNode) -> None:
-        self._node = node
-        name = type(self).__name__.lower()
-        self._operate = lambda what, *a, **k: node._operate(f"{name}.{what}", *a, **k)
+    def __init__(self, role: RoleLink) -> None:
+        self._role, self._link = role, role.link
 
 
 class _Collective(_Group):
@@ -39,11 +38,13 @@ class _Collective(_Group):
 
         ``protocol.compressor`` and ``protocol.aggregation`` apply.
         """
-        self._operate("average", {"own": own}, then, kept)
+        self._role.operate(
+            wire.GroupAverage(self._link.put("own", own), self._role.then(then, kept))
+        )
 
     def all_gather(self, own: Values, *, then: Handler, kept: Values = None) -> None:
         """Continue with the members' values in ``event.received``, including this node's."""
-        self._operate("all_gather", own, then, kept)
+        self._role.operate(wire.AllGather(self._role.values(own), self._role.then(then, kept)))
 
 
 class Neighbors(_Collective):
@@ -56,7 +57,7 @@ class Neighbors(_Collective):
 
     def exchange(self, own: Values, *, then: Handler, kept: Values = None) -> None:
         """Send `own`, and continue with the neighbors' messages in ``event.received``."""
-        self._operate("exchange", own, then, kept)
+        self._role.operate(wire.Exchange(self._role.values(own), self._role.then(then, kept)))
 
     def exchange_each(
         self, own: Mapping[int, Values], *, then: Handler, kept: Values = None
@@ -65,10 +66,10 @@ class Neighbors(_Collective):
 
         A neighbor that `own` omits learns only that it need not wait.
         """
-        if strangers := own.keys() - self._node.out_neighbors:
+        if strangers := own.keys() - self._link.call(wire.OutNeighbors()).ids:
             raise ProtocolError(f"exchange_each got values for {strangers}, which are no neighbors")
-        fields = {f"{int(to)}:{k}": x for to in own for k, x in (own[to] or {}).items()}
-        self._operate("exchange_each", fields, then, kept)
+        fields = {int(to): self._role.values(values) for to, values in own.items()}
+        self._role.operate(wire.ExchangeEach(fields, self._role.then(then, kept)))
 
 
 class Ring(_Collective):
@@ -101,7 +102,7 @@ class Servers(_Group):
 
     def pull(self, *, then: Handler, kept: Values = None) -> None:
         """Replace the node's parameters with those of the servers."""
-        self._operate("pull", None, then, kept)
+        self._role.operate(wire.Pull(self._role.then(then, kept)))
 
     def push(
         self,
@@ -116,16 +117,18 @@ class Servers(_Group):
         Call it in the continuation of the computation, whose training metrics it sends along.
         `merge` gets ``event["parameters"]``, [P], and sets the node's parameters instead.
         """
-        name = merge and self._node._handlers.name_of(merge, "merge")
-        self._operate("push", {"vector": vector}, then, kept, merge=name)
+        name = self._role.handler(merge, "merge")
+        self._role.operate(
+            wire.Push(name, self._link.put("vector", vector), self._role.then(then, kept))
+        )
 
     def pseudo_gradient(self) -> torch.Tensor:
         """Return the servers' last parameters minus the node's, [P]."""
-        return self._operate("pseudo_gradient")
+        return self._link.fetch(wire.PseudoGradient())
 
     def round_length(self, steps: int) -> int:
         """Limit a round of local steps to this worker's share of the rest of the run."""
-        return self._operate("round_length", steps=operator.index(steps))
+        return self._role.operate(wire.RoundLength(operator.index(steps))).value
 
     # -- one server, while training continues ------------------------------------------------------
 
@@ -133,13 +136,18 @@ class Servers(_Group):
     def shards(self) -> list[Shard]:
         """One per server, by ascending offset."""
         return [
-            Shard(slice(x["offset"], x["offset"] + x["numel"]), *(x[k] for k in Shard._fields[1:]))
-            for x in self._operate("shards")
+            Shard(
+                slice(shard.offset, shard.offset + shard.numel),
+                shard.version,
+                shard.is_pending,
+                shard.is_finished,
+            )
+            for shard in self._role.operate(wire.ListShards()).shards
         ]
 
     def parameters(self, shard: int) -> torch.Tensor:
         """Return the parameters, [S], in the last reply of a shard's server."""
-        return self._operate("parameters", shard=self._index(shard))
+        return self._link.fetch(wire.ShardParameters(self._index(shard)))
 
     def push_to(
         self, shard: int, values: torch.Tensor, *, then: Handler, kept: Values = None
@@ -149,7 +157,11 @@ class Servers(_Group):
         `then` gets the fields "shard" and "parameters", [S]. Unlike `push`, it neither changes the
         node's parameters nor counts a step, and the node may train meanwhile.
         """
-        self._operate("push_to", {"values": values}, then, kept, shard=self._index(shard))
+        self._role.operate(
+            wire.PushTo(
+                self._index(shard), self._link.put("values", values), self._role.then(then, kept)
+            )
+        )
 
     def _index(self, shard: float) -> int:
         count = len(self.shards)
@@ -181,27 +193,33 @@ class Workers(_Group):
     @property
     def members(self) -> list[Worker]:
         """All workers, indexed by id."""
-        return [Worker(**x) for x in self._operate("members")]
+        return [
+            Worker(worker.id, worker.steps, worker.is_active, worker.is_waiting)
+            for worker in self._role.operate(wire.ListWorkers()).workers
+        ]
 
     def reply(self, worker: int, values: Values = None) -> None:
         """Answer a push with the current parameters, and further fields for its continuation."""
-        self._operate("reply", values, node=worker)
+        self._role.operate(wire.ReplyToWorker(self._role.node(worker), self._role.values(values)))
 
     def weighted(self, worker: int, gradient: torch.Tensor) -> torch.Tensor:
         """Scale a gradient by the worker's ``protocol.weighting``, relative to the mean weight."""
-        return self._operate("weighted", {"gradient": gradient}, node=worker)
+        return self._link.fetch(
+            wire.WeighGradient(self._role.node(worker), self._link.put("gradient", gradient))
+        )
 
     def aggregate(self, vectors: Mapping[int, torch.Tensor]) -> torch.Tensor:
         """Combine vectors, [S], by worker id, with ``protocol.weighting`` and ``aggregation``."""
         if not vectors:
             raise ProtocolError("aggregate needs at least one vector")
-        return self._operate("aggregate", {str(int(i)): x for i, x in vectors.items()})
+        places = {int(id): self._link.put(str(id), vector) for id, vector in vectors.items()}
+        return self._link.fetch(wire.AggregateWorkers(places))
 
     def finish_update(self, steps: int = 1) -> bool:
         """Like ``node.finish_step``, for an update that stands for several steps."""
         if operator.index(steps) < 1:
             raise ProtocolError(f"an update needs at least 1 step, not {steps}")
-        return self._operate("finish_update", steps=operator.index(steps))
+        return self._role.operate(wire.FinishUpdate(operator.index(steps))).value
 
 
 class Clients(_Group):
@@ -214,36 +232,36 @@ class Clients(_Group):
     @property
     def members(self) -> list[int]:
         """The clients in the membership view, by ascending id."""
-        return self._operate("members")
+        return self._role.operate(wire.ListClients()).ids
 
     @property
     def available(self) -> list[int]:
         """The members that are not lost and owe no reply."""
-        return self._operate("available")
+        return self._role.operate(wire.AvailableClients()).ids
 
     @property
     def per_round(self) -> int:
         """``protocol.clients_per_round`` or ``concurrency``, or else the number of members."""
-        return self._operate("options")["per_round"] or len(self.members)
+        return self._role.operate(wire.GetRoundOptions()).per_round or len(self.members)
 
     @property
     def buffer_size(self) -> int:
         """``protocol.buffer_size`` of an `asynchronous` protocol."""
-        return self._operate("options")["buffer_size"]
+        return self._role.operate(wire.GetRoundOptions()).buffer_size
 
     @property
     def site_rounds(self) -> int:
         """``protocol.site_rounds`` of a `hierarchical` protocol."""
-        return self._operate("options")["site_rounds"]
+        return self._role.operate(wire.GetRoundOptions()).site_rounds
 
     def sample(self, count: int | None = None) -> list[int]:
         """Draw up to `count` available clients, by default `per_round`, uniformly."""
         count = self.per_round if count is None else operator.index(count)
-        return self._operate("sample", count=max(0, count))
+        return self._role.operate(wire.SampleClients(max(0, count))).ids
 
     def weight(self, client: int) -> float:
         """Return a client's share of all training samples, or by ``protocol.weighting``."""
-        return self._operate("weight", node=client)
+        return self._role.operate(wire.ClientWeight(self._role.node(client))).value
 
     def gather(
         self,
@@ -267,13 +285,21 @@ class Clients(_Group):
         averaged buffers then start the round with the run's initial values, so set
         ``node.weights`` before a gradient.
         """
-        wait = {"quorum": quorum, "deadline": deadline, "send_model": bool(send_model)}
-        self._operate("gather", values, then, kept, nodes=clients, handler=handler, **wait)
+        operation = wire.GatherClients(
+            self._role.nodes(clients),
+            self._role.handlers.remote_name_of(handler),
+            wait_limits(quorum, deadline),
+            bool(send_model),
+            self._role.values(values),
+            self._role.then(then, kept),
+        )
+        self._role.operate(operation)
 
     def mean(self, replies: Sequence[ReceivedMessage], field: str) -> Value:
         """Return the mean of a float32 or float64 field by `weight`, or ``protocol.aggregation``.
 
         It needs at least one reply.
         """
-        values = {f"{field} of node {x.sender}": x[field] for x in replies}
-        return self._operate("mean", values, nodes=[x.sender for x in replies], name=field)
+        senders = self._role.nodes(reply.sender for reply in replies)
+        places = [self._link.put(field, reply[field]) for reply in replies]
+        return self._link.fetch(wire.MeanOfClients(senders, field, places))

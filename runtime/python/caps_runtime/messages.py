@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeVar
 
 from .nodes import Message
 
@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     import torch
 
     from ._worker.protocols.node_link import NodeLink
+    from ._worker.transport import protocol_wire as wire
 
 _F = TypeVar("_F", bound=Callable[..., None])
 
@@ -58,19 +59,12 @@ class ReceivedMessage(Message):
         round: The round of a post.
     """
 
-    def __init__(
-        self,
-        link: NodeLink,
-        label: str,
-        names: Sequence[str],
-        sender: int,
-        step: int,
-        version: int,
-        round: int,
-    ) -> None:
+    def __init__(self, link: NodeLink, message: wire.ReceivedMessage) -> None:
         # Groups add fields that start with "@".
-        super().__init__(link, label, [x for x in names if not x.startswith("@")])
-        self.sender, self.step, self.version, self.round = sender, step, version, round
+        names = [name for name in message.content.names if not name.startswith("@")]
+        super().__init__(link, message.content.label, names)
+        self.sender, self.step = message.sender, message.step
+        self.version, self.round = message.version, message.round
 
 
 class Event(ReceivedMessage):
@@ -89,24 +83,14 @@ class Event(ReceivedMessage):
         correct: The correctly classified ones; None under ``[privacy]``.
     """
 
-    def __init__(
-        self,
-        link: NodeLink,
-        received: Sequence[dict[str, Any]],
-        missing: list[int],
-        kept: Sequence[str],
-        request: Sequence[int],
-        steps: int,
-        samples: int,
-        correct: int | None,
-        **message: Any,
-    ) -> None:
-        super().__init__(link, **message)
-        self.received = [ReceivedMessage(link, **x) for x in received]
-        self.missing = missing
-        self.kept = Message(link, "event.kept", kept)
-        self.request = Request(*request) if request[0] >= 0 else None
-        self.steps, self.samples, self.correct = steps, samples, correct
+    def __init__(self, link: NodeLink, event: wire.Event) -> None:
+        super().__init__(link, event.cause)
+        self.received = [ReceivedMessage(link, message) for message in event.received]
+        self.missing = event.missing
+        self.kept = Message(link, "event.kept", event.kept)
+        request = event.request
+        self.request = Request(request.sender, request.number) if request else None
+        self.steps, self.samples, self.correct = event.steps, event.samples, event.correct
 
     @property
     def loss(self) -> float:

@@ -6,9 +6,12 @@ shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars 
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Union
+
+from ._worker.transport import protocol_wire as wire
 
 if TYPE_CHECKING:
     import torch
@@ -70,6 +73,8 @@ class StateTable(Message):
 class _Proxy:
     """Refuses new attributes, which would be lost when the method returns."""
 
+    _link: NodeLink
+
     def __init__(self, link: NodeLink, **attributes: Any) -> None:
         vars(self).update(attributes, _link=link)
 
@@ -99,8 +104,11 @@ class Node(_Proxy):
     learning_rate: float
     state: StateTable
 
-    def __init__(self, link: NodeLink, state: Sequence[str], **attributes: Any) -> None:
-        super().__init__(link, state=StateTable(link, "node.state", state), **attributes)
+    def __init__(self, link: NodeLink, common: wire.CommonNode, **attributes: Any) -> None:
+        state = StateTable(link, "node.state", common.state)
+        super().__init__(
+            link, id=common.id, learning_rate=common.learning_rate, state=state, **attributes
+        )
 
     @property
     def weights(self) -> torch.Tensor:
@@ -129,17 +137,17 @@ class Node(_Proxy):
         For plain SGD, ``weights = weights - learning_rate * direction``. A tensor that was read
         from `weights` before keeps the old values.
         """
-        self._link.call("optimizer_step", {"direction": direction})
+        self._link.call(wire.OptimizerStep(self._link.put("direction", direction)))
 
     def unflatten(self, vector: torch.Tensor) -> dict[str, torch.Tensor]:
         """Return views of a vector, [P], with the names and shapes of the model's parameters."""
-        shapes = dict(self._link.call("layout"))
+        shapes = {entry.name: entry.shape for entry in self._link.call(wire.Layout()).parameters}
         parts = vector.split([math.prod(x) for x in shapes.values()])
         return {name: x.view(shape) for (name, shape), x in zip(shapes.items(), parts)}
 
     def shared_seed(self, purpose: str) -> int:
         """Return a seed that is the same on all nodes, and specific to the run and `purpose`."""
-        return self._link.call("shared_seed", purpose=str(purpose))
+        return self._link.call(wire.SharedSeed(str(purpose))).value
 
 
 class _TrainingNode(Node):
@@ -169,12 +177,19 @@ class Neighbor(_Proxy):
     state: StateTable
     fresh: bool
     active: bool
+    _fields: list[str]
 
-    def __init__(
-        self, link: NodeLink, id: int, state: Sequence[str], message: Sequence[str], **rest: Any
-    ) -> None:
-        table = StateTable(link, f"neighbor({id}).state", state)
-        super().__init__(link, id=id, state=table, _fields=message, **rest)
+    def __init__(self, link: NodeLink, peer: wire.Neighbor) -> None:
+        state = StateTable(link, f"neighbor({peer.id}).state", peer.state)
+        super().__init__(
+            link,
+            id=peer.id,
+            weight=peer.weight,
+            state=state,
+            fresh=peer.fresh,
+            active=peer.active,
+            _fields=peer.message,
+        )
 
     @property
     def message(self) -> Message:
@@ -188,7 +203,7 @@ class Neighbor(_Proxy):
 
     @message.setter
     def message(self, value: Mapping[str, Value]) -> None:
-        self._link.call("set_message", value, neighbor=self.id)
+        self._link.call(wire.SetMessage(self.id, self._link.put_all(value)))
         self._fields[:] = value
 
 
@@ -198,18 +213,29 @@ class PeerNode(_TrainingNode):
     Attributes:
         nodes: The number of nodes in the run.
         step: The local updates completed so far.
-        all_neighbors: The in-neighbors by ascending id, including the inactive ones.
         self_weight: W_ii plus the weights of the inactive neighbors, so that the weights of the
             node and of `neighbors` sum to 1.
     """
 
     nodes: int
     step: int
-    all_neighbors: Sequence[Neighbor]
     self_weight: float
+    _peers: list[wire.Neighbor]
 
-    def __init__(self, link: NodeLink, neighbors: Sequence[dict[str, Any]], **rest: Any) -> None:
-        super().__init__(link, all_neighbors=tuple(Neighbor(link, **x) for x in neighbors), **rest)
+    def __init__(self, link: NodeLink, node: wire.PeerNode) -> None:
+        super().__init__(
+            link,
+            node.common,
+            nodes=node.nodes,
+            step=node.step,
+            self_weight=node.self_weight,
+            _peers=node.neighbors,
+        )
+
+    @functools.cached_property
+    def all_neighbors(self) -> Sequence[Neighbor]:
+        """The in-neighbors by ascending id, including the inactive ones."""
+        return tuple(Neighbor(self._link, peer) for peer in self._peers)
 
     @property
     def neighbors(self) -> list[Neighbor]:
@@ -226,21 +252,21 @@ class PeerNode(_TrainingNode):
         The weight of a neighbor whose message is empty goes to `own`.
         A schedule that averages in groups supplies its own weights.
         """
-        return self._link.call("average", {"own": own}, field=str(field))
+        return self._link.fetch(wire.Average(str(field), self._link.put("own", own)))
 
     def average_weights(self) -> None:
         """Replace the parameters by their `average` with the field "weights"."""
-        self._link.call("average_weights")
+        self._link.call(wire.AverageWeights())
 
     def average_state(self, name: str) -> None:
         """Replace a state by its `average` with the field of the same name."""
-        self._link.call("average_state", field=str(name))
+        self._link.call(wire.AverageState(str(name)))
 
     def record_flow(self, neighbor: Neighbor, field: str, own: torch.Tensor, factor: float) -> None:
         """Record that this update adds ``factor * (neighbor.message[field] - own)`` to the state
         that the trait ``zero_sum`` names."""
-        values = {"own": own, "factor": factor}
-        self._link.call("record_flow", values, neighbor=neighbor.id, field=str(field))
+        place = self._link.put("own", own)
+        self._link.call(wire.RecordFlow(neighbor.id, str(field), float(factor), place))
 
 
 class FederatedClient(_TrainingNode):
@@ -260,8 +286,16 @@ class FederatedClient(_TrainingNode):
     steps: int
     received: Message
 
-    def __init__(self, link: NodeLink, received: Sequence[str], **rest: Any) -> None:
-        super().__init__(link, received=Message(link, "client.received", received), **rest)
+    def __init__(self, link: NodeLink, node: wire.FederatedClient) -> None:
+        received = Message(link, "client.received", node.received)
+        super().__init__(
+            link,
+            node.common,
+            clients=node.clients,
+            round=node.round,
+            steps=node.steps,
+            received=received,
+        )
 
 
 class ClientUpload(_Proxy):
@@ -282,8 +316,15 @@ class ClientUpload(_Proxy):
     staleness: int
     message: Message
 
-    def __init__(self, link: NodeLink, label: str, names: Sequence[str], **rest: Any) -> None:
-        super().__init__(link, message=Message(link, label, names), **rest)
+    def __init__(self, link: NodeLink, upload: wire.ClientUpload) -> None:
+        super().__init__(
+            link,
+            id=upload.id,
+            weight=upload.weight,
+            steps=upload.steps,
+            staleness=upload.staleness,
+            message=Message(link, upload.content.label, upload.content.names),
+        )
 
 
 class FederatedServer(Node):
@@ -301,8 +342,9 @@ class FederatedServer(Node):
     round: int
     uploads: Sequence[ClientUpload]
 
-    def __init__(self, link: NodeLink, uploads: Sequence[dict[str, Any]], **rest: Any) -> None:
-        super().__init__(link, uploads=tuple(ClientUpload(link, **x) for x in uploads), **rest)
+    def __init__(self, link: NodeLink, node: wire.FederatedServer) -> None:
+        uploads = tuple(ClientUpload(link, upload) for upload in node.uploads)
+        super().__init__(link, node.common, clients=node.clients, round=node.round, uploads=uploads)
 
     def mean(self, values: str | Iterable[Value]) -> Value:
         """Return the mean over `uploads`, weighted by their ``weight``.
@@ -311,5 +353,7 @@ class FederatedServer(Node):
             values: The name of a field, which is faster, or one value per upload.
         """
         if isinstance(values, str):
-            return self._link.call("mean", field=values)
-        return self._link.call("mean", {str(i): x for i, x in enumerate(values)})
+            return self._link.fetch(wire.MeanOfField(values))
+        listed = list(values)  # a generator may start operations, which must precede `put`
+        places = [self._link.put(str(index), value) for index, value in enumerate(listed)]
+        return self._link.fetch(wire.MeanOfValues(places))

@@ -6,12 +6,13 @@ completes, and finds the tensors and numbers of `kept` in ``event.kept``.
 
 from __future__ import annotations
 
-import math
 import operator
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ._worker.errors import ProtocolError
+from ._worker.protocols.role_link import RoleLink, nanoseconds, wait_limits
+from ._worker.transport import protocol_wire as wire
 from .groups import Clients, Handler, Neighbors, Ring, Servers, Values, Workers
 from .nodes import Node, StateTable, Value
 
@@ -30,8 +31,8 @@ class OuterOptimizer:
 
     def step(self, weights: torch.Tensor, direction: torch.Tensor) -> torch.Tensor:
         """Return `weights` after a step with `direction` as the gradient. All have shape [P]."""
-        values = {"weights": weights, "direction": direction}
-        return self._link.call("outer_step", values, optimizer=self._name)
+        places = self._link.put("weights", weights), self._link.put("direction", direction)
+        return self._link.fetch(wire.OuterStep(self._name, *places))
 
 
 class _RoleState(StateTable):
@@ -53,7 +54,7 @@ class _RoleState(StateTable):
 
 
 def _progress(name: str, doc: str) -> Any:
-    return property(lambda node: node._progress_value(name), doc=doc)
+    return property(lambda node: getattr(node._role.progress, name), doc=doc)
 
 
 class RoleNode(Node):
@@ -75,6 +76,8 @@ class RoleNode(Node):
     nodes: int
     steps_total: int
     is_late_joiner: bool
+    _role: RoleLink
+    _attribute: str
 
     step: int = _progress("step", "The steps counted so far.")
     round: int = _progress("round", "In a federated run, the rounds before the current one.")
@@ -82,25 +85,29 @@ class RoleNode(Node):
     is_finished: bool = _progress("is_finished", "Whether training has ended at this node.")
     is_computing: bool = _progress("is_computing", "Whether a computation is pending.")
 
-    def __init__(
-        self,
-        link: NodeLink,
-        handlers: Handlers,
-        attribute: str,
-        state: Sequence[str],
-        progress: dict[str, Any],
-        **rest: Any,
-    ) -> None:
-        super().__init__(link, state, _handlers=handlers, _attribute=attribute, **rest)
-        optimizers = [x["name"] for x in handlers.optimizers if x["attribute"] == attribute]
-        vars(self).update(state=_RoleState(link, state, optimizers), _progress=progress)
+    def __init__(self, link: NodeLink, handlers: Handlers, node: wire.RoleNode) -> None:
+        super().__init__(
+            link,
+            node.common,
+            nodes=node.nodes,
+            steps_total=node.steps_total,
+            is_late_joiner=node.is_late_joiner,
+            _role=RoleLink(link, handlers, node),
+            _attribute=node.attribute,
+        )
+        own = [
+            declared.name
+            for declared in handlers.optimizers
+            if declared.attribute == node.attribute
+        ]
+        vars(self).update(state=_RoleState(link, node.common.state, own))
 
     # -- the node ----------------------------------------------------------------------------------
 
     @property
     def now(self) -> float:
         """Simulated or elapsed seconds since training started."""
-        if (seconds := self._progress_value("now")) is None:
+        if (seconds := self._role.progress.now) is None:
             raise ProtocolError(
                 "node.now would reveal the secret sample of client-level privacy; use node.round"
             )
@@ -124,35 +131,35 @@ class RoleNode(Node):
         The names are those of torch.optim, such as "exp_avg" or "momentum_buffer", also for a
         built-in optimizer. An unknown one is an error that lists them.
         """
-        return self._link.call("optimizer_state", name=str(name))
+        return self._link.fetch(wire.OptimizerState(str(name)))
 
     def set_optimizer_state(self, name: str, value: torch.Tensor) -> None:
         """Replace that vector, while no computation is pending. The step count stays."""
-        self._link.call("set_optimizer_state", {"value": value}, name=str(name))
+        self._link.call(wire.SetOptimizerState(str(name), self._link.put("value", value)))
 
     @property
     def in_neighbors(self) -> dict[int, float]:
         """The nodes that send to this one, with their mixing weights, by ascending id."""
-        return dict(self._link.call("in_neighbors"))
+        return self._link.call(wire.InNeighbors()).by_node
 
     @property
     def out_neighbors(self) -> list[int]:
         """The nodes that this one sends to, by ascending id."""
-        return self._link.call("out_neighbors")
+        return self._link.call(wire.OutNeighbors()).ids
 
     def is_available(self, node: int) -> bool:
         """Whether a neighbor is in the membership view, and neither lost nor finished."""
-        return self._operate("is_available", node=node)
+        return self._role.operate(wire.IsAvailable(self._role.node(node))).value
 
     def state_of(self, neighbor: int) -> StateTable:
         """Return the state that is declared with ``per_neighbor``."""
         neighbor = operator.index(neighbor)
-        names = self._link.call("state_of", neighbor=neighbor)
+        names = self._link.call(wire.StateOf(neighbor)).names
         return StateTable(self._link, f"node.state_of({neighbor})", names)
 
     def log_metric(self, name: str, value: Value) -> None:
         """Set a metric of this node. Each evaluation writes the latest value to protocol.csv."""
-        self._link.call("log_metric", {"value": float(value)}, name=str(name))
+        self._link.call(wire.LogMetric(str(name), float(value)))
 
     def aggregate(
         self, vectors: Iterable[torch.Tensor], center: torch.Tensor | None = None
@@ -166,8 +173,9 @@ class RoleNode(Node):
         values = {f"vectors[{i}]": x for i, x in enumerate(vectors)}
         if not values:
             raise ProtocolError("aggregate needs at least one vector")
-        values["center"] = self.weights.new_zeros(self.weights.shape) if center is None else center
-        return self._link.call("aggregate", values)
+        center = self.weights.new_zeros(self.weights.shape) if center is None else center
+        places = [self._link.put(name, vector) for name, vector in values.items()]
+        return self._link.fetch(wire.Aggregate(places, self._link.put("center", center)))
 
     # -- groups ------------------------------------------------------------------------------------
 
@@ -207,7 +215,7 @@ class RoleNode(Node):
         parameters, as part of the same step. Buffers, personal parameters and training metrics
         then stay as the first gradient left them. DP-SGD refuses this.
         """
-        self._operate("gradient", then=then, kept=kept, same_batch=bool(same_batch))
+        self._role.operate(wire.Gradient(bool(same_batch), self._role.then(then, kept)))
 
     def compute(
         self,
@@ -243,9 +251,11 @@ class RoleNode(Node):
             raise ProtocolError(f"batches must be from 0 to 1e6, not {batches}")
         if same_batch and batches != 1:
             raise ProtocolError("same_batch determines the batches; remove the argument batches")
-        work = {"cost": float(cost), "batches": int(batches), "same_batch": bool(same_batch)}
-        name = self._handlers.name_of(function, "function")
-        self._operate("compute", values, then, kept, method=name, **work)
+        name = self._role.handlers.name_of(function, "function")
+        work = float(cost), int(batches), bool(same_batch)
+        self._role.operate(
+            wire.Compute(name, *work, self._role.values(values), self._role.then(then, kept))
+        )
 
     def train(
         self,
@@ -265,10 +275,10 @@ class RoleNode(Node):
             kept: See the module.
         """
         if steps is None:
-            is_client = self._handlers.group == "clients"
-            steps = self.local_steps if is_client else self._handlers.steps_per_round
-        name = update and self._handlers.name_of(update, "update")
-        self._operate("train", then=then, kept=kept, steps=operator.index(steps), update=name)
+            is_client = self._role.handlers.group == "clients"
+            steps = self.local_steps if is_client else self._role.handlers.steps_per_round
+        name = self._role.handler(update, "update")
+        self._role.operate(wire.Train(operator.index(steps), name, self._role.then(then, kept)))
 
     def evaluate(self, batches: int | None = None, *, then: Handler, kept: Values = None) -> None:
         """Measure ``event.loss`` on the next training batches, by default one pass, without a step.
@@ -277,26 +287,32 @@ class RoleNode(Node):
         time of a gradient, but leaves `last_gradient` unchanged.
         """
         count = None if batches is None else operator.index(batches)
-        self._operate("evaluate", then=then, kept=kept, batches=count)
+        self._role.operate(wire.Evaluate(count, self._role.then(then, kept)))
 
     def interrupt(self, *, then: Handler, kept: Values = None) -> None:
         """Discard the pending computation, and continue when it has stopped."""
-        self._operate("interrupt", then=then, kept=kept)
+        self._role.operate(wire.Interrupt(self._role.then(then, kept)))
 
     def finish_step(self) -> bool:
         """Count a step, or a server's update. Returns whether training continues."""
-        return self._operate("finish_step")
+        return self._role.operate(wire.FinishStep()).value
 
     def finish(self) -> None:
         """End training at this node early. No further handler runs."""
-        self._operate("finish")
+        self._role.operate(wire.Finish())
 
     # -- messages ----------------------------------------------------------------------------------
     # Waits return a number for `cancel`.
 
     def send(self, to: int, handler: Handler, values: Values = None) -> None:
         """Call an `on_message` handler of another node. The message may be lost."""
-        self._operate("send", values, node=to, handler=handler)
+        self._role.operate(
+            wire.Send(
+                self._role.node(to),
+                self._role.handlers.remote_name_of(handler),
+                self._role.values(values),
+            )
+        )
 
     def request(
         self,
@@ -314,8 +330,15 @@ class RoleNode(Node):
         If the node is lost, has finished or misses the `deadline` in seconds, the run fails.
         Without `required`, ``event.missing`` names the node instead.
         """
-        wait = {"deadline": deadline, "required": bool(required)}
-        return self._operate("request", values, then, kept, node=to, handler=handler, **wait)
+        operation = wire.Request(
+            self._role.node(to),
+            self._role.handlers.remote_name_of(handler),
+            wait_limits(None, deadline),
+            bool(required),
+            self._role.values(values),
+            self._role.then(then, kept),
+        )
+        return self._role.operate(operation).value
 
     def gather(
         self,
@@ -333,8 +356,14 @@ class RoleNode(Node):
         It ends after `quorum` replies or `deadline` seconds; by default, when each node has replied
         or is lost.
         """
-        wait = {"quorum": quorum, "deadline": deadline}
-        return self._operate("gather", values, then, kept, nodes=group, handler=handler, **wait)
+        operation = wire.Gather(
+            self._role.nodes(group),
+            self._role.handlers.remote_name_of(handler),
+            wait_limits(quorum, deadline),
+            self._role.values(values),
+            self._role.then(then, kept),
+        )
+        return self._role.operate(operation).value
 
     def reply(
         self, values: Values = None, *, to: Sequence[float] | None = None, kind: str = "reply"
@@ -346,8 +375,10 @@ class RoleNode(Node):
             to: An earlier ``event.request``, to answer it in another chain of handlers.
             kind: Selects the declaration in `Protocol.messages`, and names it in recordings.
         """
-        request = None if to is None else [int(to[0]), int(to[1])]
-        self._operate("reply", values, to=request, kind=self._handlers.kind(kind))
+        request = None if to is None else wire.RequestId(int(to[0]), int(to[1]))
+        self._role.operate(
+            wire.Reply(request, self._role.handlers.kind(kind), self._role.values(values))
+        )
 
     def post(
         self,
@@ -367,8 +398,14 @@ class RoleNode(Node):
             round: By default, `step`. It must increase for each kind and receiver.
             best_effort: Never retransmit the message.
         """
-        post = self._post_arguments(kind, round, best_effort)
-        self._operate("post", values, nodes=group, **post)
+        operation = wire.Post(
+            self._role.nodes(group),
+            self._role.handlers.kind(kind),
+            self._round(round),
+            bool(best_effort),
+            self._role.values(values),
+        )
+        self._role.operate(operation)
 
     def collect(
         self,
@@ -386,9 +423,15 @@ class RoleNode(Node):
 
         With `best_effort`, it ends after ``communication.timeout``, and also delivers late posts.
         """
-        wait = {"quorum": quorum, "deadline": deadline}
-        post = self._post_arguments(kind, round, best_effort)
-        return self._operate("collect", None, then, kept, nodes=group, **wait, **post)
+        operation = wire.Collect(
+            self._role.nodes(group),
+            self._role.handlers.kind(kind),
+            self._round(round),
+            bool(best_effort),
+            wait_limits(quorum, deadline),
+            self._role.then(then, kept),
+        )
+        return self._role.operate(operation).value
 
     def exchange(
         self,
@@ -404,29 +447,39 @@ class RoleNode(Node):
         best_effort: bool = False,
     ) -> int:
         """`post` to other nodes, and `collect` their posts."""
-        group, post = list(group), self._post_arguments(kind, round, best_effort)
-        self.post(group, values, **post)
-        return self.collect(group, then=then, kept=kept, quorum=quorum, deadline=deadline, **post)
+        group, round = list(group), self._round(round)
+        self.post(group, values, kind=kind, round=round, best_effort=best_effort)
+        return self.collect(
+            group,
+            then=then,
+            kept=kept,
+            quorum=quorum,
+            deadline=deadline,
+            kind=kind,
+            round=round,
+            best_effort=best_effort,
+        )
 
     def after(self, seconds: float, *, then: Handler, kept: Values = None) -> int:
         """Continue after a simulated or real delay."""
-        return self._operate("after", None, then, kept, deadline=float(seconds))
+        operation = wire.After(nanoseconds(float(seconds)), self._role.then(then, kept))
+        return self._role.operate(operation).value
 
     def cancel(self, operation: float) -> None:
         """End a wait without its continuation. Ignores one that has ended."""
-        self._operate("cancel", wait=int(operation))
+        self._role.operate(wire.Cancel(int(operation)))
 
     # -- clients and sites, from the handler that `Clients.gather` calls until they answer ---------
 
     @property
     def local_steps(self) -> int:
         """The steps that ``protocol.local_steps`` or ``local_epochs`` ask of a client's round."""
-        return self._link.call("local_steps")
+        return self._link.call(wire.LocalSteps()).value
 
     @property
     def was_accepted(self) -> bool:
         """Whether the client's previous upload arrived in time; True before the first."""
-        return self._link.call("was_accepted")
+        return self._link.call(wire.WasAccepted()).value
 
     def upload(self, values: Values) -> None:
         """Like `reply`, for a result of training; the node then releases its model.
@@ -434,68 +487,18 @@ class RoleNode(Node):
         The model's buffers and the training metrics of the round are sent along.
         ``protocol.compressor`` applies to the fields of shape [P].
         """
-        self._operate("upload", values)
+        self._role.operate(wire.Upload(self._role.values(values)))
 
     # -- implementation ----------------------------------------------------------------------------
 
-    def _progress_value(self, name: str) -> Any:
-        if not self._progress:
-            self._progress.update(self._link.call("progress"))
-        return self._progress[name]
-
     def _group(self, kind: type, group: str, *attributes: str) -> Any:
         name = f"node.{kind.__name__.lower()}"
-        if self._handlers.group != group:
+        if self._role.handlers.group != group:
             raise ProtocolError(f'{name} needs the class attribute group = "{group}"')
         if self._attribute not in attributes:
             who = "training nodes" if "state" in attributes else "servers"
             raise ProtocolError(f"node {self.id} has no {name}; only {who} do")
-        return kind(self)
+        return kind(self._role)
 
-    def _post_arguments(self, kind: str, round: int | None, best_effort: bool) -> dict[str, Any]:
-        return {
-            "kind": self._handlers.kind(kind),
-            "round": self.step if round is None else operator.index(round),
-            "best_effort": bool(best_effort),
-        }
-
-    def _operate(
-        self,
-        operation: str,
-        values: Values = None,
-        then: Handler | None = None,
-        kept: Values = None,
-        **arguments: Any,
-    ) -> Any:
-        """Convert the arguments that operations share, and call the program."""
-        values = _as_dict(values, "a message")
-        values.update({f"kept: {name}": x for name, x in _as_dict(kept, "kept").items()})
-        if then is not None:
-            arguments["then"] = self._handlers.name_of(then, "then")
-        if "handler" in arguments:
-            arguments["handler"] = self._handlers.remote_name_of(arguments["handler"])
-        if "node" in arguments:
-            arguments["node"] = self._node_id(arguments["node"])
-        if "nodes" in arguments:
-            arguments["nodes"] = [self._node_id(x) for x in arguments["nodes"]]
-        if (quorum := arguments.pop("quorum", None)) is not None:
-            if operator.index(quorum) < 1:
-                raise ProtocolError(f"the quorum must be at least 1, not {quorum}")
-            arguments["quorum"] = operator.index(quorum)
-        if (seconds := arguments.pop("deadline", None)) is not None:
-            if not 0 <= seconds <= 1e9:
-                raise ProtocolError(f"a delay must be from 0 to 1e9 seconds, not {seconds}")
-            arguments["deadline"] = math.floor(float(seconds) * 1e9 + 0.5)
-        self._progress.clear()
-        return self._link.call(operation, values, **arguments)
-
-    def _node_id(self, node: Any) -> int:
-        if node != int(node) or not 0 <= node < self.nodes:
-            raise ProtocolError(f"there is no node {node}; the ids are 0 to {self.nodes - 1}")
-        return int(node)
-
-
-def _as_dict(values: Values, what: str) -> dict[str, Value]:
-    if values is not None and not isinstance(values, Mapping):
-        raise ProtocolError(f"{what} must be a dict, not {type(values).__name__}")
-    return dict(values or {})
+    def _round(self, round: int | None) -> int:
+        return self.step if round is None else operator.index(round)

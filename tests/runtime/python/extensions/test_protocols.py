@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from torch.testing import assert_close
 
+from caps_runtime._worker.user_code.hidden_state import ChangeWatch
+
 EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/protocols"
 DSGD = f"protocol.python={EXAMPLES}/dsgd.py:DSGD"
 FEDPROX = f"protocol.python={EXAMPLES}/fedprox.py:FedProx"
@@ -77,6 +79,37 @@ def test_a_broadcast_is_read_only(sandbox):
     assert "in upload: client.received['weights'] is read-only" in output
 
 
+@pytest.mark.parametrize(
+    ("change", "path"),
+    [
+        ("unrelated = 1", None),
+        ("limit = 2", "limit"),
+        ("Own.added = 1", "Own.added"),
+        ("Own.count()", "Own.count.calls"),
+        ("Own.method.cache = 1", "Own.method.cache"),
+        ("Own.method.__defaults__ = (2,)", "Own.method.__defaults__"),
+    ],
+)
+def test_a_change_of_shared_code_is_found(change, path):
+    source = """
+def counter(calls):
+    def count():
+        nonlocal calls
+        calls += 1
+    return count
+class Own:
+    count = counter(0)
+    def method(self, factor=1):
+        return factor * limit
+"""
+    scope = {"limit": 1}
+    exec(compile(source, __file__, "exec"), scope)
+    watch = ChangeWatch([("Own", scope["Own"])])
+    assert watch.changed_path() is None
+    exec(change, scope)
+    assert watch.changed_path() == path
+
+
 @pytest.fixture(scope="module")
 def noisy(shared_sandbox):
     shared_sandbox.train("protocols", NOISY, "recording.snapshot_steps=0")
@@ -131,6 +164,18 @@ def code(statement):
 
 def sending(expression):
     return [FAULTY, f"protocol.sending={json.dumps(expression)}"]
+
+
+def test_values_that_a_method_always_reads_need_no_request(sandbox):
+    checks = """
+requests, send = [], node._link._request
+node._link._request = lambda operation, log=requests, send=send: log.append(0) or send(operation)
+node.state["m"] += j.message["weights"]
+node.average_weights()
+node.optimizer_step(node.gradient + node.state["m"])
+assert len(requests) == (3 if node.step else 7), len(requests)
+"""
+    sandbox.train("protocols", *code(checks))
 
 
 def test_neighbors_that_have_sent_nothing_are_listed(sandbox):

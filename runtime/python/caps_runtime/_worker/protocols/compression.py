@@ -15,6 +15,7 @@ from typing import Any
 import torch
 
 from ..errors import ProtocolError
+from ..transport import protocol_wire as wire
 from ..transport.tensors import DTYPES
 from .node_link import NodeLink, as_tensor
 
@@ -24,9 +25,9 @@ _DTYPES = list(DTYPES.values())
 class Input:
     """A vector or its bytes, with the vector's length and dtype."""
 
-    def __init__(self, link: NodeLink, numel: int, dtype: str) -> None:
+    def __init__(self, link: NodeLink, vector: wire.CompressorInput) -> None:
         self.tensor: torch.Tensor = link.get("the compressor's input")
-        self.numel, self.dtype = numel, DTYPES[dtype]
+        self.numel, self.dtype = vector.numel, vector.dtype
 
 
 class Codec:

@@ -12,6 +12,7 @@ from typing import Any
 
 from ... import compressor, protocol
 from ..errors import TaskError
+from ..transport import protocol_wire as wire
 from ..transport.tensors import DTYPE_NAMES
 from ..user_code.loading import check_version, import_source, source_code
 from ..user_code.sources import SOURCES
@@ -26,6 +27,13 @@ _BASES = {
         protocol.Protocol,
         compressor.Compressor,
     )
+}
+#: By the keys of `_BASES`.
+_TRAITS = {
+    "peer": wire.PeerTraits,
+    "federated": wire.FederatedTraits,
+    "protocol": wire.RoleTraits,
+    "compressor": wire.CompressorTraits,
 }
 #: By `kind_of`.
 _REQUIRED_METHODS = {
@@ -91,7 +99,7 @@ def kind_of(cls: type) -> str:
     return _trait("group", cls.group, "") if cls._kind == "protocol" else cls._kind
 
 
-def handlers_of(cls: type) -> list[dict[str, Any]]:
+def handlers_of(cls: type) -> list[wire.Handler]:
     return describe_handlers(own_classes(cls)) if cls._kind == "protocol" else []
 
 
@@ -105,16 +113,28 @@ def own_attributes(cls: type) -> dict[str, Any]:
     return {name: x for base in reversed(own_classes(cls)) for name, x in vars(base).items()}
 
 
-def describe_options(cls: type) -> list[dict[str, Any]]:
+def describe_options(cls: type) -> list[wire.Option]:
     result = []
     for name, x in own_attributes(cls).items():
         if _is_option(x):
             _check_option(name, x)
-            result.append({"name": name, **dataclasses.asdict(x)})
+            result.append(wire.Option(name, x.doc, _domain(x)))
     return result
 
 
-def describe_instance(instance: Any) -> dict[str, Any]:
+def _domain(
+    option: Any,
+) -> wire.FlagOption | wire.IntegerOption | wire.RealOption | wire.TextOption:
+    if type(option.default) is bool:
+        return wire.FlagOption(option.default)
+    if type(option.default) is int:
+        return wire.IntegerOption(option.default, option.min, option.max)
+    if type(option.default) is float:
+        return wire.RealOption(option.default, option.min, option.max)
+    return wire.TextOption(option.default, list(option.choices), option.path)
+
+
+def describe_instance(instance: Any) -> wire.InstanceDescription:
     """Returns the traits and the state, which may depend on the options."""
     base = _BASES[instance._kind]
     values = {name: getattr(instance, name) for name in _traits_of(base)}
@@ -124,10 +144,17 @@ def describe_instance(instance: Any) -> dict[str, Any]:
         is_state = name.endswith("state")
         result[name] = _state(name, value) if is_state else _trait(name, value, getattr(base, name))
     sizes += _implied_sizes(instance)
-    result["field_sizes"] = [{"name": name, "size": size} for name, size in sizes]
     if not 0 < (fraction := result.get("retained_fraction", 1)) <= 1:
         raise TaskError(f"'retained_fraction' must be above 0 and at most 1, not {fraction}")
-    return result
+    result.pop("protocol_version")
+    capabilities = [result.pop(field.name, None) for field in dataclasses.fields(wire.Capabilities)]
+    return wire.InstanceDescription(
+        capabilities=wire.Capabilities(*capabilities),
+        states={name: result.pop(name) for name in values if name.endswith("state")},
+        modes=list(result.pop("modes", ())),
+        field_sizes=[wire.FieldSize(name, rule) for name, rule in sizes],
+        traits=_TRAITS[instance._kind](**result),
+    )
 
 
 def _traits_of(base: type) -> list[str]:
@@ -170,7 +197,7 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         own = {name: x for name, x in fields.items() if type(x).__name__ == "Optimizer"}
         optimizers += [_optimizer(attribute, *x) for x in own.items()]
         values[attribute] = {k: x for k, x in fields.items() if k not in own}
-    _assign_keys(optimizers, [x["name"] for x in describe_options(cls)])
+    _assign_keys(optimizers, [x.name for x in describe_options(cls)])
     if "async" in _trait("modes", values["modes"], ()) and "answer_neighbor" not in own_attributes(
         cls
     ):
@@ -180,7 +207,7 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         )
     for key in ("reported_weights", "reported_buffers"):
         if (name := values[key]) != "" and not any(
-            x["name"] == name and not x["per_neighbor"] for x in _state("state", values["state"])
+            x.name == name and not x.per_neighbor for x in _state("state", values["state"])
         ):
             raise TaskError(f"'{key}' must name a per-node entry of 'state': {name!r}")
     reported = values["reported_weights"]
@@ -193,35 +220,35 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         )
     messages = _messages(values.pop("messages"))
     compressed = values.pop("compressed_messages")
-    kinds = [*messages, *(x["name"] for x in handlers_of(cls) if x["is_remote"])]
+    kinds = [*messages, *(x.name for x in handlers_of(cls) if x.is_remote)]
     if not isinstance(compressed, (list, tuple)) or any(x not in kinds for x in compressed):
         raise TaskError(f"'compressed_messages' must list some of {kinds}, not {compressed!r}")
     return {"optimizers": optimizers, "messages": messages, "compressed_messages": compressed}
 
 
-def _optimizer(attribute: str, name: Any, x: Any) -> dict[str, Any]:
+def _optimizer(attribute: str, name: Any, x: Any) -> wire.Optimizer:
     if not (is_name(name) and _is_finite(x.lr) and _is_finite(x.momentum)):
         raise TaskError(f"optimizer {name!r} needs a plain name and finite numbers, but is {x!r}")
-    return {"attribute": attribute, "name": name, **vars(x), "nesterov": bool(x.nesterov)}
+    return wire.Optimizer(attribute, name, name, x.lr, x.momentum, bool(x.nesterov))
 
 
-def _assign_keys(optimizers: list[dict[str, Any]], options: list[str]) -> None:
+def _assign_keys(optimizers: list[wire.Optimizer], options: list[str]) -> None:
     """Gives each optimizer its key of [protocol], which is also the prefix of its options."""
     if len(optimizers) == 1:
-        optimizers[0]["key"] = "outer"
+        optimizers[0].key = "outer"
         return
     for optimizer in optimizers:
-        key = optimizer["key"] = optimizer["name"]
-        for other in [*options, *(x["name"] for x in optimizers if x is not optimizer)]:
+        key = optimizer.key
+        for other in [*options, *(x.name for x in optimizers if x is not optimizer)]:
             if f"{other}_".startswith(f"{key}_"):
                 raise TaskError(
-                    f"the optimizer '{key}' of '{optimizer['attribute']}' has the keys "
+                    f"the optimizer '{key}' of '{optimizer.attribute}' has the keys "
                     f"protocol.{key} and {key}_*, but another optimizer or an option is named "
                     f"'{other}'; rename one"
                 )
 
 
-def _messages(messages: Any) -> dict[str, list[dict[str, Any]] | None]:
+def _messages(messages: Any) -> dict[str, list[wire.MessageField] | None]:
     if not isinstance(messages, Mapping):
         raise TaskError(f"'messages' must map kinds of messages to fields, but is {messages!r}")
     result = {"post": None, "reply": None}
@@ -238,20 +265,20 @@ def _messages(messages: Any) -> dict[str, list[dict[str, Any]] | None]:
     return result
 
 
-def _field(kind: str, name: str, x: Any) -> dict[str, Any]:
-    layout = _layout(f"field '{name}' of message '{kind}'", x, "P")
-    return {"name": name, "bounded": bool(x.bounded), "optional": bool(x.optional), **layout}
+def _field(kind: str, name: str, field: Any) -> wire.MessageField:
+    _check_layout(f"field '{name}' of message '{kind}'", field, "P")
+    shape = [None if extent == "P" else extent for extent in field.shape]
+    return wire.MessageField(name, shape, field.dtype, bool(field.bounded), bool(field.optional))
 
 
-def _layout(what: str, x: Any, *symbols: str) -> dict[str, Any]:
-    """Checks and returns the shape and dtype of a declaration."""
+def _check_layout(what: str, x: Any, *symbols: str) -> None:
+    """Checks the shape and dtype of a declaration."""
     if not isinstance(x.shape, (list, tuple)) or not all(
         extent in symbols or (type(extent) is int and 0 <= extent < 2**48) for extent in x.shape
     ):
         raise TaskError(f"{what}: the shape must be a tuple of extents, not {x.shape!r}")
     if x.dtype is not None and x.dtype not in list(DTYPE_NAMES):
         raise TaskError(f"{what}: the dtype must be a real torch.dtype, not {x.dtype!r}")
-    return {"shape": x.shape, "dtype": DTYPE_NAMES.get(x.dtype)}
 
 
 def _is_option(value: Any) -> bool:
@@ -317,7 +344,7 @@ def _trait(name: str, value: Any, default: Any) -> Any:
     return value
 
 
-def _state(attribute: str, fields: Any) -> list[dict[str, Any]]:
+def _state(attribute: str, fields: Any) -> list[wire.StateField]:
     if not hasattr(fields, "items") or not all(
         isinstance(name, str) and type(x).__name__ == "State" for name, x in fields.items()
     ):
@@ -333,13 +360,21 @@ def _state(attribute: str, fields: Any) -> list[dict[str, Any]]:
                 f'state \'{name}\' must start as "zeros", "weights", "buffers", "empty" or a '
                 f"finite number, not {x.initial!r}"
             )
-        layout = _layout(f"state '{name}'", x)
+        _check_layout(f"state '{name}'", x)
         if is_named and x.shape:
             raise TaskError(f"state '{name}' has a shape, so it must start as a number, such as 0")
         if not is_named and x.dtype and not x.shape:
             raise TaskError(f"state '{name}' is a scalar, which is a float; give it a shape")
-        flags = {key: bool(y) for key, y in vars(x).items() if key != "initial"}
-        if x.copied_on_join is None:  # the group decides
-            flags["copied_on_join"] = None
-        result.append({"name": name, "initial": x.initial, **flags, **layout})
+        result.append(
+            wire.StateField(
+                name=name,
+                initial=x.initial if is_named else "",
+                value=0 if is_named else x.initial,
+                per_neighbor=bool(x.per_neighbor),
+                reset_on_view_change=bool(x.reset_on_view_change),
+                copied_on_join=x.copied_on_join,
+                shape=list(x.shape),
+                dtype=x.dtype,
+            )
+        )
     return result

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Mapping
 from types import FunctionType
 from typing import Any
 
 from ..errors import ProtocolError, TaskError
+from ..transport import protocol_wire as wire
 
 #: The handlers that the runtime calls, by the groups in which it does.
 CALLBACKS = {
@@ -23,7 +23,7 @@ CALLBACKS = {
 _NOT_HANDLERS = ("validate", "cost")
 
 
-def describe_handlers(classes: list[type]) -> list[dict[str, Any]]:
+def describe_handlers(classes: list[type]) -> list[wire.Handler]:
     """Lists the methods that take a node and possibly an event, in definition order.
 
     `classes` are the protocol's own, the most derived first.
@@ -38,7 +38,7 @@ def describe_handlers(classes: list[type]) -> list[dict[str, Any]]:
         if (is_remote or name in CALLBACKS) and count not in (2, 3):
             raise TaskError(f"the handler '{name}' must take (self, node) or (self, node, event)")
         if count in (2, 3) and name not in _NOT_HANDLERS and not name.startswith("__"):
-            result.append({"name": name, "takes_event": count == 3, "is_remote": is_remote})
+            result.append(wire.Handler(name, takes_event=count == 3, is_remote=is_remote))
     return result
 
 
@@ -54,20 +54,18 @@ def is_name(name: Any) -> bool:
 
 
 class Handlers:
-    """What a `RoleNode` needs to know about its protocol.
+    """What a `RoleNode` needs to know about its protocol."""
 
-    Attributes:
-        optimizers: The "name" of each optimizer, and the "attribute" that declares it.
-    """
-
-    def __init__(self, instance: Any, handlers: list[dict], traits: Mapping[str, Any]) -> None:
-        self.group: str = instance.group
-        self.steps_per_round: int = traits["steps_per_round"]
-        self.optimizers: list[dict[str, Any]] = traits["optimizers"]
-        self._kinds = list(traits["messages"])
-        self._names = {getattr(instance, x["name"]): x["name"] for x in reversed(handlers)}
-        self._remote = {x["name"] for x in handlers if x["is_remote"]}
-        self._with_event = {x["name"] for x in handlers if x["takes_event"]}
+    def __init__(
+        self, instance: Any, handlers: list[wire.Handler], traits: wire.RoleTraits
+    ) -> None:
+        self.group = traits.group
+        self.steps_per_round: int = traits.steps_per_round
+        self.optimizers = traits.optimizers
+        self._kinds = list(traits.messages)
+        self._names = {getattr(instance, x.name): x.name for x in reversed(handlers)}
+        self._remote = {x.name for x in handlers if x.is_remote}
+        self._with_event = {x.name for x in handlers if x.takes_event}
 
     def takes_event(self, name: str) -> bool:
         return name in self._with_event

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import json
 import numbers
-import os
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Mapping
+from typing import Any, cast
 
 import numpy as np
 import torch
 
 from ..errors import ProtocolError
+from ..transport import protocol_wire as wire
 from ..transport.arena import Arena
 from ..transport.channel import Channel
-from ..transport.tensors import DTYPE_NAMES, DTYPES, decode, encode, is_storable
+from ..transport.tensors import is_storable
 
 _ALIGNMENT = 64
 
@@ -26,19 +25,18 @@ class NodeLink:
     comparing that copy, before each request that could observe them.
     """
 
-    def __init__(self, channel: Channel, arena: Arena, free: int, lent: dict[str, list]) -> None:
+    def __init__(self, channel: Channel, arena: Arena, request: wire.CallMethod) -> None:
         self._channel, self._arena = channel, arena
         #: The offset of the arena's unused part.
-        self._free = free
-        #: The places of values that the program sent in advance, until the first `call`.
-        self._lent: dict[str, list] | None = lent
-        #: The labels that were read until then.
-        self._first_reads: list[str] = []
+        self._free = request.free
+        #: The places of values that the program sent in advance, until the next `call`.
+        self._lent = request.lent
+        #: The labels that were read before the first `call`, and after each.
+        self._reads: list[list[str]] = [[]]
         #: The values that were read since the node last changed, by label.
         self._current: dict[str, Any] = {}
-        #: The arena offsets of the program's tensors, by address. Views keep addresses unique.
+        #: The arena offsets of the program's tensors, by address.
         self._offsets: dict[int, int] = {}
-        self._views: list[torch.Tensor] = []
         #: The tensors that were read, by address, with their labels.
         self._read: dict[int, list[tuple[torch.Tensor, str]]] = {}
         #: Other tensors that were assigned to the node, with their versions and labels.
@@ -46,32 +44,54 @@ class NodeLink:
 
     def get(self, label: str) -> Any:
         if label not in self._current:
-            if self._lent is not None:
-                self._first_reads.append(label)
-            if self._lent and label in self._lent:
-                value = self._view(*self._lent[label])
-            else:
-                value = self._request({"request": "get", "label": label})
+            place = self._lent.get(label)
+            if place is None:
+                place = cast(wire.Place, self._request(wire.GetValue(label, self._free)))
+            value = self._view(place)
+            self._reads[-1].append(label)
             if isinstance(value, torch.Tensor):
                 self._read.setdefault(value.data_ptr(), []).append((value, label))
             self._current[label] = value
         return self._current[label]
 
     def set(self, label: str, value: Any) -> None:
-        self.call("set", {label: value})
+        self.call(wire.SetValue(label, self.put(label, value)))
         if torch.is_tensor(value) and value.data_ptr() not in self._read and value.dim() > 0:
             version = 0 if value.is_inference() else value._version
             self._assigned = [x for x in self._assigned if x[2] != label]
             self._assigned.append((value, version, label))
 
-    def call(self, function: str, values: Any = None, **arguments: Any) -> Any:
-        """Calls a function of the node with named tensors and numbers, and JSON arguments."""
-        request = self._pack(function, {} if values is None else values)
-        self._current.clear()
-        self._lent = None
-        return self._request({**request, **arguments})
+    def put(self, name: str, value: Any) -> wire.Place:
+        """Stores an argument of the next `call`, unless it is in the arena. Errors quote `name`."""
+        if type(value) in (float, int) and isinstance(name, str):
+            return self._arena.write_number(value, self._allocate(8))
+        tensor = as_tensor(name, value)
+        if tensor.is_contiguous() and (offset := self._offsets.get(tensor.data_ptr())) is not None:
+            return wire.Place(tensor.dtype, list(tensor.shape), offset)
+        size = tensor.numel() * tensor.element_size()
+        place = wire.Place(tensor.dtype, list(tensor.shape), self._allocate(size))
+        self._arena.view(place).copy_(tensor)
+        return place
 
-    def finish(self, result: Mapping[str, Any]) -> dict[str, Any]:
+    def put_all(self, values: Any, what: str = "a message") -> list[wire.NamedPlace]:
+        """The same for tensors and numbers by name."""
+        if not isinstance(values, (dict, Mapping)):
+            raise ProtocolError(f"{what} must be a dict, not {type(values).__name__}")
+        return [wire.NamedPlace(name, self.put(name, value)) for name, value in values.items()]
+
+    def call(self, operation: wire.Operation[wire.Result]) -> wire.Result:
+        """Has the node perform an operation. Raises `ProtocolError` if it refuses."""
+        self._check_storage()
+        self._current.clear()
+        self._lent.clear()
+        self._reads.append([])
+        return cast(wire.Result, self._request(operation))
+
+    def fetch(self, operation: wire.Operation[wire.Place]) -> Any:
+        """Like `call`, but returns a tensor, or a number for one without dimensions."""
+        return self._view(self.call(operation))
+
+    def finish(self, result: Mapping[str, Any]) -> wire.Returned:
         """Returns the reply that ends the call."""
         for tensor, version, label in self._assigned:
             if not tensor.is_inference() and tensor._version != version:
@@ -79,42 +99,29 @@ class NodeLink:
                     f"a tensor was modified in place after it was assigned to {label}, which "
                     f"stores a copy; modify {label} itself, or compute a new tensor"
                 )
-        return {**self._pack("return", result), "first_reads": self._first_reads}
+        self._check_storage()
+        return wire.Returned(self.put_all(result), self._reads)
 
-    def _request(self, fields: dict[str, Any]) -> Any:
-        self._channel.send(encode({"fields": json.dumps(fields)}, {}))
-        if not (content := self._channel.receive()):
-            os._exit(0)  # the program has ended
-        reply = json.loads(decode(content)[0]["fields"])
-        self._free = reply["free"]
-        if "error" in reply:
-            raise ProtocolError(reply["error"])
-        return self._view(*reply["tensor"]) if "tensor" in reply else reply["value"]
+    def _request(self, operation: object) -> object:
+        self._channel.send(operation)
+        answer = self._channel.receive(wire.Answer)
+        self._free = answer.free
+        self._lent.update(answer.lent)
+        if isinstance(answer.outcome, wire.Refusal):
+            raise ProtocolError(answer.outcome.text)
+        return answer.outcome
 
-    def _view(self, dtype: str, shape: Sequence[int], offset: int) -> torch.Tensor | float:
-        tensor = self._arena.view(DTYPES[dtype], shape, offset)
-        if not shape:
-            return tensor.item()
-        self._offsets[tensor.data_ptr()] = offset
-        self._views.append(tensor.data)
+    def _view(self, place: wire.Place) -> torch.Tensor | float:
+        if not place.shape:
+            return self._arena.read_number(place)
+        tensor = self._arena.view(place)
+        self._offsets[tensor.data_ptr()] = place.offset
         return tensor
 
-    def _pack(self, request: str, values: Any) -> dict[str, Any]:
-        """Copies values to the unused part of the arena, unless they are in the arena."""
-        self._check_storage()
-        if not isinstance(values, Mapping):
-            raise ProtocolError(f"a message must be a dict, not {type(values).__name__}")
-        # Reading a field of a `Message` may advance `_free`.
-        tensors = {name: as_tensor(name, x) for name, x in values.items()}
-        packed, free = [], self._free
-        for name, x in tensors.items():
-            offset = self._offsets.get(x.data_ptr()) if x.is_contiguous() else None
-            if offset is None:
-                offset = free
-                self._arena.view(x.dtype, x.shape, offset).copy_(x)
-                free += -(-x.numel() * x.element_size() // _ALIGNMENT) * _ALIGNMENT
-            packed.append([name, DTYPE_NAMES[x.dtype], x.shape, offset])
-        return {"request": request, "values": packed}
+    def _allocate(self, size: int) -> int:
+        offset = self._free
+        self._free += (size // _ALIGNMENT + 1) * _ALIGNMENT
+        return offset
 
     def _check_storage(self) -> None:
         for address, tensors in self._read.items():

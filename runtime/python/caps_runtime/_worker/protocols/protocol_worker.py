@@ -5,15 +5,16 @@ from __future__ import annotations
 import hashlib
 import json
 import numbers
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import torch
 
 from ... import messages, nodes, protocol, role_node
 from ..errors import CorruptModelError, ProtocolError, TaskError
+from ..transport import protocol_wire as wire
 from ..transport.arena import Arena
-from ..transport.channel import Channel
-from ..transport.tensors import Reply, RequestHandler, Tensors
+from ..transport.channel import Channel, RequestHandler
 from ..user_code.generators import Generators
 from ..user_code.hidden_state import ChangeWatch
 from ..user_code.reproducibility import seed_generators
@@ -22,65 +23,60 @@ from . import compression, declarations
 from .handlers import Handlers
 from .node_link import NodeLink
 
-#: Builds the arguments of methods from their descriptions, by kind.
-_ARGUMENTS = {
-    "peer": nodes.PeerNode,
-    "client": nodes.FederatedClient,
-    "server": nodes.FederatedServer,
-    "neighbor": nodes.Neighbor,
-    "message": nodes.Message,
-    "event": messages.Event,
-    "vector": compression.Input,
-    "setting": lambda link, **fields: protocol.NodeSetting(**fields),
+#: Builds the arguments of methods from their descriptions.
+_ARGUMENTS: dict[type, Callable[[NodeLink, Any], Any]] = {
+    wire.PeerNode: nodes.PeerNode,
+    wire.FederatedClient: nodes.FederatedClient,
+    wire.FederatedServer: nodes.FederatedServer,
+    wire.Message: lambda link, message: nodes.Message(link, message.label, message.names),
+    wire.Event: messages.Event,
+    wire.CompressorInput: compression.Input,
+    wire.NodeSetting: lambda _, setting: protocol.NodeSetting(**vars(setting)),
 }
 
 
 class ProtocolWorker(RequestHandler):
-    """Receives `load`, then the other requests in any order. `options` is a JSON object."""
+    """Receives `load`, then the other requests in any order."""
+
+    records = wire
 
     def __init__(self, channel: Channel, memory_fd: int) -> None:
         self._channel = channel
         self._arena = Arena(memory_fd)
         self._instances: dict[str, ProtocolInstance] = {}
 
-    def load(self, _: Tensors, entry_point: str) -> Reply:
+    def load(self, request: wire.Load) -> wire.ClassDescription:
         """Imports the class, and returns what does not depend on options."""
         seed_generators(0)
-        self._class, code = declarations.load_protocol(entry_point)
-        return {
-            "kind": declarations.kind_of(self._class),
-            "handlers": declarations.handlers_of(self._class),
-            "digest": hashlib.sha256(b"".join(code)).hexdigest(),
-            "origin": [entry_point, SOURCES.digests()],
-            "options": declarations.describe_options(self._class),
-            "attributes": sorted(declarations.own_attributes(self._class)),
-        }, {}
+        self._class, code = declarations.load_protocol(request.entry_point)
+        return wire.ClassDescription(
+            kind=declarations.kind_of(self._class),
+            handlers=declarations.handlers_of(self._class),
+            digest=hashlib.sha256(b"".join(code)).hexdigest(),
+            file_digests=SOURCES.digests(),
+            options=declarations.describe_options(self._class),
+            attributes=sorted(declarations.own_attributes(self._class)),
+        )
 
-    def configure(self, _: Tensors, options: str) -> Reply:
+    def configure(self, request: wire.Configure) -> wire.InstanceDescription:
         """Returns the traits and the declared state."""
-        return self._instance(options).traits, {}
+        return self._instance(request.options).description
 
-    def count_elements(self, _: Tensors, options: str, field: str, shapes: list) -> Reply:
+    def count_elements(self, request: wire.CountElements) -> wire.Integer:
         """Calls a function of ``field_sizes``."""
-        count = self._instance(options).protocol.field_sizes[field](list(map(tuple, shapes)))
+        function = self._instance(request.options).protocol.field_sizes[request.field]
+        count = function(list(map(tuple, request.shapes)))
         if not isinstance(count, numbers.Real) or not 0 <= count < 2**62:
             raise TaskError(f"it must return a number of elements, not {count!r}")
-        return {"elements": int(count)}, {}
+        return wire.Integer(int(count))
 
-    def call(
-        self,
-        _: Tensors,
-        options: str,
-        method: str,
-        seed: int,
-        arguments: list,
-        returns: bool,
-        **arena: Any,
-    ) -> Reply:
-        """Runs a method, which sends requests of its own in place of the reply."""
-        instance, link = self._instance(options), NodeLink(self._channel, self._arena, **arena)
-        proxies = instance.make_arguments(link, arguments)
-        instance.generators.seed(seed)
+    def call_method(self, request: wire.CallMethod) -> wire.Returned:
+        """Runs a method, which sends its operations ahead of the reply."""
+        method, returns = request.method, request.returns
+        instance = self._instance(request.options)
+        link = NodeLink(self._channel, self._arena, request)
+        proxies = instance.make_arguments(link, request.arguments)
+        instance.generators.seed(request.seed)
         try:
             result = getattr(instance.target, method)(*proxies)
             if not returns and result is not None:
@@ -91,7 +87,7 @@ class ProtocolWorker(RequestHandler):
                 raise
             raise TaskError(str(error)) from None
         instance.check_unchanged()
-        return reply, {}
+        return reply
 
     def _instance(self, options: str) -> ProtocolInstance:
         if options not in self._instances:
@@ -108,13 +104,13 @@ class ProtocolInstance:
         vars(self.protocol).update(options)
         self.protocol.__init__()
         vars(self.protocol)["_frozen"] = True
-        self.traits = declarations.describe_instance(self.protocol)
+        self.description = declarations.describe_instance(self.protocol)
         #: The object whose methods the program calls.
         self.target = self.protocol
         if cls._kind == "compressor":
             self.target = compression.Codec(self.protocol)
-        if handlers := declarations.handlers_of(cls):
-            self.handlers = Handlers(self.protocol, handlers, self.traits)
+        if isinstance(traits := self.description.traits, wire.RoleTraits):
+            self.handlers = Handlers(self.protocol, declarations.handlers_of(cls), traits)
         classes = [(x.__name__, x) for x in declarations.own_classes(cls)]
         self._watch = ChangeWatch([("self", self.protocol), *classes])
         self.generators = Generators(self._watch.generators, torch.device("cpu"))
@@ -127,13 +123,15 @@ class ProtocolInstance:
                 "compute constants in __init__"
             )
 
-    def make_arguments(self, link: NodeLink, descriptions: list) -> list[Any]:
+    def make_arguments(self, link: NodeLink, records: Sequence[object]) -> list[Any]:
         """A neighbor that the node also lists is the same object."""
-        result = [self._make_argument(link, kind, fields) for kind, fields in descriptions]
-        listed = {x.id: x for x in getattr(result[0], "all_neighbors", ())}
-        return [listed.get(x.id, x) if isinstance(x, nodes.Neighbor) else x for x in result]
-
-    def _make_argument(self, link: NodeLink, kind: str, fields: dict[str, Any]) -> Any:
-        if kind == "role":
-            return role_node.RoleNode(link, self.handlers, **fields)
-        return _ARGUMENTS[kind](link, **fields)
+        result: list[Any] = []
+        for record in records:
+            if isinstance(record, wire.RoleNode):
+                result.append(role_node.RoleNode(link, self.handlers, record))
+            elif isinstance(record, wire.Neighbor):
+                listed = [peer for peer in result[0].all_neighbors if peer.id == record.id]
+                result.append(listed[0] if listed else nodes.Neighbor(link, record))
+            else:
+                result.append(_ARGUMENTS[type(record)](link, record))
+        return result

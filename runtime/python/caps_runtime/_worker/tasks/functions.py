@@ -17,6 +17,8 @@ from ..optimization.loans import Rates
 from ..protocols.declarations import load_protocol
 from ..protocols.node_link import as_tensor
 from ..protocols.protocol_worker import ProtocolInstance
+from ..transport.codec import decode
+from ..transport.protocol_wire import FunctionLocator
 from ..transport.tensors import Reply, Tensors
 from ..user_code.reproducibility import seed_generators
 from ..user_code.sources import SOURCES
@@ -137,18 +139,19 @@ def _attributes(model: torch.nn.Module) -> dict[str, str]:
 
 
 @functools.cache
-def _find(locator: str) -> tuple[ProtocolInstance, Callable[..., Any], bool]:
+def _find(locator: bytes) -> tuple[ProtocolInstance, Callable[..., Any], bool]:
     """Returns the protocol, the method, and whether it takes values."""
-    fields = json.loads(locator)
-    instance = _instantiate(json.dumps(fields["origin"]), fields["options"])
-    function = getattr(instance.protocol, fields["name"])
-    return instance, function, instance.handlers.takes_event(fields["name"])
+    found = decode(locator, FunctionLocator)
+    instance = _instantiate(found.entry_point, tuple(found.file_digests.items()), found.options)
+    function = getattr(instance.protocol, found.name)
+    return instance, function, instance.handlers.takes_event(found.name)
 
 
 @functools.cache
-def _instantiate(origin: str, options: str) -> ProtocolInstance:
-    entry_point, digests = json.loads(origin)
-    for path in [x for x, expected in digests.items() if SOURCES.digest(x) != expected]:
+def _instantiate(
+    entry_point: str, digests: tuple[tuple[str, str], ...], options: str
+) -> ProtocolInstance:
+    for path in [x for x, expected in digests if SOURCES.digest(x) != expected]:
         raise TaskError(f"{path} has changed since it was loaded; do not edit it during a run")
     seed_generators(0)
     return ProtocolInstance(load_protocol(entry_point)[0], json.loads(options))

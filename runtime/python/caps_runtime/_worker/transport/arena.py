@@ -1,4 +1,4 @@
-"""The shared memory through which the tensors of one request pass, apart from a model's own."""
+"""The shared memory through which the tensors of a protocol's method pass."""
 
 from __future__ import annotations
 
@@ -6,17 +6,13 @@ import functools
 import math
 import mmap
 import os
-from collections.abc import Mapping, Sequence
-from typing import Any
+import struct
 
 import torch
 
-from .tensors import DTYPE_NAMES, DTYPES
+from .protocol_wire import Place
 
-#: A vector's dtype as in safetensors, number of elements and offset in bytes.
-Place = Sequence[Any]
-
-_ALIGNMENT = 64
+_NUMBER = struct.Struct("d")
 
 
 class Arena:
@@ -24,59 +20,35 @@ class Arena:
 
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd
-        self._memory: mmap.mmap | bytes = b""
-        #: Of all mappings so far, because views keep the earlier ones alive.
-        self._addresses: list[range] = []
+        #: The earlier ones stay mapped, so that no other tensor gets the address of a view.
+        self._mappings: list[mmap.mmap] = []
 
-    def view(self, dtype: torch.dtype, shape: Sequence[int], offset: int) -> torch.Tensor:
-        """The result stays valid when the file grows. `offset` is in bytes."""
-        count = math.prod(shape)
+    def view(self, place: Place) -> torch.Tensor:
+        """The result stays valid when the file grows."""
+        dtype, shape, count = place.dtype, place.shape, math.prod(place.shape)
         if count == 0:
             return torch.empty(shape, dtype=dtype, device="cpu")
-        if (end := offset + count * _element_size(dtype)) > len(self._memory):
-            if os.fstat(self._memory_fd).st_size < end:
-                os.ftruncate(self._memory_fd, 2 * end)
-            self._memory = mmap.mmap(self._memory_fd, 0)
-            first = torch.frombuffer(self._memory, dtype=torch.uint8).data_ptr()
-            self._addresses.append(range(first, first + len(self._memory)))
-        result = torch.frombuffer(self._memory, dtype=dtype, count=count, offset=offset)
+        memory = self._map(place.offset + count * _element_size(dtype))
+        result = torch.frombuffer(memory, dtype=dtype, count=count, offset=place.offset)
         return result if len(shape) == 1 else result.view(shape)
 
-    def vector(self, place: Place) -> torch.Tensor:
-        name, numel, offset = place
-        return self.view(DTYPES[name], (numel,), offset)
+    def read_number(self, place: Place) -> float:
+        """Returns a tensor without dimensions as a number, if possible without PyTorch's cost."""
+        if place.dtype != torch.float64:
+            return self.view(place).item()
+        return float(_NUMBER.unpack_from(self._map(place.offset + _NUMBER.size), place.offset)[0])
 
-    def store(
-        self, tables: Sequence[Mapping[str, list[torch.Tensor]]], offset: int
-    ) -> list[dict[str, Place]]:
-        """Writes each list of tensors as one vector, in the order in which the program does.
+    def write_number(self, value: float, offset: int) -> Place:
+        _NUMBER.pack_into(self._map(offset + _NUMBER.size), offset, value)
+        return Place(torch.float64, [], offset)
 
-        A tensor that is a view of its place needs no copy. Returns the places.
-        """
-        result, moves = [], []
-        for table in tables:
-            result.append(places := {})
-            for name, tensors in sorted(table.items()):
-                sizes = [x.numel() for x in tensors]
-                offset += -offset % _ALIGNMENT
-                places[name] = DTYPE_NAMES[tensors[0].dtype], sum(sizes), offset
-                offset = _end(places[name])
-                for part, x in zip(self.vector(places[name]).split(sizes), tensors):
-                    if not self._contains(x):
-                        moves.append((part, x.detach()))
-                    elif x.data_ptr() != part.data_ptr() or not x.is_contiguous():
-                        moves.append((part, x.detach().clone()))  # another may overwrite it
-        for part, x in moves:
-            part.view(x.shape).copy_(x)
-        return result
-
-    def _contains(self, tensor: torch.Tensor) -> bool:
-        return tensor.is_cpu and any(tensor.data_ptr() in x for x in self._addresses)
-
-
-def _end(place: Place) -> int:
-    name, numel, offset = place
-    return offset + numel * _element_size(DTYPES[name])
+    def _map(self, size: int) -> mmap.mmap:
+        """Returns at least `size` bytes."""
+        if not self._mappings or size > len(self._mappings[-1]):
+            if os.fstat(self._memory_fd).st_size < size:
+                os.ftruncate(self._memory_fd, 2 * size)
+            self._mappings.append(mmap.mmap(self._memory_fd, 0))
+        return self._mappings[-1]
 
 
 @functools.cache

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import io
 import os
 import socket
 import sys
@@ -18,7 +19,9 @@ class Channel:
     """Exchanges messages, each preceded by its 64-bit size."""
 
     def __init__(self, connection: socket.socket) -> None:
-        self._stream = connection.makefile("rwb")
+        # Unlike the files of `socket.makefile`, this one runs no Python code.
+        file = io.FileIO(connection.detach(), "r+")
+        self._stream = io.BufferedRWPair(file, file)
         self._sources: list[LoadedSource] = []
 
     def next_message(self) -> bytes:

@@ -11,7 +11,22 @@ import operator
 import re
 import struct
 from collections.abc import Callable
-from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    NamedTuple,
+    NewType,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+)
+
+if TYPE_CHECKING:
+    from torch import dtype as DType
+else:  # the package imports records, but not PyTorch
+    DType = NewType("DType", object)
 
 UInt64 = Annotated[int, "unsigned"]
 #: The consecutive pieces of a message. Large tensors are not copied to form one.

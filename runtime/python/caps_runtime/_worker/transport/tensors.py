@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 import torch
 
-from .codec import CODECS, Codec, Parts, codec_of
+from .codec import CODECS, Codec, DType, Parts, codec_of
 
 Tensors = dict[str, torch.Tensor]
 
@@ -110,5 +110,5 @@ def _read_tensor(message: bytes, offset: int) -> tuple[torch.Tensor, int]:
 
 
 _TEXT, _SHAPE = codec_of(str), codec_of(list[int])
-CODECS[torch.dtype] = Codec(_write_dtype, _read_dtype)
+CODECS[DType] = Codec(_write_dtype, _read_dtype)
 CODECS[torch.Tensor] = Codec(_write_tensor, _read_tensor)

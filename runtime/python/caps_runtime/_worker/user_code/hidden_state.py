@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import gc
 import itertools
 import logging
+import operator
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from types import FunctionType, MethodType, ModuleType
@@ -73,16 +75,54 @@ class ChangeWatch:
                 self._watched.append((path, value, contents))
             own = ((name, x) for name, x in contents.items() if not _is_foreign(x))
             queue.extend((_path(path, value, name), x) for name, x in own)
+        self._data = [entry for entry in self._watched if not _is_code(entry[1])]
+        self._code = _CodeWatch([value for _, value, _ in self._watched if _is_code(value)])
 
     def changed_path(self) -> str | None:
         """Names a value that has changed since construction, if there is one."""
-        for path, value, before in self._watched:
+        is_code_unchanged = self._code.is_unchanged()
+        for path, value, before in self._data if is_code_unchanged else self._watched:
             now = _contents(value)
             for name in now if len(now) >= len(before) else before:
                 old, new = before.get(name, before), now.get(name, now)
                 if old is not new and not (isinstance(old, _SCALARS) and repr(old) == repr(new)):
                     return _path(path, value, name)
+        if not is_code_unchanged:  # in a harmless way, such as by a warning's registry
+            self._code.restart()
         return None
+
+
+class _CodeWatch:
+    """Tells quickly whether functions, classes and modules still refer to the same objects.
+
+    They are most of what a protocol reaches, and it is checked after each call of a method. A
+    check loops only in C, over live views of their namespaces.
+    """
+
+    def __init__(self, definitions: list[Any]) -> None:
+        self._definitions = definitions
+        self.restart()
+
+    def restart(self) -> None:
+        functions = [value for value in self._definitions if type(value) is FunctionType]
+        cells = [cell for function in functions for cell in function.__closure__ or ()]
+        self._owners = [*functions, *cells]
+        spaces = [vars(value) for value in self._definitions if hasattr(value, "__dict__")]
+        spaces += [function.__globals__ for function in functions if global_names(function)]
+        distinct = {id(space): space for space in spaces}.values()
+        self._views = [view for space in distinct for view in (space.keys(), space.values())]
+        self._before = self._references()
+
+    def is_unchanged(self) -> bool:
+        now = self._references()
+        return len(now) == len(self._before) and all(map(operator.is_, now, self._before))
+
+    def _references(self) -> list[Any]:
+        return [*itertools.chain.from_iterable(self._views), *gc.get_referents(*self._owners)]
+
+
+def _is_code(value: Any) -> bool:
+    return isinstance(value, (FunctionType, type, ModuleType, property, staticmethod, classmethod))
 
 
 def _path(parent: str, owner: Any, name: Any) -> str:
