@@ -37,13 +37,12 @@ TEST_CASE("only a whole message of the expected record is read",
   CHECK((received.masks == sent.masks));
   CHECK(received.values.equal(sent.values));
 
-  CHECK_THROWS_WITH(wire_reader{bytes}.as<stop>(),
-                    test::contains("not expected"));
+  CHECK_THROWS_WITH(wire_reader{bytes}.as<stop>(), contains("not expected"));
   CHECK_THROWS_WITH(wire_reader{bytes + ' '}.as<sample>(),
-                    test::contains("after its last field"));
+                    contains("after its last field"));
   for (size_t size = 0; size < bytes.size(); ++size)
     CHECK_THROWS_WITH(wire_reader{bytes.substr(0, size)}.as<sample>(),
-                      test::contains("ends within a field"));
+                      contains("ends within a field"));
 }
 
 } // namespace wire_codec_test

@@ -167,15 +167,7 @@ def sending(expression):
 
 
 def test_values_that_a_method_always_reads_need_no_request(sandbox):
-    checks = """
-requests, send = [], node._link._request
-node._link._request = lambda operation, log=requests, send=send: log.append(0) or send(operation)
-node.state["m"] += j.message["weights"]
-node.average_weights()
-node.optimizer_step(node.gradient + node.state["m"])
-assert len(requests) == (3 if node.step else 7), len(requests)
-"""
-    sandbox.train("protocols", *code(checks))
+    sandbox.train("protocols", "protocol.python=peers.py:CountingRequests")
 
 
 def test_neighbors_that_have_sent_nothing_are_listed(sandbox):

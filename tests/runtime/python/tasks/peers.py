@@ -104,6 +104,18 @@ class Faulty(caps.PeerProtocol):
         _ = calls, history, os, time  # the watch follows the names that a method uses
 
 
+class CountingRequests(Faulty):
+    """Has three operations and four reads, which are round trips only in the first step."""
+
+    def update(self, node):
+        requests, send = [], node._link._request
+        node._link._request = lambda operation: requests.append(operation) or send(operation)
+        node.state["m"] += node.neighbors[0].message["weights"]
+        node.average_weights()
+        node.optimizer_step(node.gradient + 0 * node.state["m"])
+        assert len(requests) == (3 if node.step else 7), requests
+
+
 class Returning(Faulty):
     def update(self, node):
         return node.weights
