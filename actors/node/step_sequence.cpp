@@ -6,6 +6,7 @@
 #include <ATen/ops/empty_like.h>
 #include <c10/util/ScopeExit.h>
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
@@ -15,6 +16,11 @@ namespace {
 
 std::atomic<int64_t> existing_sequences = 0;
 std::atomic<int64_t> running_sequences = 0;
+
+/// Several steps share the cost of a round trip. Those that a worker leaves are
+/// sent again, which is cheap only while they are few and small.
+constexpr size_t offered_steps_max = 16;
+constexpr size_t offered_samples_max = 4096;
 
 } // namespace
 
@@ -48,38 +54,49 @@ void step_sequence::train(bool is_speculative,
               .is_speculative = is_speculative});
 }
 
-step_record step_sequence::take_step(training_session& session, size_t index,
-                                     bool is_last) {
-  const auto& [step, batches, rate] = plan_[index];
-  optimizers_.set_rate(rate);
-  auto request = request_for(*environment_, batches, step);
-  request.measures_norm
-    = environment_->events != nullptr || environment_->is_elastic;
-  auto result = session.step(request, is_last);
-  result.summary = environment_->disclosures.release(
-    std::move(result.summary), std::ssize(batches.front().samples));
+std::vector<step_record> step_sequence::take_some(training_session& session,
+                                                  size_t first, size_t end) {
+  std::vector<session_step> offered;
+  for (size_t samples = 0;
+       offered.size() < std::min(end - first, offered_steps_max)
+       && samples < offered_samples_max;) {
+    const auto& [step, batches, rate] = plan_[first + offered.size()];
+    auto request = request_for(*environment_, batches, step);
+    request.measures_norm
+      = environment_->events != nullptr || environment_->is_elastic;
+    offered.push_back({std::move(request), rate.learning_rate, rate.position});
+    samples += batches.size() * batches.front().samples.size();
+  }
+  auto result = session.steps(offered, first + offered.size() == end);
+  for (auto index = first; auto& taken : result)
+    taken.summary = environment_->disclosures.release(
+      std::move(taken.summary),
+      std::ssize(plan_[index++].batches.front().samples));
   return result;
 }
 
 std::optional<step_record>
 step_sequence::take_steps(training_session& session) {
   duration spent{0};
-  for (size_t index = 0; !is_canceled_; ++index) {
+  for (size_t index = 0; !is_canceled_;) {
     // A new worker first repeats the steps of the one that was lost.
     auto is_new = !record(index);
     auto share
       = time_limit_ * running_sequences.load() / existing_sequences.load();
-    auto is_last = index + 1 == plan_.size() || (is_new && spent > share);
-    ++begun_;
-    auto taken = take_step(session, index, is_last);
-    spent += taken.time;
-    if (!std::isfinite(taken.summary.loss + taken.norm))
-      break;
-    if (is_last)
-      return taken;
+    auto end = is_new && spent > share ? index + 1 : plan_.size();
+    ++begun_; // also if it throws
+    auto records = take_some(session, index, end);
+    begun_ += records.size() - 1;
     std::lock_guard lock{mutex_};
-    if (is_new)
-      records_.push_back(std::move(taken));
+    for (auto& taken : records) {
+      spent += taken.time;
+      if (!std::isfinite(taken.summary.loss + taken.norm))
+        return std::nullopt;
+      if (++index == end)
+        return std::move(taken);
+      if (index > records_.size())
+        records_.push_back(std::move(taken));
+    }
     notify_if_due();
   }
   return std::nullopt;
@@ -146,8 +163,8 @@ void step_sequence::commit(size_t count, training_state& training) {
     optimizers_.visit_state(reader);
   });
   train(false, [&](training_session& session) {
-    for (size_t index = 0; index < count; ++index)
-      take_step(session, index, index + 1 == count);
+    for (size_t index = 0; index < count;)
+      index += take_some(session, index, count).size();
   });
   hand_over();
 }

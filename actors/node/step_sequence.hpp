@@ -64,7 +64,9 @@ public:
 
 private:
   void train(bool is_speculative, std::function<void(training_session&)> work);
-  step_record take_step(training_session& session, size_t index, bool is_last);
+  /// Takes at least one step from `first` on, of a session that stops at `end`.
+  std::vector<step_record> take_some(training_session& session, size_t first,
+                                     size_t end);
   /// Publishes all records but the last, which it returns.
   std::optional<step_record> take_steps(training_session& session);
   /// Needs the lock.

@@ -95,6 +95,13 @@ struct step_request {
   unshared_parameters unshared{};
 };
 
+/// A step of a `training_session`, with the settings of its optimizers.
+struct session_step {
+  step_request request{};
+  double learning_rate = 0;
+  int64_t schedule_position = 0;
+};
+
 /// A training task: a model and its loss, as functions of flat parameters
 /// [P], flat buffers [B] and sample indices. A task keeps no node state, so all
 /// nodes of a process share one. All functions are thread-safe and

@@ -7,11 +7,13 @@
 
 #include <chrono>
 #include <functional>
+#include <span>
 #include <utility>
 #include <vector>
 
 namespace caps {
 
+struct session_step;
 struct step_request;
 
 /// The parameters that a scenario's policies exclude from a node's weights.
@@ -33,17 +35,22 @@ struct step_record {
   std::chrono::nanoseconds time{0};
 };
 
-/// A node's model while it is in a worker. The optimizers step at their current
-/// learning rates.
+/// A node's model while it is in a worker. It ends with a last step or with
+/// one `call`; without these, `task::train` has no result.
 class training_session {
 public:
   virtual ~training_session() = default;
 
-  /// Has the same bits as `task::step_gradient` followed by `optimizer::step`.
-  /// @param is_last whether `task::train` returns this gradient
-  virtual step_record step(const step_request& request, bool is_last) = 0;
+  /// Takes the first of the `planned` steps, and as many others as fit into a
+  /// short time. Each has the same bits as `task::step_gradient` followed by
+  /// `optimizer::step`.
+  /// @param is_last whether the last of them, if it is taken, ends the session.
+  ///   `task::train` returns its gradient.
+  virtual std::vector<step_record> steps(std::span<const session_step> planned,
+                                         bool is_last) = 0;
 
-  /// Runs a function on the batches of `request`.
+  /// Runs a function on the batches of `request`, at the current learning
+  /// rates.
   /// @param seed of the random generators, if there is no batch
   /// @returns the summary has the function's value "loss", or else no samples
   virtual std::pair<function_result, gradient_summary>

@@ -29,6 +29,7 @@ caps_sources(engine GROUP tasks
   python_task.cpp
   python_training.cpp
   python_worker.cpp
+  shared_heap.cpp
   wire_codec.cpp
   worker_channel.cpp
   worker_pool.cpp)

@@ -1,45 +1,20 @@
 #include "runtime/bridge/python_optimizer.hpp"
 
-#include "models/io/safetensors_header.hpp"
 #include "models/io/state_archive.hpp"
-#include "models/tensor/state_values.hpp"
-#include "runtime/bridge/method_call.hpp"
-
-#include <ATen/ops/from_blob.h>
-
 #include "models/tensor/memory_traffic.hpp"
+#include "models/tensor/state_values.hpp"
+
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cinttypes>
 #include <cmath>
+#include <cstdio>
 #include <map>
 #include <sstream>
 #include <utility>
 
 namespace caps {
-
-nlohmann::json parameter_names(const parameter_layout* layout) {
-  auto result = nlohmann::json::array();
-  if (layout != nullptr)
-    for (const auto& entry : layout->entries())
-      result.push_back(entry.name);
-  return result;
-}
-
-nlohmann::json vector_transfer::put(const at::Tensor& vector) {
-  constexpr size_t alignment = 64;
-  auto offset = (end_ + alignment - 1) / alignment * alignment;
-  end_ = offset + vector.nbytes();
-  nlohmann::json result{dtype_name(vector.scalar_type()), vector.numel(),
-                        offset};
-  is_unchanged_ &= !copy_if_different(view(result), vector);
-  return result;
-}
-
-at::Tensor vector_transfer::view(const nlohmann::json& place) {
-  auto dtype = parse_dtype(place.at(0)).value();
-  auto numel = place.at(1).get<int64_t>();
-  auto bytes = static_cast<size_t>(numel) * c10::elementSize(dtype);
-  return at::from_blob(arena_.at(place.at(2), bytes), {numel}, dtype);
-}
 
 /// What all instances of an optimizer share.
 struct optimizer_recipe {
@@ -68,48 +43,93 @@ python_optimizer::python_optimizer(
   : optimizer(recipe->base_rate), recipe_(std::move(recipe)),
     layout_(std::move(layout)) {}
 
-nlohmann::json python_optimizer::lend(vector_transfer& transfer) const {
-  auto offset = transfer.end();
-  auto vectors = nlohmann::json::object();
-  for (const auto& [name, vector] : vectors_)
-    vectors[name] = transfer.put(vector);
-  return {
-    {"field", recipe_->field}, {"parameters", parameter_names(layout_.get())},
-    {"structure", structure_}, {"vectors", std::move(vectors)},
-    {"offset", offset},        {"is_unchanged", transfer.is_unchanged()}};
+lent_state python_optimizer::lend(python_worker& worker) const {
+  lent_state result{{.field = recipe_->field, .steps = steps_}};
+  if (!worker.is_whole(*layout_))
+    result.loan.parameters = worker.indices_of(layout_.get());
+  for (const auto& [name, vector] : vectors_) {
+    auto copy = worker.heap().copy_of(vector, vector.scalar_type());
+    result.loan.vectors[name] = wire_place(copy);
+    result.vectors[name] = std::move(copy.tensor);
+  }
+  if (worker.last_structure != structure_)
+    result.loan.structure = worker.last_structure = structure_;
+  return result;
 }
 
-nlohmann::json python_optimizer::rates() const {
+void python_optimizer::take_back(python_worker& worker, lent_state lent,
+                                 task_wire::returned_loan returned) {
+  if (returned.needed_vectors) {
+    // The worker still reads the loan's vectors.
+    auto outgrown = std::exchange(lent.vectors, {});
+    for (auto& [name, place] : *returned.needed_vectors) {
+      auto vector = worker.heap().empty(place.numel, place.dtype);
+      place.offset = vector.offset;
+      lent.vectors[name] = std::move(vector.tensor);
+    }
+    worker.call(task_wire::store_optimizer_state{*returned.needed_vectors});
+  }
+  vectors_ = std::move(lent.vectors);
+  steps_ = returned.steps;
+  if (returned.structure)
+    worker.last_structure = structure_ = std::move(*returned.structure);
+  if (returned.applied_rate)
+    applied_rate_ = returned.applied_rate;
+}
+
+task_wire::step_rates python_optimizer::rates() const {
   auto index = recipe_->index(schedule_position());
   auto scheduled = recipe_->base_rate * recipe_->factors[index];
-  return {{"position", schedule_position()},
-          {"hyperparameters", recipe_->hyperparameters[index]},
-          {"factor", scheduled != 0 ? learning_rate() / scheduled : 1.0},
-          {"learning_rate", learning_rate()}};
+  return {.position = schedule_position(),
+          .factor = scheduled != 0 ? learning_rate() / scheduled : 1.0,
+          .learning_rate = learning_rate(),
+          .hyperparameters = recipe_->hyperparameters[index]};
 }
 
-void python_optimizer::call(python_worker& worker, const std::string& method,
-                            nlohmann::json fields) {
-  vector_transfer transfer{worker};
-  worker_message request;
-  request.fields = std::move(fields);
-  request.fields["loan"] = lend(transfer);
-  auto reply = worker.call(method, std::move(request));
-  if (reply.fields.contains("state"))
-    take_back(reply.fields.at("state"), transfer);
+shared_vector python_optimizer::as_whole(python_worker& worker,
+                                         const at::Tensor& values) const {
+  if (worker.is_whole(*layout_))
+    return worker.heap().input(values, worker.dtype());
+  auto result = worker.new_vector();
+  worker.scatter(*layout_, values, result.tensor);
+  return result;
 }
 
 void python_optimizer::step(const at::Tensor& weights,
                             const at::Tensor& gradient,
                             const at::Tensor& next) {
-  auto skipped = skipped_tensors(*layout_, gradient);
   recipe_->run({gradient, weights}, [&](python_worker& worker) {
-    worker.write(worker.weights(), *layout_, weights);
-    worker.write(worker.gradient(), *layout_, gradient);
-    call(worker, "optimizer_step", {{"rates", rates()}, {"skipped", skipped}});
-    next.copy_(worker.read(worker.weights(), *layout_));
+    step_in(worker, weights, gradient, next);
   });
   count_step(weights.element_size());
+}
+
+void python_optimizer::step_in(python_worker& worker, const at::Tensor& weights,
+                               const at::Tensor& gradient,
+                               const at::Tensor& next) {
+  auto& heap = worker.heap();
+  auto direction = as_whole(worker, gradient);
+  auto skipped = skipped_tensors(*layout_, gradient);
+  auto target = worker.is_whole(*layout_) && !next.is_alias_of(gradient)
+                  ? heap.output(next, worker.dtype())
+                  : worker.new_vector();
+  // A step in place may fail halfway.
+  auto backup = target.tensor.is_alias_of(weights)
+                  ? heap.copy_of(weights, worker.dtype()).tensor
+                  : at::Tensor{};
+  worker.scatter(*layout_, weights, target.tensor);
+  try {
+    auto lent = lend(worker);
+    auto returned = worker.call(task_wire::optimizer_step{
+      target.offset, direction.offset, std::move(lent.loan), rates(),
+      std::move(skipped)});
+    take_back(worker, std::move(lent), std::move(returned));
+  } catch (...) {
+    if (backup.defined())
+      heap.copy(weights, backup);
+    throw;
+  }
+  heap.copy(next, worker.gather(*layout_, target.tensor));
 }
 
 void python_optimizer::count_step(int64_t element_size) const {
@@ -128,16 +148,22 @@ std::set<std::string> python_optimizer::state_names() {
 void python_optimizer::read_state(const std::string& name,
                                   const at::Tensor& result) {
   recipe_->run({}, [&](python_worker& worker) {
-    call(worker, "read_optimizer_state", {{"name", name}});
-    result.copy_(worker.read(worker.gradient(), *layout_));
+    auto values = worker.new_vector();
+    auto lent = lend(worker);
+    worker.call(
+      task_wire::read_optimizer_state{values.offset, lent.loan, name});
+    worker.heap().copy(result, worker.gather(*layout_, values.tensor));
   });
 }
 
 void python_optimizer::write_state(const std::string& name,
                                    const at::Tensor& value) {
   recipe_->run({}, [&](python_worker& worker) {
-    worker.write(worker.gradient(), *layout_, value);
-    call(worker, "write_optimizer_state", {{"name", name}});
+    auto values = as_whole(worker, value);
+    auto lent = lend(worker);
+    auto returned = worker.call(
+      task_wire::write_optimizer_state{values.offset, lent.loan, name});
+    take_back(worker, std::move(lent), std::move(returned));
   });
 }
 
@@ -147,7 +173,7 @@ void python_optimizer::visit_state(state_visitor& visitor) {
   std::string names;
   for (const auto& [name, vector] : vectors_)
     names += name + '\n';
-  visitor.bytes("structure", structure_);
+  visit_structure(visitor);
   visitor.bytes("names", names);
   if (dynamic_cast<state_reader*>(&visitor) != nullptr) {
     vectors_.clear();
@@ -162,21 +188,23 @@ void python_optimizer::visit_state(state_visitor& visitor) {
   }
 }
 
-void python_optimizer::take_back(const nlohmann::json& state,
-                                 vector_transfer& transfer) {
-  auto before = std::exchange(vectors_, {});
-  for (const auto& entry : state.at("vectors").items()) {
-    auto source = transfer.view(entry.value());
-    auto& own = before[entry.key()];
-    // A snapshot or another optimizer may hold the old version.
-    auto is_reusable
-      = own.defined() && own.use_count() == 1 && own.storage().use_count() == 1
-        && own.dtype() == source.dtype() && own.numel() == source.numel();
-    vectors_[entry.key()] = is_reusable ? own.copy_(source) : source.clone();
-  }
-  state.at("structure").get_to(structure_);
-  if (const auto& rate = state.at("rate"); !rate.is_null())
-    applied_rate_ = rate.get<double>();
+/// Snapshots have the steps and the structure in one JSON object. It is split
+/// as text, because Python's JSON may contain NaN.
+void python_optimizer::visit_structure(state_visitor& visitor) {
+  std::string text;
+  if (!structure_.empty())
+    text = fmt::format(R"({{"steps": {}, "state": {}}})", steps_, structure_);
+  visitor.bytes("structure", text);
+  steps_ = 0;
+  structure_.clear();
+  if (text.empty())
+    return;
+  auto start = 0;
+  std::sscanf(text.c_str(), R"({"steps": %18)" SCNd64 R"(, "state": %n)",
+              &steps_, &start);
+  if (start == 0 || !text.ends_with('}'))
+    throw input_error("the saved optimizer state is corrupt");
+  structure_.assign(text.begin() + start, text.end() - 1);
 }
 
 namespace {
@@ -207,12 +235,11 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
   if (!unit)
     return result;
   recipe->run({}, [&](python_worker& worker) {
-    worker_message request;
-    request.fields = {{"field", recipe->field}, {"steps", length}};
-    auto reply = worker.call("optimizer_schedule", request).fields;
-    reply.at("factors").get_to(recipe->factors);
-    reply.at("hyperparameters").get_to(recipe->hyperparameters);
-    reply.at("is_plain").get_to(recipe->is_plain);
+    auto table
+      = worker.call(task_wire::optimizer_schedule{recipe->field, length});
+    recipe->factors = std::move(table.factors);
+    recipe->hyperparameters = std::move(table.hyperparameters);
+    recipe->is_plain = table.is_plain;
   });
   result.rates.emplace(*unit, warm_up{}, [recipe](int64_t position) {
     return recipe->factors[recipe->index(position)];
@@ -221,35 +248,35 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
 }
 
 std::optional<task_optimizer>
-described_optimizer(const worker_message& description, const std::string& field,
-                    const worker_runner& run) {
-  const auto& all = description.fields.at("optimizers");
+described_optimizer(const task_wire::description& description,
+                    const std::string& field, const worker_runner& run) {
+  const auto& all = description.optimizers;
   if (!all.contains(field))
     return std::nullopt;
-  const auto& x = all.at(field);
+  const auto& own = all.at(field);
   std::optional<schedule_unit> unit;
-  if (const auto& interval = x.at("interval"); !interval.is_null())
+  if (const auto& interval = own.interval; interval.has_value())
     unit = interval == "epoch"     ? schedule_unit::epoch
            : interval == "percent" ? schedule_unit::percent
                                    : schedule_unit::step;
   optimizer_recipe recipe{run,
                           field,
-                          x.at("rate"),
-                          x.at("is_plain"),
-                          x.at("state_vectors"),
-                          x.at("state_names")};
+                          own.rate,
+                          own.is_plain,
+                          own.state_vectors,
+                          {own.state_names.begin(), own.state_names.end()}};
   return task_optimizer{
-    x.at("name"),
-    x.at("state_vectors"),
-    x.at("couples_tensors"),
+    own.name,
+    own.state_vectors,
+    own.couples_tensors,
     unit,
     std::bind_front(tabulate_schedule, std::move(recipe), unit),
-    x.at("sgd_momentum")};
+    own.sgd_momentum};
 }
 
 } // namespace
 
-task_optimizers python_optimizers(const worker_message& description,
+task_optimizers python_optimizers(const task_wire::description& description,
                                   const worker_runner& run) {
   return {described_optimizer(description, "optimizer", run),
           described_optimizer(description, "outer_optimizer", run)};

@@ -19,35 +19,16 @@ namespace caps {
 using worker_runner = std::function<void(
   at::TensorList vectors, const std::function<void(python_worker&)>& job)>;
 
-/// Returns the optimizers that a worker's reply to "describe" lists.
-task_optimizers python_optimizers(const worker_message& description,
+/// Returns the optimizers that a worker has described.
+task_optimizers python_optimizers(const task_wire::description& description,
                                   const worker_runner& run);
 
-/// Returns a JSON array, which is empty for null.
-nlohmann::json parameter_names(const parameter_layout* layout);
-
-/// Passes vectors through a worker's arena. Each is described by its dtype,
-/// size and offset.
-class vector_transfer {
-public:
-  explicit vector_transfer(python_worker& worker)
-    : arena_(worker.arena()), end_(worker.arena_start()) {}
-
-  nlohmann::json put(const at::Tensor& vector);
-
-  /// The result is valid until the next call.
-  at::Tensor view(const nlohmann::json& place);
-
-  /// The offset after the last vector.
-  size_t end() const noexcept { return end_; }
-
-  /// Whether the arena already had all vectors so far.
-  bool is_unchanged() const noexcept { return is_unchanged_; }
-
-private:
-  shared_arena& arena_;
-  size_t end_;
-  bool is_unchanged_ = true;
+/// A copy of an optimizer's state, which a worker updates. The original stays,
+/// in case the worker is lost.
+struct lent_state {
+  task_wire::optimizer_loan loan;
+  /// Own the memory of the loan's vectors.
+  std::map<std::string, at::Tensor> vectors{};
 };
 
 struct optimizer_recipe;
@@ -58,14 +39,16 @@ public:
   python_optimizer(std::shared_ptr<const optimizer_recipe> recipe,
                    std::shared_ptr<const parameter_layout> layout);
 
-  /// Puts the state into the arena, and returns the worker's `Loan`.
-  nlohmann::json lend(vector_transfer& transfer) const;
+  /// The loan must be part of the worker's next request.
+  lent_state lend(python_worker& worker) const;
 
-  /// Returns the worker's `Rates` of the next step.
-  nlohmann::json rates() const;
+  /// Returns the settings of the next step.
+  task_wire::step_rates rates() const;
 
-  /// Takes the state that a worker returns for a loan.
-  void take_back(const nlohmann::json& state, vector_transfer& transfer);
+  /// Adopts the updated state. It may need a further request, and changes
+  /// nothing if that fails.
+  void take_back(python_worker& worker, lent_state lent,
+                 task_wire::returned_loan returned);
 
   /// Reports the memory traffic of one step.
   /// @param element_size of the weights, in bytes
@@ -83,12 +66,15 @@ public:
   std::optional<double> applied_rate() const override { return applied_rate_; }
 
 private:
-  /// Calls a method with a loan, and takes back the state if it returns one.
-  void call(python_worker& worker, const std::string& method,
-            nlohmann::json fields);
+  /// Returns a read-only vector [P] with the `values` of `layout_`.
+  shared_vector as_whole(python_worker& worker, const at::Tensor& values) const;
+  void step_in(python_worker& worker, const at::Tensor& weights,
+               const at::Tensor& gradient, const at::Tensor& next);
+  void visit_structure(state_visitor& visitor);
 
   std::shared_ptr<const optimizer_recipe> recipe_;
   std::shared_ptr<const parameter_layout> layout_;
+  int64_t steps_ = 0;
   /// JSON that only workers interpret; empty before the first step.
   std::string structure_;
   /// The state's tensors, concatenated by kind, such as "exp_avg".

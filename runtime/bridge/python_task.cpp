@@ -6,7 +6,7 @@
 #include "runtime/bridge/worker_pool.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 
-#include <ATen/ops/tensor.h>
+#include <c10/util/accumulate.h>
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -21,26 +21,13 @@ namespace caps {
 
 namespace {
 
-/// Refers to samples by index, since only the workers have them.
-worker_message batch_request(const dataset& data,
-                             std::span<const int64_t> samples, uint64_t seed) {
-  worker_message result;
-  result.fields["seed"] = seed;
-  result.fields["split"] = dynamic_cast<const remote_dataset&>(data).split();
-  result.fields["samples"] = samples;
-  return result;
-}
-
-std::vector<int64_t> integers_of(const at::Tensor& x) {
-  return {x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel()};
-}
-
 class python_task final : public task {
 public:
   python_task(task_description description, python_worker_config config,
               std::unique_ptr<python_worker> first)
-    : task(std::move(description)), pool_(std::move(config), std::move(first)) {
-  }
+    : task(std::move(description)), heap_(config.heap),
+      allocation_(heap_, describe().start.weights.nbytes()),
+      pool_(std::move(config), std::move(first)) {}
 
   void reserve(size_t threads) const override { pool_.reserve(threads); }
 
@@ -64,12 +51,15 @@ public:
                           int64_t /*top*/) const override {
     if (samples.empty())
       return {};
-    auto message
-      = batch_request(data, samples, static_cast<uint64_t>(samples.front()));
-    auto reply = query("evaluate", weights, buffers, message);
-    const auto* values = reply.tensor("values").data_ptr<double>();
-    auto result = read_scores<evaluation_sum>(reply.fields, values);
-    reply.fields.at("count").get_to(result.count);
+    auto means
+      = query(weights, buffers,
+              task_wire::evaluate{.split = remote_split(data),
+                                  .samples = {samples.begin(), samples.end()}});
+    evaluation_sum result;
+    result.count = means.count;
+    result.loss = means.loss * means.count;
+    for (const auto& [name, mean] : means.metrics)
+      result.metrics[name] = mean * means.count;
     return result;
   }
 
@@ -78,22 +68,14 @@ public:
                                   const dataset& data,
                                   std::span<const int64_t> samples,
                                   int64_t batch_size) const override {
-    named_metrics result;
     if (!describe().has_whole_set_metrics)
-      return result;
-    worker_message request;
-    request.fields
-      = {{"split", dynamic_cast<const remote_dataset&>(data).split()},
-         {"batches", evaluation_chunks(samples, batch_size)}};
-    pool_.run("whole_set_metrics", [&](python_worker& worker) {
-      worker.assign(weights, buffers);
-      auto reply = worker.call("whole_set_metrics", request,
-                               1 + std::ssize(samples) / batch_size);
-      const auto* value = reply.tensor("values").data_ptr<double>();
-      for (const auto& name : reply.fields.at("metrics"))
-        result[name.get<std::string>()] = *value++;
-    });
-    return result;
+      return {};
+    task_wire::whole_set_metrics request{.split = remote_split(data)};
+    for (auto chunk : evaluation_chunks(samples, batch_size))
+      request.batches.emplace_back(chunk.begin(), chunk.end());
+    return query(weights, buffers, std::move(request),
+                 1 + std::ssize(samples) / batch_size)
+      .metrics;
   }
 
   model_prediction predict(const at::Tensor&, const at::Tensor&,
@@ -103,9 +85,15 @@ public:
 
   tensor_file state_dict(const at::Tensor& weights,
                          const at::Tensor& buffers) const override {
-    auto reply = query("state_dict", weights, buffers, {});
-    tensor_file result{std::move(reply.tensors), {}};
-    reply.fields.get_to(result.metadata);
+    auto host = weights.to(describe().start.weights.options());
+    auto reply = query(host, buffers, task_wire::state_dict{});
+    tensor_file result{{}, std::move(reply.metadata)};
+    for (const auto& [name, shape, value, start] : reply.tensors)
+      result.tensors.push_back(
+        {name,
+         value
+           ? *value
+           : host.narrow(0, start, c10::multiply_integers(shape)).view(shape)});
     return result;
   }
 
@@ -114,12 +102,12 @@ public:
                        const at::Tensor& buffers) const override {
     pool_.run("load_state_dict", [&](python_worker& worker) {
       // Non-persistent buffers are not in the file.
-      worker.assign(describe().start.weights, describe().start.buffers);
-      worker.call("load_state_dict",
-                  {{{"origin", origin}, {"metadata", contents.metadata}},
-                   contents.tensors});
-      weights.copy_(worker.weights());
-      buffers.copy_(worker.buffers());
+      auto model
+        = worker.copy_of(describe().start.weights, describe().start.buffers);
+      worker.call(task_wire::load_state_dict{model.offsets(), contents.metadata,
+                                             contents.tensors, origin});
+      heap_->copy(weights, model.weights.tensor);
+      heap_->copy(buffers, model.buffers.tensor);
     });
   }
 
@@ -127,29 +115,25 @@ public:
   /// directions and the warnings about them to `loaded`.
   void try_evaluation(const std::string& split, int64_t batch_size,
                       loaded_task& loaded) const {
-    worker_message request;
-    request.fields = {{"split", split}, {"batch_size", batch_size}};
+    constexpr int64_t max_batches = 32; // task.timeout applies to each
     const auto& start = describe().start;
-    pool_.run("try_evaluation", [&](python_worker& worker) {
-      constexpr int64_t max_batches = 32; // task.timeout applies to each
-      worker.assign(start.weights, start.buffers);
-      auto reply = worker.call("try_evaluation", request, max_batches);
-      reply.fields.at("higher_is_better").get_to(loaded.higher_is_better);
-      for (const auto& text : reply.fields.at("warnings"))
-        loaded.data.warnings.push_back(text);
-    });
+    auto findings = query(
+      start.weights, start.buffers,
+      task_wire::try_evaluation{.split = split, .batch_size = batch_size},
+      max_batches);
+    loaded.higher_is_better = std::move(findings.higher_is_better);
+    for (const auto& text : findings.warnings)
+      loaded.data.warnings.push_back(text);
   }
 
   /// Implements `dataset::load_node`. Other workers load the node on first use.
   node_data_summary load_node(int64_t node) const {
     node_data_summary result;
     pool_.run("load_node", [&](python_worker& worker) {
-      worker_message request;
-      request.fields["node"] = node;
-      auto reply = worker.call("load_node", request);
-      reply.fields.at("digest").get_to(result.digest);
-      reply.fields.at("warnings").get_to(result.warnings);
-      reply.fields.at("is_stream").get_to(result.is_stream);
+      auto reply = worker.call(task_wire::load_node{node});
+      result.digest = reply.digest;
+      result.warnings = std::move(reply.warnings);
+      result.is_stream = reply.is_stream;
     });
     return result;
   }
@@ -163,74 +147,60 @@ public:
   /// Implements `dataset::batches`.
   batch_list batches(int64_t node, std::span<const int64_t> samples,
                      int64_t pass) const {
-    worker_message request{
-      {{"node", node}, {"epoch", pass}},
-      {{"shard", at::tensor(at::IntArrayRef{samples.data(), samples.size()})}}};
-    worker_message reply;
-    pool_.run("batches", node, [&](python_worker& worker) {
-      reply = worker.call("batches", request);
-    });
-    return {integers_of(reply.tensor("samples")),
-            integers_of(reply.tensor("ends"))};
+    task_wire::batches request{node, pass, {samples.begin(), samples.end()}};
+    task_wire::epoch_batches reply;
+    pool_.run("batches", node,
+              [&](python_worker& worker) { reply = worker.call(request); });
+    return {std::move(reply.samples), std::move(reply.ends)};
   }
 
 private:
-  /// Calls a method that only reads the shared vectors.
-  worker_message query(const std::string& method, const at::Tensor& weights,
-                       const at::Tensor& buffers,
-                       const worker_message& request) const {
-    worker_message reply;
-    pool_.run(method, [&](python_worker& worker) {
-      worker.assign(weights, buffers);
-      reply = worker.call(method, request);
+  /// Sends a request that only reads a model.
+  template <class Request>
+  typename Request::reply query(const at::Tensor& weights,
+                                const at::Tensor& buffers, Request request,
+                                int64_t batch_count = 1) const {
+    typename Request::reply reply;
+    pool_.run(record_name<Request>(), [&](python_worker& worker) {
+      auto model = worker.share(weights, buffers);
+      request.model = model.offsets();
+      reply = worker.call(request, batch_count);
     });
     return reply;
   }
 
+  std::shared_ptr<shared_heap> heap_;
+  shared_allocation allocation_;
   mutable python_worker_pool pool_;
 };
 
-task_description describe_worker_task(const python_worker& worker,
+task_description describe_worker_task(const task_wire::description& description,
+                                      const heap_model& start,
                                       const scenario& config) {
-  const auto& fields = worker.description().fields;
   parameter_layout layout;
-  for (const auto& x : fields.at("parameters")) {
-    auto index
-      = layout.add(x.at("name"), x.at("shape"),
-                   parse_parameter_role(x.at("role").get<std::string>()));
-    for (const auto& alias : x.at("aliases"))
+  for (const auto& parameter : description.parameters) {
+    auto index = layout.add(parameter.name, parameter.shape,
+                            parse_parameter_role(parameter.role));
+    for (const auto& alias : parameter.aliases)
       layout.add_alias(alias, index);
   }
-  for (const auto& x : fields.at("buffers"))
-    layout.add_buffer({.name = x.at("name"),
-                       .shape = x.at("shape"),
-                       .policy = x.at("is_local") ? tensor_policy::local
-                                                  : tensor_policy::averaged,
-                       .is_averageable = x.at("is_averageable")});
-  for (const auto& x : fields.at("frozen"))
-    layout.add_frozen({x.at("name"), x.at("shape")});
+  for (const auto& buffer : description.buffers)
+    layout.add_buffer({.name = buffer.name,
+                       .shape = buffer.shape,
+                       .policy = buffer.is_local ? tensor_policy::local
+                                                 : tensor_policy::averaged,
+                       .is_averageable = buffer.is_averageable});
+  for (const auto& frozen : description.frozen)
+    layout.add_frozen({frozen.name, frozen.shape});
   return {.layout
           = with_parameter_roles(std::move(layout), config.parameter_roles),
-          .start = {worker.weights().clone(), worker.buffers().clone()},
+          .start = {start.weights.tensor, start.buffers.tensor.clone()},
           .is_dynamic = true,
           .is_fork_safe = false,
-          .has_whole_set_metrics = fields.at("has_whole_set_metrics"),
-          .has_custom_step = fields.at("has_custom_step"),
-          .clips_per_sample = fields.at("clips_per_sample"),
+          .has_whole_set_metrics = description.has_whole_set_metrics,
+          .has_custom_step = description.has_custom_step,
+          .clips_per_sample = description.clips_per_sample,
           .has_workers = true};
-}
-
-loaded_task adopt_worker(const scenario& scenario,
-                         std::unique_ptr<python_worker> first,
-                         python_worker_config config) {
-  dataset_pair data;
-  for (const auto& text : first->description().fields.at("warnings"))
-    data.warnings.push_back(text);
-  auto description = describe_worker_task(*first, scenario);
-  auto needs_float64 = first->weights().scalar_type() == at::kDouble;
-  return {std::make_shared<python_task>(std::move(description),
-                                        std::move(config), std::move(first)),
-          std::move(data), needs_float64};
 }
 
 /// Converts to Python's dialect of JSON, which has Infinity and NaN.
@@ -245,23 +215,23 @@ std::string inline_table_to_json(const std::string& text) {
 python_worker_config task_worker_config(const scenario& scenario) {
   auto servers = scenario.protocol.factory()->servers();
   auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
-  return {.settings
-          = {{"entry_point", scenario.task.python},
-             {"options", inline_table_to_json(scenario.task.arguments)},
-             {"seed", scenario.seed},
-             {"nodes", scenario.nodes},
-             {"node_sizes", scenario.node_sizes},
-             {"batch_size", scenario.batch_size},
-             {"drop_last", scenario.drop_last},
-             {"accumulation_steps", scenario.accumulation_steps},
-             {"splits_optimizer", splits_optimizer},
-             {"is_federated", servers.rounds.has_value()},
-             {"dtype", scenario.dtype},
-             {"autocast", scenario.task.autocast},
-             {"init_from", scenario.init_from},
-             {"privacy_level", scenario.privacy.level},
-             {"noises_uploads", scenario.privacy.noise_at == "clients"},
-             {"saves_frozen", scenario.checkpoint_tensors == "all"}},
+  return {.settings = {.seed = scenario.seed,
+                       .nodes = scenario.nodes,
+                       .batch_size = scenario.batch_size,
+                       .dtype = scenario.dtype,
+                       .autocast = scenario.task.autocast,
+                       .init_from = scenario.init_from,
+                       .entry_point = scenario.task.python,
+                       .options = inline_table_to_json(scenario.task.arguments),
+                       .node_sizes = scenario.node_sizes,
+                       .drop_last = scenario.drop_last,
+                       .accumulation_steps = scenario.accumulation_steps,
+                       .privacy_level = scenario.privacy.level,
+                       .noises_uploads = scenario.privacy.noise_at == "clients",
+                       .splits_optimizer = splits_optimizer,
+                       .is_federated = servers.rounds.has_value(),
+                       .saves_frozen = scenario.checkpoint_tensors == "all"},
+          .heap = std::make_shared<shared_heap>(),
           .sources = scenario.sources,
           .timeout = scenario.task.timeout};
 }
@@ -270,32 +240,42 @@ python_worker_config task_worker_config(const scenario& scenario) {
 
 loaded_task start_python_task(const scenario& scenario) {
   auto config = task_worker_config(scenario);
-  auto first = start_python_worker(config);
+  std::unique_ptr<python_worker> first;
+  heap_model start;
+  retry_on_worker_exit([&] {
+    first = std::make_unique<python_worker>(config);
+    start = first->fetch_model();
+  });
   auto description = first->description();
-  auto result = adopt_worker(scenario, std::move(first), std::move(config));
-  auto model = std::static_pointer_cast<const python_task>(result.model);
+  auto model = std::make_shared<python_task>(
+    describe_worker_task(description, start, scenario), std::move(config),
+    std::move(first));
+  loaded_task result{model, {}, description.dtype == at::kDouble};
   result.optimizers = python_optimizers(
     description, std::bind_front(&python_task::run_optimizer, model));
-  if (const auto& own = description.fields.at("privacy"); !own.is_null())
-    result.privacy = {own.at("noise_multiplier"), own.at("clip_norm")};
+  if (const auto& own = description.privacy)
+    result.privacy = {own->noise_multiplier, own->clip_norm};
   remote_dataset::requests requests;
   requests.batches = std::bind_front(&python_task::batches, model);
   if (!scenario.node_sizes.empty())
     requests.load_node = std::bind_front(&python_task::load_node, model);
   auto& data = result.data;
+  data.warnings = description.warnings;
   data.train = std::make_shared<remote_dataset>(
     description, "train",
     fmt::format("or the code or initial model of {}", scenario.task.python),
     std::move(requests));
-  if (description.fields.contains("test"))
+  if (description.test)
     data.test = std::make_shared<remote_dataset>(description, "test",
                                                  scenario.task.python);
   if (data.test != nullptr || scenario.validation > 0 || scenario.folds > 0
       || scenario.client_holdout > 0)
     model->try_evaluation(data.test != nullptr ? "test" : "train",
                           scenario.evaluation_batch_size, result);
-  description.fields.at("node_sizes").get_to(data.node_sizes);
-  for (int64_t size : description.fields.at("test_node_sizes")) {
+  data.node_sizes = description.train.node_sizes;
+  if (!description.test)
+    return result;
+  for (int64_t size : description.test->node_sizes) {
     auto& [ids, train, test] = data.clients;
     test.insert(test.end(), static_cast<size_t>(size), std::ssize(ids));
     ids.push_back(std::to_string(ids.size()));

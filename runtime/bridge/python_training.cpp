@@ -8,11 +8,16 @@
 
 #include <chrono>
 #include <cmath>
+#include <cstring>
 #include <utility>
 
 namespace caps {
 
 namespace {
+
+/// A worker reports its steps after this time, so that a node on the real clock
+/// can follow or cancel them. A round trip takes about 1% of it.
+constexpr double step_report_seconds = 0.05;
 
 /// Where a node's batches come from. Finding out may need a worker, so
 /// construct it before taking one.
@@ -20,13 +25,13 @@ struct batch_origin {
   batch_origin(const dataset* data, int64_t node) {
     if (data == nullptr)
       return;
-    fields["split"] = dynamic_cast<const remote_dataset&>(*data).split();
+    common.split = remote_split(*data);
     if (node < 0)
       return;
-    fields["node"] = node;
+    common.node = node;
     // Each worker builds a private dataset itself, and must get the same one.
     if (data->is_private())
-      fields["data_digest"] = data->load_node(node).digest;
+      common.data_digest = data->load_node(node).digest;
     if (data->loading().lookahead > 0 || data->is_stream(node))
       affinity = node;
   }
@@ -38,151 +43,220 @@ struct batch_origin {
       affinity = node;
   }
 
-  nlohmann::json fields = nlohmann::json::object();
+  /// What all the batches have in common.
+  task_wire::training_batch common;
   /// The node, if one worker should serve all its batches, because it holds an
   /// open stream or prefetched batches.
   std::optional<int64_t> affinity;
 };
 
-/// Returns the worker's `Step`, which refers to samples by index.
-nlohmann::json describe_step(const step_request& request,
-                             const batch_origin& origin,
-                             const unshared_parameters& unshared) {
-  auto batches = nlohmann::json::array();
+/// @param lent the optimizer whose rates the worker needs; null for none
+task_wire::training_step describe_step(const python_worker& worker,
+                                       const step_request& request,
+                                       const batch_origin& origin,
+                                       const unshared_parameters& unshared,
+                                       const python_optimizer* lent) {
+  task_wire::training_step result{.number = request.step,
+                                  .max_grad_norm = request.max_grad_norm,
+                                  .measures_norm = request.measures_norm,
+                                  .personal
+                                  = worker.indices_of(unshared.personal),
+                                  .frozen = worker.indices_of(unshared.frozen)};
   for (const auto& batch : request.batches) {
-    auto& fields = batches.emplace_back(origin.fields);
-    fields["seed"] = batch.dropout_seed;
-    fields["samples"] = batch.samples;
+    auto& described = result.batches.emplace_back(origin.common);
+    described.seed = batch.dropout_seed;
+    described.samples.assign(batch.samples.begin(), batch.samples.end());
     for (const auto& later : batch.upcoming)
-      fields["upcoming"].push_back({later.samples, later.dropout_seed});
+      described.upcoming.push_back({later.dropout_seed, later.samples});
   }
-  return {{"batches", std::move(batches)},
-          {"number", request.step},
-          {"max_grad_norm", request.max_grad_norm},
-          {"measures_norm", request.measures_norm},
-          {"personal", parameter_names(unshared.personal)},
-          {"frozen", parameter_names(unshared.frozen)}};
+  if (lent != nullptr)
+    result.rates = lent->rates();
+  return result;
 }
 
-/// Reads the worker's `StepResult`. Its `missing` is for the whole model.
-step_record read_step(const worker_message& reply) {
-  const auto* values = reply.tensor("values").data_ptr<double>();
-  step_record result{.norm = *values++};
-  for (auto is_first = true; const auto& fields : reply.fields.at("batches")) {
-    auto batch = read_scores<gradient_summary>(fields, values);
-    auto count = fields.at("count").get<double>();
-    batch.samples = static_cast<int64_t>(std::ceil(count));
-    if (count != batch.weight())
-      batch.fractional_count = count;
+/// The result's `missing` is for the whole model.
+step_record read_step(task_wire::step_report report) {
+  step_record result{.missing = std::move(report.missing), .norm = report.norm};
+  for (auto is_first = true; auto& scores : report.batches) {
+    gradient_summary batch;
+    batch.loss = scores.loss;
+    batch.metrics = std::move(scores.metrics);
+    batch.samples = static_cast<int64_t>(std::ceil(scores.count));
+    if (scores.count != batch.weight())
+      batch.fractional_count = scores.count;
     if (std::exchange(is_first, false))
       result.summary = std::move(batch);
     else
       add_batch_summary(result.summary, batch);
   }
-  reply.fields.at("missing").get_to(result.missing);
   return result;
 }
 
-/// Copies the buffers from shared memory, and the weights if they have changed.
-void take_model(const python_worker& worker, gradient_tensors& tensors) {
-  if (worker.buffers().numel() > 0)
-    tensors.buffers.copy_(worker.buffers());
-  if (!have_same_bits(worker.weights(), tensors.weights))
-    tensors.weights = worker.weights().clone().to(tensors.weights.options());
+/// Updates `tensors`, and the optimizer of a custom step, once no request is
+/// left that could fail.
+task_wire::step_report gradient_in(python_worker& worker,
+                                   gradient_tensors& tensors,
+                                   const step_request& request,
+                                   const batch_origin& origin) {
+  auto* custom = dynamic_cast<python_optimizer*>(request.optimizer);
+  auto model = worker.share(tensors.weights, tensors.buffers);
+  auto step = describe_step(worker, request, origin, request.unshared, custom);
+  auto batches = std::ssize(request.batches);
+  if (request.only_evaluates)
+    return worker.call(
+      task_wire::evaluate_step{model.offsets(), std::move(step)}, batches);
+  auto& heap = worker.heap();
+  auto gradient = heap.output(tensors.gradient, tensors.gradient.scalar_type());
+  task_wire::gradient message{model.offsets(), wire_place(gradient),
+                              std::move(step),
+                              request.batches.front().clip_norm};
+  lent_state lent;
+  if (custom != nullptr) {
+    lent = custom->lend(worker);
+    message.loan = std::move(lent.loan);
+  }
+  auto reply = worker.call(message, batches);
+  auto weights
+    = reply.has_new_weights
+        ? worker.fetch_model().weights.tensor.to(tensors.weights.options())
+        : tensors.weights;
+  if (custom != nullptr)
+    custom->take_back(worker, std::move(lent), std::move(reply.loan.value()));
+  tensors.weights = std::move(weights);
+  heap.copy(tensors.gradient, gradient.tensor);
+  heap.copy(tensors.buffers, model.buffers.tensor);
+  return std::move(reply.report);
 }
 
+/// Has a worker train a copy of a node's model, which replaces the original at
+/// the end.
 class python_session final : public training_session {
 public:
   python_session(python_worker& worker, const task_description& model,
                  gradient_tensors& tensors, const training_request& request,
                  const batch_origin& origin)
     : worker_(worker), model_(model), tensors_(tensors), request_(request),
-      origin_(origin), transfer_(worker), parts_(request.optimizers()) {
+      origin_(origin), parts_(request.optimizers()) {
     for (const auto& part : parts_)
       if (auto* own = dynamic_cast<python_optimizer*>(part.rule))
         lent_.push_back(own);
-    worker.assign(tensors.weights, tensors.buffers);
-    worker_message message;
-    auto& fields = message.fields;
-    const auto& [center, mu, drift] = request.correction;
-    if (center.defined() && !lent_.empty())
-      fields = {{"center", transfer_.put(center)}, {"mu", mu}};
-    if (drift.defined() && !lent_.empty())
-      fields["drift"] = transfer_.put(drift);
-    for (const auto* own : lent_)
-      fields["loans"].push_back(own->lend(transfer_));
-    worker.call("begin_training", std::move(message));
   }
 
-  step_record step(const step_request& request, bool is_last) override {
-    auto start = std::chrono::steady_clock::now();
-    auto message = message_for(request);
-    message.fields["is_last"] = is_last;
-    auto result = read_step(worker_.call("train_step", std::move(message),
-                                         std::ssize(request.batches) + 1));
-    {
-      memory_traffic_scope counted{&result.memory_traffic};
-      if (lent_.empty())
-        update_in_shared_memory(result.missing);
-      else
-        count_update_in_worker();
+  std::vector<step_record> steps(std::span<const session_step> planned,
+                                 bool is_last) override {
+    task_wire::train message{.seconds = step_report_seconds};
+    if (!copy_.weights.tensor.defined())
+      message.start = start();
+    auto begin = std::chrono::steady_clock::now();
+    // A built-in optimizer steps here, between the requests.
+    for (const auto& step : lent_.empty() ? planned.first(1) : planned) {
+      set_rate(step);
+      message.steps.push_back(describe(step.request));
     }
-    result.missing = mask_of(*parts_.front().layout, result.missing);
-    result.time = std::chrono::steady_clock::now() - start;
+    message.is_last = is_last && message.steps.size() == planned.size();
+    auto reply
+      = worker_.call(message, std::ssize(planned.front().request.batches) + 1);
+    std::vector<step_record> result;
+    for (auto& report : reply.reports)
+      result.push_back(complete_step(std::move(report)));
+    auto elapsed = std::chrono::steady_clock::now() - begin;
+    for (auto& record : result)
+      record.time = elapsed / std::ssize(result);
+    if (reply.loans)
+      finish(std::move(*reply.loans));
     return result;
   }
 
   std::pair<function_result, gradient_summary>
   call(const model_function& function, const step_request& request,
        uint64_t seed) override {
-    auto message = message_for(request);
-    message.fields.update(
-      {{"locator", function.locator},
-       {"node", request_.node},
-       {"seed", seed},
-       {"learning_rate", parts_.front().rule->learning_rate()}});
-    for (const auto& [name, value] : function.arguments) {
-      message.fields["names"].push_back(name);
-      message.tensors.push_back(
-        {std::to_string(message.tensors.size()), value});
-    }
     auto batches = std::ssize(request.batches) + 1;
-    auto reply = worker_.call("compute", std::move(message), batches);
-    while (reply.fields.contains("update")) {
-      update_in_shared_memory(reply.fields.at("update").get<tensor_mask>());
-      reply = worker_.call("updated", {}, batches);
+    auto reply = worker_.call(
+      task_wire::compute{start(), describe(request), function.locator,
+                         function.arguments, request_.node, seed,
+                         parts_.front().rule->learning_rate()},
+      batches);
+    while (auto* update = std::get_if<task_wire::update_needed>(&reply)) {
+      update_in_shared_memory(update->missing);
+      reply = worker_.call<channel_wire::done, decltype(reply)>({}, batches);
     }
-    function_result result{.has_stepped = reply.fields.at("has_stepped")};
-    for (const auto& name : reply.fields.at("names"))
-      result.values.push_back(
-        {name, reply.tensor(std::to_string(result.values.size()))});
-    auto record = read_step(reply);
+    auto& returned = std::get<task_wire::function_values>(reply);
+    finish(std::move(returned.loans));
+    auto record = read_step(std::move(returned.report));
     tensors_.norm = record.norm;
-    return {std::move(result), std::move(record.summary)};
-  }
-
-  /// Takes the model and the optimizers' state back.
-  void finish() {
-    auto reply = worker_.call("end_training", {});
-    for (size_t i = 0; i < lent_.size(); ++i)
-      lent_[i]->take_back(reply.fields.at("states").at(i), transfer_);
-    if (tensors_.gradient.defined())
-      tensors_.gradient.copy_(worker_.gradient());
-    take_model(worker_, tensors_);
+    return {{std::move(returned.values), returned.has_stepped},
+            std::move(record.summary)};
   }
 
 private:
-  worker_message message_for(const step_request& request) const {
-    worker_message result;
-    result.fields["step"] = describe_step(request, origin_, request_.unshared);
-    result.fields["rates"]
-      = lent_.empty() ? nlohmann::json{} : lent_.front()->rates();
+  task_wire::session_start start() {
+    auto& heap = worker_.heap();
+    copy_ = worker_.copy_of(tensors_.weights, tensors_.buffers);
+    gradient_ = tensors_.gradient.defined()
+                  ? heap.output(tensors_.gradient, worker_.dtype())
+                  : worker_.new_vector();
+    auto share
+      = [&](const at::Tensor& term) -> std::optional<task_wire::place> {
+      if (!term.defined() || lent_.empty())
+        return std::nullopt;
+      return wire_place(
+        terms_.emplace_back(heap.input(term, term.scalar_type())));
+    };
+    const auto& [center, mu, drift] = request_.correction;
+    task_wire::session_start result{.model = copy_.offsets(),
+                                    .gradient = gradient_.offset,
+                                    .center = share(center),
+                                    .mu = mu,
+                                    .drift = share(drift)};
+    for (const auto* own : lent_)
+      result.loans.push_back(states_.emplace_back(own->lend(worker_)).loan);
+    return result;
+  }
+
+  /// Takes the model and the optimizers' state back.
+  void finish(std::vector<task_wire::returned_loan> loans) {
+    for (size_t i = 0; i < lent_.size(); ++i)
+      lent_[i]->take_back(worker_, std::move(states_[i]),
+                          std::move(loans.at(i)));
+    if (tensors_.gradient.defined())
+      worker_.heap().copy(tensors_.gradient, gradient_.tensor);
+    worker_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
+    // After a step, the comparison ends within the first few bytes.
+    const auto& weights = copy_.weights.tensor;
+    auto before = tensors_.weights.to(weights.options()).contiguous();
+    if (std::memcmp(weights.data_ptr(), before.data_ptr(), weights.nbytes())
+        != 0)
+      tensors_.weights = weights.to(tensors_.weights.options());
+  }
+
+  void set_rate(const session_step& step) {
+    for (const auto& part : parts_) {
+      part.rule->learning_rate(step.learning_rate);
+      part.rule->schedule_position(step.schedule_position);
+    }
+  }
+
+  task_wire::training_step describe(const step_request& request) const {
+    return describe_step(worker_, request, origin_, request_.unshared,
+                         lent_.empty() ? nullptr : lent_.front());
+  }
+
+  step_record complete_step(task_wire::step_report report) {
+    auto result = read_step(std::move(report));
+    memory_traffic_scope counted{&result.memory_traffic};
+    if (lent_.empty())
+      update_in_shared_memory(result.missing);
+    else
+      count_update_in_worker();
+    result.missing = mask_of(*parts_.front().layout, result.missing);
     return result;
   }
 
   /// Selects the flags of `part`, whose tensors are in the model's order.
   tensor_mask mask_of(const parameter_layout& part,
                       const tensor_mask& whole) const {
+    if (worker_.is_whole(part))
+      return whole;
     tensor_mask result;
     for (size_t i = 0;
          i < whole.size() && result.size() < part.entries().size(); ++i)
@@ -196,13 +270,13 @@ private:
     auto terms = request_.correction;
     auto like = tensors_.weights.options();
     for (const auto& [rule, layout] : parts_) {
-      auto weights = worker_.read(worker_.weights(), *layout).to(like);
-      auto gradient = worker_.read(worker_.gradient(), *layout).to(like);
+      auto weights = worker_.gather(*layout, copy_.weights.tensor).to(like);
+      auto gradient = worker_.gather(*layout, gradient_.tensor).to(like);
       rule->missing_gradients(mask_of(*layout, missing));
       counted_step(*rule, weights, terms.direction(weights, gradient), weights);
       if (terms.drift.defined())
         weights.sub_(terms.drift.mul(rule->learning_rate()));
-      worker_.write(worker_.weights(), *layout, weights);
+      worker_.scatter(*layout, weights, copy_.weights.tensor);
       terms = {}; // they are only for the shared parameters
     }
   }
@@ -222,10 +296,14 @@ private:
   gradient_tensors& tensors_;
   const training_request& request_;
   const batch_origin& origin_;
-  vector_transfer transfer_;
   std::vector<optimizer_part> parts_;
   /// The same optimizers if they are the task's own; otherwise empty.
   std::vector<python_optimizer*> lent_;
+  // The memory that the worker uses, from `start` on.
+  heap_model copy_;
+  shared_vector gradient_;
+  std::vector<shared_vector> terms_;
+  std::vector<lent_state> states_;
 };
 
 } // namespace
@@ -236,31 +314,9 @@ gradient_summary compute_in_worker(python_worker_pool& pool,
   const auto& first = request.batches.front();
   batch_origin origin{&first.data, first.node};
   origin.prefer_device(pool, first.node, tensors);
-  auto* custom = dynamic_cast<python_optimizer*>(request.optimizer);
   step_record record;
   pool.run("gradient", origin.affinity, [&](python_worker& worker) {
-    worker.assign(tensors.weights, tensors.buffers);
-    vector_transfer transfer{worker};
-    worker_message message;
-    message.fields["step"] = describe_step(request, origin, request.unshared);
-    if (request.only_evaluates) {
-      record = read_step(worker.call("evaluate_step", std::move(message),
-                                     std::ssize(request.batches)));
-      return;
-    }
-    if (first.clip_norm > 0)
-      message.fields["clip_norm"] = first.clip_norm;
-    if (custom != nullptr)
-      message.fields.update(
-        {{"loan", custom->lend(transfer)}, {"rates", custom->rates()}});
-    auto reply = worker.call("gradient", std::move(message),
-                             std::ssize(request.batches));
-    if (custom != nullptr)
-      custom->take_back(reply.fields.at("state"), transfer);
-    record = read_step(reply);
-    auto sum = reply.tensor("clipped_sum");
-    tensors.gradient.copy_(sum.defined() ? sum : worker.gradient());
-    take_model(worker, tensors);
+    record = read_step(gradient_in(worker, tensors, request, origin));
   });
   tensors.missing = std::move(record.missing);
   tensors.norm = record.norm;
@@ -276,7 +332,6 @@ void train_in_worker(python_worker_pool& pool, const task_description& model,
            [&](python_worker& worker) {
              python_session session{worker, model, tensors, request, origin};
              request.work(session);
-             session.finish();
            });
 }
 

@@ -19,15 +19,4 @@ void train_in_worker(python_worker_pool& pool, const task_description& model,
                      gradient_tensors& tensors,
                      const training_request& request);
 
-/// Reads the loss and the metrics of a `gradient_summary` or `evaluation_sum`,
-/// and advances `values`. These come as a tensor, because JSON has no NaN.
-template <class Scores>
-Scores read_scores(const nlohmann::json& fields, const double*& values) {
-  Scores result;
-  result.loss = *values++;
-  for (const auto& name : fields.at("metrics"))
-    result.metrics[name.get<std::string>()] = *values++;
-  return result;
-}
-
 } // namespace caps

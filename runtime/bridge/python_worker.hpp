@@ -1,97 +1,138 @@
 #pragma once
 
 #include "models/tensor/parameter_layout.hpp"
-#include "runtime/bridge/shared_arena.hpp"
+#include "runtime/bridge/shared_heap.hpp"
+#include "runtime/bridge/task_wire.hpp"
 #include "runtime/bridge/worker_channel.hpp"
 
 #include <ATen/core/Tensor.h>
 
-#include <algorithm>
 #include <chrono>
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace caps {
 
-/// Launch settings shared by all workers of a task.
+/// What all workers of a task start with.
 struct python_worker_config {
-  /// The fields of `Settings` in _worker/user_code/loading.py.
-  nlohmann::json settings;
+  task_wire::settings settings;
+  std::shared_ptr<shared_heap> heap;
   std::shared_ptr<source_files> sources;
-  /// Time limit of one request; zero for none.
+  /// Time limit of one batch; zero for none.
   std::chrono::nanoseconds timeout{0};
 };
 
-/// Whether a contiguous CPU tensor has the bits of `other`.
-bool have_same_bits(const at::Tensor& host, const at::Tensor& other);
+/// Weights [P] and buffers [B] that a request can name.
+struct heap_model {
+  shared_vector weights;
+  shared_vector buffers;
 
-/// Copies `source` to such a tensor, unless it has these bits. Returns whether
-/// it did.
-bool copy_if_different(const at::Tensor& host, const at::Tensor& source);
+  task_wire::model_vectors offsets() const noexcept {
+    return {weights.offset, buffers.offset};
+  }
+};
 
-/// A Python process with a loaded task, and the vectors that it shares with
-/// this process. Not thread-safe.
+inline task_wire::place wire_place(const shared_vector& vector) {
+  return {vector.tensor.scalar_type(), vector.tensor.numel(), vector.offset};
+}
+
+/// A Python process with a loaded task. Not thread-safe.
 class python_worker {
 public:
-  /// Starts the process and waits until it has loaded the task. The shared
-  /// vectors then hold the initial values. Throws like `worker_channel::call`.
+  /// Starts the process and waits until it has loaded the task. Throws like
+  /// `worker_channel::call`.
   explicit python_worker(const python_worker_config& config);
 
-  /// The worker's reply to "describe".
-  const worker_message& description() const noexcept { return description_; }
+  const task_wire::description& description() const noexcept {
+    return description_;
+  }
 
-  /// Shared memory of shapes [P], [P] and [B].
-  const at::Tensor& weights() const noexcept { return weights_; }
-  const at::Tensor& gradient() const noexcept { return gradient_; }
-  const at::Tensor& buffers() const noexcept { return buffers_; }
+  /// Is equal for workers that have the same description.
+  size_t description_hash() const noexcept { return description_hash_; }
 
-  /// The shared memory. From `arena_start` on, it is free for the further
-  /// tensors of one request.
-  shared_arena& arena() noexcept { return memory_; }
-  size_t arena_start() const noexcept { return arena_start_; }
-
-  /// Copies a node's values into shared memory. `buffers` may be undefined if
-  /// the model has none.
-  void assign(const at::Tensor& weights, const at::Tensor& buffers);
-
-  /// Copies the parameters of `part` to their places in `shared`, which is
-  /// `weights` or `gradient`. A worker on a device keeps its own copy if
-  /// nothing has changed.
-  void write(const at::Tensor& shared, const parameter_layout& part,
-             const at::Tensor& values);
-
-  /// The inverse of `write`. The result may be a view of `shared`.
-  at::Tensor read(const at::Tensor& shared, const parameter_layout& part) const;
+  // -- requests ---------------------------------------------------------------
 
   /// See `worker_channel::call`.
   /// @param batches the time limit applies to each batch of the request
-  worker_message call(const std::string& method, worker_message request,
-                      int64_t batches = 1);
+  template <class Request, class Reply = typename Request::reply>
+  Reply call(const Request& request, int64_t batches = 1) {
+    try {
+      channel_.post(request, time_limit(batches));
+      return channel_.next_message().as<Reply>();
+    } catch (const worker_exit_error&) {
+      channel_.kill(); // what is left of it must not write to freed vectors
+      throw;
+    } catch (...) {
+      last_structure.reset();
+      throw;
+    }
+  }
+
+  /// Returns the model as the previous request has left it, in new vectors.
+  heap_model fetch_model();
 
   /// Tells the process to exit, without waiting.
   void close() noexcept { channel_.close(); }
 
+  /// What an unset `optimizer_loan::structure` stands for, if that is known.
+  std::optional<std::string> last_structure;
+
+  // -- their arguments --------------------------------------------------------
+
+  shared_heap& heap() const noexcept { return *heap_; }
+
+  /// Of the weights, gradients and buffers in requests.
+  at::ScalarType dtype() const noexcept { return description_.dtype; }
+
+  /// Returns a vector [P] with undefined contents.
+  shared_vector new_vector() const { return heap_->empty(numel_, dtype()); }
+
+  /// Returns a node's model with read-only weights and a copy of its buffers,
+  /// which may be undefined if there are none.
+  heap_model share(const at::Tensor& weights, const at::Tensor& buffers) const;
+
+  /// Like `share`, but the worker may also update the weights.
+  heap_model copy_of(const at::Tensor& weights,
+                     const at::Tensor& buffers) const;
+
+  /// Whether `part` has all parameters of the model.
+  bool is_whole(const parameter_layout& part) const noexcept {
+    return part.entries().size() == description_.parameters.size();
+  }
+
+  /// Returns the indices of the parameters of `part`; none for null.
+  std::vector<int64_t> indices_of(const parameter_layout* part) const;
+
+  /// Copies the `values` of `part` to their places in `whole`, [P].
+  void scatter(const parameter_layout& part, const at::Tensor& values,
+               const at::Tensor& whole) const;
+
+  /// The inverse of `scatter`. The result may be `whole` itself.
+  at::Tensor gather(const parameter_layout& part,
+                    const at::Tensor& whole) const;
+
 private:
-  void map_vectors();
+  struct parameter_position {
+    int64_t index = 0;
+    int64_t offset = 0;
+  };
+
+  std::chrono::nanoseconds time_limit(int64_t batches) const;
 
   std::chrono::nanoseconds timeout_;
-  shared_arena memory_;
-  size_t arena_start_ = 0;
+  std::shared_ptr<shared_heap> heap_;
   worker_channel channel_;
-  worker_message description_;
-  at::Tensor weights_;
-  at::Tensor gradient_;
-  at::Tensor buffers_;
-  /// Of the parameters in the shared vectors, by name.
-  std::map<std::string, int64_t> offsets_;
-  /// The shared vectors that have changed since the last call.
-  std::set<std::string> written_;
+  task_wire::description description_;
+  size_t description_hash_ = 0;
+  int64_t numel_ = 0;
+  int64_t buffer_numel_ = 0;
+  /// By name.
+  std::map<std::string, parameter_position> positions_;
+  /// Stands for the buffers of a model that has none.
+  shared_vector no_buffers_;
 };
-
-/// Constructs a worker under `retry_on_worker_exit`.
-std::unique_ptr<python_worker>
-start_python_worker(const python_worker_config& config);
 
 } // namespace caps

@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/data/dataset.hpp"
-#include "runtime/bridge/worker_channel.hpp"
+#include "runtime/bridge/task_wire.hpp"
 
 #include <functional>
 #include <map>
@@ -25,22 +25,23 @@ public:
       batches;
   };
 
-  /// @param description a worker's reply to "describe"
   /// @param split "train" or "test"
-  remote_dataset(const worker_message& description, std::string split,
+  remote_dataset(const task_wire::description& description, std::string split,
                  std::string origin, requests worker = {})
     : split_(std::move(split)), origin_(std::move(origin)),
       worker_(std::move(worker)) {
-    const auto& own = description.fields.at(split_);
-    own.at("size").get_to(size_);
-    own.at("digest").get_to(digest_);
-    description.fields.at("perplexity").get_to(shape_.has_perplexity);
-    if (auto x = own.find("loading"); x != own.end())
-      loading({x->at("has_sampler"), x->at("has_batch_sampler"),
-               x->at("stream_sizes"), x->at("lookahead"),
-               x->at("shares_stream")});
-    if (auto x = description.tensor(split_ + ".labels"); x.defined())
-      labels_.assign(x.data_ptr<int64_t>(), x.data_ptr<int64_t>() + x.numel());
+    auto is_train = split_ == "train";
+    const auto& own = is_train ? description.train : description.test.value();
+    size_ = own.size;
+    digest_ = own.digest;
+    shape_.has_perplexity = description.has_perplexity;
+    if (const auto& loader = description.loader; is_train)
+      loading({loader.has_sampler, loader.has_batch_sampler,
+               loader.stream_sizes, loader.lookahead, loader.shares_stream});
+    if (own.labels) {
+      const auto* first = own.labels->data_ptr<int64_t>();
+      labels_.assign(first, first + own.labels->numel());
+    }
   }
 
   const std::string& split() const noexcept { return split_; }
@@ -80,5 +81,10 @@ private:
   data_shape shape_;
   std::vector<int64_t> labels_;
 };
+
+/// Returns the name by which workers know a dataset of their task.
+inline const std::string& remote_split(const dataset& data) {
+  return dynamic_cast<const remote_dataset&>(data).split();
+}
 
 } // namespace caps

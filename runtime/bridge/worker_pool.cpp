@@ -9,7 +9,8 @@ namespace caps {
 
 python_worker_pool::python_worker_pool(python_worker_config config,
                                        std::unique_ptr<python_worker> first)
-  : config_(std::move(config)), description_(first->description().fields) {
+  : config_(std::move(config)), description_hash_(first->description_hash()),
+    is_on_device_(first->description().is_on_device) {
   slots_.push_back({0, std::move(first)});
 }
 
@@ -64,8 +65,7 @@ void python_worker_pool::run(const std::string& kind,
 std::optional<int64_t>
 python_worker_pool::device_affinity(int64_t node, at::TensorList vectors) {
   std::lock_guard lock{mutex_};
-  if (node < 0 || !description_.value("is_on_device", false)
-      || node_vectors_.size() > slots_.size())
+  if (node < 0 || !is_on_device_ || node_vectors_.size() > slots_.size())
     return std::nullopt;
   auto& addresses = node_vectors_[node];
   addresses.clear();
@@ -90,9 +90,11 @@ python_worker_pool::device_affinity(at::TensorList vectors) {
 std::unique_ptr<python_worker>
 python_worker_pool::start_worker(size_t index) const {
   auto config = config_;
-  config.settings["worker_index"] = index;
-  auto result = start_python_worker(config);
-  if (result->description().fields != description_)
+  config.settings.worker_index = static_cast<int64_t>(index);
+  std::unique_ptr<python_worker> result;
+  retry_on_worker_exit(
+    [&] { result = std::make_unique<python_worker>(config); });
+  if (result->description_hash() != description_hash_)
     throw input_error(
       "task.python: two workers built different models or data; do not edit "
       "the task during a run, and seed every random generator that it creates "

@@ -30,8 +30,7 @@ public:
   void reserve(size_t count);
 
   /// Calls `job` with exclusive use of a worker, under `retry_on_worker_exit`.
-  /// Each worker has its own shared memory, so `job` can be repeated if it
-  /// changes nothing else before it has the reply.
+  /// A `job` that loses its worker must leave its inputs as they were.
   ///
   /// Once a job has ended with `worker_lost_error`, later jobs of the same
   /// `kind` fail at once instead of hanging in turn. Other kinds get a new
@@ -72,7 +71,8 @@ private:
   void release(slot& x);
 
   python_worker_config config_;
-  nlohmann::json description_;
+  size_t description_hash_;
+  bool is_on_device_;
   std::mutex mutex_;
   std::condition_variable released_;
   /// Only grows, so references stay valid.

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <memory>
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -46,6 +47,12 @@ unique_fd make_sealed_memory_file(const std::string& name, size_t bytes) {
       || ::fcntl(result.get(), F_ADD_SEALS, size_seals) != 0)
     throw memory_file_error(name);
   return result;
+}
+
+void discard_shared_pages(void* address, size_t bytes) {
+  auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  if (std::align(page, page, address, bytes) != nullptr)
+    ::madvise(address, bytes / page * page, MADV_REMOVE);
 }
 
 size_t sealed_size(const unique_fd& file) {

@@ -49,6 +49,10 @@ unique_fd make_sealed_memory_file(const std::string& name, size_t bytes);
 /// Returns the size of a sealed memory file, or 0 if `file` can be resized.
 size_t sealed_size(const unique_fd& file);
 
+/// Frees the whole pages in a range of a mapped memory file, if the system can.
+/// Their contents are lost in all processes.
+void discard_shared_pages(void* address, size_t bytes);
+
 /// Two connected Unix sockets that are closed on `exec`.
 struct unix_socket_pair {
   unique_fd local;

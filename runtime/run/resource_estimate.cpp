@@ -358,7 +358,7 @@ double resident_bytes() {
   auto own = resident_memory_of(getpid());
   // Beyond the libraries, mapped files are data, which the kernel can evict.
   constexpr int64_t library_bytes_max = 200'000'000;
-  return static_cast<double>(own.anonymous
+  return static_cast<double>(own.anonymous + own.shared
                              + std::min(own.file, library_bytes_max));
 }
 
@@ -477,8 +477,11 @@ struct step_profile {
 /// Planning has started one worker, if the task needs any.
 void add_python_worker(step_profile& x) {
   for (auto pid : python_worker_processes()) {
-    auto libraries = static_cast<double>(resident_memory_of(pid).file);
-    x.working_bytes += static_cast<double>(peak_memory_bytes(pid)) - libraries;
+    auto now = resident_memory_of(pid);
+    auto libraries = static_cast<double>(now.file);
+    // The vectors that it maps belong to this process.
+    x.working_bytes += static_cast<double>(peak_memory_bytes(pid)) - libraries
+                       - static_cast<double>(now.shared);
     x.library_bytes = std::max(x.library_bytes, libraries);
   }
 }
@@ -489,7 +492,11 @@ step_profile measure_step(const run_plan& plan) {
   auto tensors = probe_tensors(plan);
   auto probe = probe_data(plan.data);
   // The allocator keeps freed memory, so the growth equals the peak.
-  auto before = resident_memory_of(getpid()).anonymous;
+  auto allocated = [] {
+    auto own = resident_memory_of(getpid());
+    return own.anonymous + own.shared;
+  };
+  auto before = allocated();
   result.gradient_seconds = gradient_seconds(plan, tensors);
   // Unlike a built-in optimizer, a task's can take as long as the gradient.
   if (plan.optimizers.inner && !plan.model->describe().has_custom_step) {
@@ -509,8 +516,8 @@ step_profile measure_step(const run_plan& plan) {
                                1);
         })
         / static_cast<double>(chunk.size());
-  result.working_bytes = static_cast<double>(
-    std::max<int64_t>(0, resident_memory_of(getpid()).anonymous - before));
+  result.working_bytes
+    = static_cast<double>(std::max<int64_t>(0, allocated() - before));
   add_python_worker(result);
   return result;
 }

@@ -67,6 +67,7 @@ def log_requests(path, model, copied):
         copied.clear()
         reply = dispatch(method, *arguments)
         row = {"method": method, "device": model.back.weight.device.index, "up": 0, "down": 0}
+        row["steps"] = len(reply.reports) if method == "train" else 0
         with open(path, "a") as file:
             print(json.dumps(row | copied), file=file)
         return reply

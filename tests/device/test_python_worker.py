@@ -136,7 +136,7 @@ def test_workers_and_replay_change_no_bit(case):
     settings = [*CASES[case], "task.options.dropout=0.3"]
     one, two = Run("one", *settings), Run("two", *settings, "task.options.prefetch=1", workers=2)
     two.assert_close(one)
-    used = {x["device"] for x in two.requests if x["method"] in ("gradient", "train_step")}
+    used = {x["device"] for x in two.requests if x["method"] in ("gradient", "train")}
     assert used == set(range(min(2, getattr(torch, DEVICE).device_count())))
     command("replay", "two", "--verify", "--trust")
 
@@ -155,7 +155,7 @@ def test_a_local_step_copies_only_its_batch_and_scalars(name):
     totals = []
     for local_steps in 4, 16:
         run = Run(str(local_steps), *rounds(name, local_steps))
-        count = sum(x["method"] == "train_step" for x in run.requests)
+        count = sum(x["steps"] for x in run.requests)
         up, down = run.copied("up"), run.copied("down")
         totals.append((up - count * BATCH_BYTES, down - count * NORM_BYTES))
         print(f"bytes: {name}, k={local_steps}: {up} up, {down} down; model only: {totals[-1]}")

@@ -78,7 +78,7 @@ caps_pytest_folder(training
   time_backlog time_cuts time_model time_plan time_schedule time_stragglers)
 caps_pytest_folder(workers
   data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
-  task_failures wire worker)
+  shared_vectors task_failures wire worker)
 caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)

@@ -66,11 +66,6 @@ def pytest_runtest_logreport(report):
             file.write(f"{name}: {report.longrepr[2].removeprefix('Skipped: ')}\n")
 
 
-def one_batch(seed, samples, **origin):
-    """Returns the argument of a worker's request "gradient"."""
-    return {"batches": [{"seed": seed, "split": "train", "samples": samples, **origin}]}
-
-
 def needs_debian_package(name, is_installed):
     """Skips a test whose tool is not in environment.yml. With Debian's packages, it must run."""
     reason = f"needs Debian's {name} or its equivalent"

@@ -8,6 +8,8 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import fcntl
+import functools
+import mmap
 import os
 import resource
 import signal
@@ -15,6 +17,9 @@ import stat
 import sys
 
 _PR_SET_PDEATHSIG = 1
+_MADV_POPULATE_READ = 22
+#: Top bytes of entries in /proc/PID/pagemap: neither present nor swapped, or a page of the file.
+_UNCOPIED_PAGES = bytes(flags for flags in range(256) if flags < 0x40 or flags & 0x20)
 
 
 def die_with_parent(parent: int, by: signal.Signals) -> None:
@@ -108,6 +113,41 @@ def writable_mappings() -> set[str]:
     """Returns the paths of the files that this process can change through memory."""
     with open("/proc/self/maps", "rb") as lines:
         return {os.fsdecode(x[:-1].split(maxsplit=5)[-1]) for x in lines if b" rw-s " in x}
+
+
+def prefault(memory: mmap.mmap, start: int, size: int) -> None:
+    """Maps the pages of a byte range at once, which is cheaper than a fault for each."""
+    before = start % mmap.PAGESIZE
+    with contextlib.suppress(OSError):  # before Linux 5.14
+        memory.madvise(_MADV_POPULATE_READ, start - before, size + before)
+
+
+def has_copied_pages(addresses: range) -> bool:
+    """Whether this process has written to a part of a copy-on-write mapping of a file."""
+    first, last = addresses[0] // mmap.PAGESIZE, addresses[-1] // mmap.PAGESIZE
+    entries = os.pread(_page_map(os.getpid()), 8 * (last + 1 - first), 8 * first)
+    return bool(entries[7::8].translate(None, _UNCOPIED_PAGES))
+
+
+def reports_copied_pages(file: int) -> bool:
+    """Tries `has_copied_pages` on a file that is not empty. Some sandboxes lack it."""
+    with contextlib.suppress(OSError), mmap.mmap(file, 1, access=mmap.ACCESS_COPY) as memory:
+        address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
+        value, page = memory[0], range(address, address + 1)
+        before = has_copied_pages(page)
+        memory[0] = value
+        return has_copied_pages(page) and not before
+    return False
+
+
+@functools.cache
+def _page_map(_process: int) -> int:
+    return os.open("/proc/self/pagemap", os.O_RDONLY)
+
+
+def release_freed_memory() -> None:
+    """Gives the pages that ``malloc`` keeps for reuse back to the system."""
+    ctypes.CDLL(None).malloc_trim(ctypes.c_size_t(0))
 
 
 def _exec_tied(parent: str, *command: str) -> None:

@@ -54,7 +54,10 @@ def accumulating_step(model, batch, optimizer, step):
 
 
 def log_requests(path, dies_at):
-    """Appends the name of each request to a file. The worker exits once, at line `dies_at`."""
+    """Appends the name of each request to a file. The worker exits once, at line `dies_at`.
+
+    The number of steps in a request "train" depends on their speed, so these count one by one.
+    """
     import sys
 
     frame = sys._getframe()
@@ -62,12 +65,19 @@ def log_requests(path, dies_at):
         frame = frame.f_back
     dispatch = worker.dispatch
 
-    def logged(method, *arguments):
+    def log(name):
         with open(path, "a") as file:
-            print(method, file=file)
+            print(name, file=file)
         if len(Path(path).read_text().split()) == dies_at:
             os._exit(1)
-        return dispatch(method, *arguments)
+
+    def logged(method, request):
+        if method != "train" or request.start:
+            log(method)
+        reply = dispatch(method, request)
+        for _ in reply.reports if method == "train" else ():
+            log("train_step")
+        return reply
 
     worker.dispatch = logged
 

@@ -3,7 +3,6 @@
 import contextlib
 import dataclasses
 import math
-import tempfile
 
 import pytest
 import torch
@@ -13,24 +12,17 @@ from torch.utils.checkpoint import checkpoint
 
 from caps_runtime import Task
 from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.tasks import worker
-from conftest import one_batch
 from tasks import half_precision
+from worker_client import WorkerClient, training_batch
 
 
-class Step:
+class Step(WorkerClient):
     """The result of one batch in a worker."""
 
     def __init__(self, task, autocast="none"):
-        with tempfile.TemporaryFile() as memory, pytest.MonkeyPatch.context() as patch:
-            own = worker.Worker(memory.fileno())
-            patch.setattr(worker, "load_task", lambda _: (task, []))
-            own.load(
-                {}, seed=1, nodes=1, batch_size=8, dtype="float32", autocast=autocast, init_from=""
-            )
-            self.warnings = own.describe({})[0]["warnings"]
-        self.loss = own.gradient({}, one_batch(0, range(8)))[1]["values"][1].item()
-        self.gradient, self.buffers = own._vectors.gradient, own._vectors.buffers
+        super().__init__(lambda: task, batch_size=8, autocast=autocast)
+        self.warnings = self.description.warnings
+        self.loss = self.compute_gradient(training_batch(range(8))).batches[0].loss
 
 
 @pytest.mark.parametrize("factor", [1e-8, 1, 1e3, 1e6])

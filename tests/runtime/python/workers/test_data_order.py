@@ -5,7 +5,6 @@ import itertools
 import os
 import random
 import signal
-import tempfile
 from types import SimpleNamespace
 
 import numpy as np
@@ -18,13 +17,13 @@ from torch.utils.data import DataLoader, IterableDataset
 from caps_runtime import Task
 from caps_runtime._worker.data import prefetch, samplers, streams
 from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.tasks import worker
-from conftest import one_batch
+from caps_runtime._worker.transport import task_wire as wire
+from worker_client import WorkerClient, training_batch
 
 SHARED_GENERATOR = torch.Generator()
 
 
-class Client:
+class Client(WorkerClient):
     """Plays the program's part for one worker, and records what its loss sees."""
 
     def __init__(self, train, nodes=1, settings=(), **fields):
@@ -36,20 +35,15 @@ class Client:
 
         torch.manual_seed(0)
         task = Task(nn.Linear(1, 1), train, loss=loss, **fields)
-        with tempfile.TemporaryFile() as vectors:
-            self.worker = worker.Worker(os.dup(vectors.fileno()))
-        settings = {"seed": 1, "nodes": nodes, "batch_size": 4, **dict(settings)}
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(worker, "load_task", lambda _: (task, []))
-            self.worker.load({}, dtype="float32", autocast="none", init_from="", **settings)
-        self.description = self.worker.describe({})[0]
+        super().__init__(lambda: task, nodes=nodes, **dict(settings))
 
     def epoch(self, number, shard, node=0):
-        reply = self.worker.batches({"shard": torch.tensor(shard)}, node, number)[1]
-        return [x.tolist() for x in reply["samples"].tensor_split(reply["ends"][:-1])]
+        reply = self.call(wire.Batches(node, number, list(shard)))
+        return [reply.samples[start:end] for start, end in zip([0, *reply.ends], reply.ends)]
 
     def read(self, samples, node=0, seed=0, upcoming=()):
-        self.worker.gradient({}, one_batch(seed, samples, node=node, upcoming=upcoming))
+        later = [wire.LaterBatch(own_seed, list(indices)) for indices, own_seed in upcoming]
+        self.compute_gradient(training_batch(samples, seed, node, upcoming=later))
         batch = self.seen.batch
         return batch.tolist() if torch.is_tensor(batch) else batch
 
@@ -144,7 +138,7 @@ def test_trial_steps_use_the_batch_sampler():
 
     client = Client([torch.ones(1 + i % 2) for i in range(5)], batch_sampler=equal_lengths)
     assert client.epoch(1, range(5)) == [[0, 2, 4], [1, 3]]
-    client.worker.gradient({}, one_batch(0, range(4)))
+    client.compute_gradient(training_batch(range(4)))
 
 
 @pytest.mark.parametrize("processes", [0, 2])
@@ -174,7 +168,7 @@ def test_nodes_divide_a_stream_that_shuffles_with_global_generators():
 
 def test_epochs_of_streams():
     sized = Client(SizedNumbers(17), 2)
-    assert sized.description["train"]["loading"]["stream_sizes"] == [9, 8]
+    assert sized.description.loader.stream_sizes == [9, 8]
     assert sized.epoch(1, [0]) == [[3], [4], [5]]
     assert sized.epoch(1, [1], node=1) == [[2], [3]]
     endless = Client(Generated(itertools.count), 2, {"accumulation_steps": 3})
@@ -186,23 +180,23 @@ def test_a_private_stream_is_built_only_for_its_node():
     built = set()
     train = lambda node: built.add(node) or Numbers()  # noqa: E731
     client = Client(train, 2, {"node_sizes": [10, 10]}, test=Numbers())
-    assert client.worker.load_node({}, 1)[0]["is_stream"]
+    assert client.call(wire.LoadNode(1)).is_stream
     assert client.epoch(1, range(10, 20), node=1) == [[3], [4], [5]]
     assert sorted(joined(client.read([i], node=1) for i in range(3))) == list(range(10))
     assert built == {1}
-    assert client.description["test"]["size"] == 10
+    assert client.description.test.size == 10
 
 
 def test_the_digest_covers_a_stream():
-    digests = [Client(Numbers(x)).description["train"]["digest"] for x in (10, 10, 11)]
+    digests = [Client(Numbers(x)).description.train.digest for x in (10, 10, 11)]
     assert digests[0] == digests[1] != digests[2]
 
 
 def test_the_digest_covers_a_short_stream_in_full():
     first, second = (Client(Generated([*range(99), x].copy)).description for x in (0, 1))
-    assert first["train"]["digest"] != second["train"]["digest"]
-    assert not first["warnings"]
-    assert "only 2048 of its" in Client(Generated(itertools.count)).description["warnings"][0]
+    assert first.train.digest != second.train.digest
+    assert not first.warnings
+    assert "only 2048 of its" in Client(Generated(itertools.count)).description.warnings[0]
 
 
 def shuffled_part(size, node, generator):
@@ -226,8 +220,8 @@ DIVISIONS = {
 def warns_of_overlap(train, is_private=False, test=(0,)):
     sizes = [sum(1 for _ in train(0))] * 4 if is_private else []
     client = Client(train, 4, {"node_sizes": sizes}, test=test)
-    reply = client.worker.load_node({}, 2)[0] if is_private else client.description
-    return any("overlap" in x for x in reply["warnings"])
+    reply = client.call(wire.LoadNode(2)) if is_private else client.description
+    return any("overlap" in x for x in reply.warnings)
 
 
 @pytest.mark.parametrize("is_private", [False, True])
@@ -277,7 +271,7 @@ def test_training_and_test_parts_of_different_shuffles_get_a_warning(is_private)
     settings = {"node_sizes": [90] * 4 if is_private else []}
     for train in lambda i: own_split(i, 0), lambda i: range(100 * i, 100 * i + 90):
         client = Client(train, 4, settings, test=lambda i: own_split(i, 1))
-        assert any("Task.test(node)" in x for x in client.description["warnings"])
+        assert any("Task.test(node)" in x for x in client.description.warnings)
 
 
 class Drawn:
@@ -299,17 +293,17 @@ class Drawn:
     ],
 )
 def test_the_advice_for_synthetic_samples_ends_the_warning(train):
-    warnings = Client(lambda _: train(lambda _: np.random), 4).description["warnings"]
+    warnings = Client(lambda _: train(lambda _: np.random), 4).description.warnings
     assert any("seed depends on the node" in x for x in warnings)
     assert not warns_of_overlap(lambda i: train(lambda index: np.random.default_rng([i, index])))
 
 
 def test_workers_must_build_the_same_private_dataset():
-    first, second = (Client(unseeded, 1, {"node_sizes": [20]}, test=[0]).worker for _ in range(2))
-    origin = {"node": 0, "data_digest": first.load_node({}, 0)[0]["digest"]}
-    first.gradient({}, one_batch(0, [0], **origin))
+    first, second = (Client(unseeded, 1, {"node_sizes": [20]}, test=[0]) for _ in range(2))
+    origin = {"node": 0, "data_digest": first.call(wire.LoadNode(0)).digest}
+    first.compute_gradient(training_batch([0], **origin))
     with pytest.raises(TaskError, match="other samples in each worker"):
-        second.gradient({}, one_batch(0, [0], **origin))
+        second.compute_gradient(training_batch([0], **origin))
 
 
 @pytest.mark.parametrize("declared", [50, 200])
@@ -324,7 +318,7 @@ def test_the_declared_length_of_a_stream_is_checked(declared):
         Client(Miscounted(5000)).read([1250])
     client = Client(lambda _: Numbers(100), 1, {"node_sizes": [declared]}, test=[0])
     with pytest.raises(TaskError, match=f"node_sizes gives {declared}"):
-        client.worker.load_node({}, 0)
+        client.call(wire.LoadNode(0))
 
 
 def test_copies_of_a_stream_share_its_memory_map(tmp_path):

@@ -59,7 +59,7 @@ def test_bits_do_not_depend_on_requests(sandbox, recipe):
         requests(sandbox, *common, f"protocol.way={way}", out=way)
         for way in ("train", "update", "disturbed")
     )
-    assert (whole["begin_training"], whole["train_step"], single["train_step"]) == (4, 24, 0)
+    assert (whole["train"], whole["train_step"], single["train_step"]) == (4, 24, 0)
     assert disturbed["train_step"] > 0
     assert disturbed["gradient"] > whole["gradient"]
     assert results(sandbox, "train") == results(sandbox, "update")
@@ -71,7 +71,7 @@ def test_bits_do_not_depend_on_requests(sandbox, recipe):
 @pytest.mark.parametrize("name", [*PEERS, *FEDERATED, "streaming_diloco"])
 @pytest.mark.matrix(7)
 def test_transfers_of_the_model_do_not_grow_with_the_round(sandbox, name):
-    """`train_step` is the only request that moves no model. tests/device counts the bytes."""
+    """Only the steps within a session move no model. tests/device counts the bytes."""
     common = [EXTRAS, "link.latency=1ms", "node=[{id=1, slowdown=1.2}]"]
     short, long = (requests(sandbox, *common, *two_rounds(name, k), out=str(k)) for k in (12, 36))
     assert long.pop("train_step") > 2 * short.pop("train_step")

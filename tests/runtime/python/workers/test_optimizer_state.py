@@ -3,9 +3,6 @@
 import collections
 import copy
 import inspect
-import json
-import os
-import tempfile
 
 import numpy as np
 import pytest
@@ -17,9 +14,9 @@ from torch.testing import assert_close
 
 from caps_runtime import Task
 from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.tasks import worker
+from caps_runtime._worker.transport import task_wire as wire
 from caps_runtime._worker.user_code import loading
-from conftest import one_batch
+from worker_client import WorkerClient, training_batch
 
 STEPS = 8
 TOKENS = torch.tensor([[0, 1], [2, 3], [1, 4], [5, 0]])
@@ -34,60 +31,45 @@ class Node:
     """Plays the program's part: keeps the state, and lends it to each worker in turn."""
 
     def __init__(self, make_task):
-        self.workers = [self._start(make_task) for _ in range(2)]
-        self.weights = self.workers[0]._vectors.weights.clone()
-        self.structure, self.vectors = "", {}
-        self.rows = ["[]"] * STEPS
-        if self.description["optimizers"]["optimizer"]["interval"]:
-            self.schedule = self.workers[0].optimizer_schedule({}, "optimizer", STEPS)[0]
-            self.rows = self.schedule["hyperparameters"]
-
-    def _start(self, make_task):
-        with tempfile.TemporaryFile() as memory:
-            result = worker.Worker(os.dup(memory.fileno()))
-
-        def load_task(_):
+        def checked_task():
             loading._check(task := make_task(), "make_task")
-            return task, []
+            return task
 
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(worker, "load_task", load_task)
-            result.load(
-                {},
-                seed=1,
-                nodes=1,
-                batch_size=4,
-                dtype="float32",
-                autocast="none",
-                init_from="",
-                splits_optimizer=True,
-                is_federated=True,
-            )
-        self.description = result.describe({})[0]
-        return result
+        self.workers = [
+            WorkerClient(checked_task, splits_optimizer=True, is_federated=True) for _ in range(2)
+        ]
+        self.description = self.workers[0].description
+        self.weights = self.workers[0].weights.clone()
+        self.steps, self.structure, self.vectors = 0, b"", {}
+        self.rows = ["[]"] * STEPS
+        if self.description.optimizers["optimizer"].interval:
+            schedule = self.workers[0].call(wire.OptimizerSchedule("optimizer", STEPS))
+            self.rows = schedule.hyperparameters
 
     def train(self, rate_factor=1.0):
         for step in range(STEPS):
             own = self.workers[step % 2]
-            own._vectors.weights[:] = self.weights
-            missing = own.gradient({}, one_batch(0, [step % 4]))[0]["missing"]
-            self._step(own, step, missing, rate_factor)
+            own.weights[:] = self.weights
+            missing = own.compute_gradient(training_batch([step % 4])).missing
+            self._step(own, wire.StepRates(step, rate_factor, 0, self.rows[step]), missing)
         return self.weights
 
-    def _step(self, own, step, missing, rate_factor):
-        offset = 1 << 16
-        loan = {
-            "field": "optimizer",
-            "parameters": [x["name"] for x in self.description["parameters"]],
-            "structure": self.structure,
-            "vectors": own._arena.store([{k: [x] for k, x in self.vectors.items()}], offset)[0],
-            "offset": offset,
-        }
-        rates = {"position": step, "hyperparameters": self.rows[step], "factor": rate_factor}
-        state = own.optimizer_step({}, loan, rates, missing)[0]["state"]
-        self.weights = own._vectors.weights.clone()
-        self.structure = state["structure"]
-        self.vectors = {k: own._arena.vector(x).clone() for k, x in state["vectors"].items()}
+    def _step(self, own, rates, missing):
+        places = {kind: own.allocate(x.dtype, len(x)) for kind, x in self.vectors.items()}
+        for kind, place in places.items():
+            own.heap.at(place).copy_(self.vectors[kind])
+        loan = wire.OptimizerLoan("optimizer", None, self.steps, self.structure, places)
+        gradient = own.gradient.clone()
+        returned = own.call(
+            wire.OptimizerStep(own.model.weights, own.gradient_place.offset, loan, rates, missing)
+        )
+        assert torch.equal(own.gradient, gradient)
+        if (needed := returned.needed_vectors) is not None:
+            places = {kind: own.allocate(x.dtype, x.numel) for kind, x in needed.items()}
+            own.call(wire.StoreOptimizerState(places))
+        self.weights = own.weights.clone()
+        self.steps, self.structure = returned.steps, returned.structure or self.structure
+        self.vectors = {kind: own.heap.at(place).clone() for kind, place in places.items()}
 
 
 class Experts(nn.Module):
@@ -281,21 +263,21 @@ def test_clipping_that_is_added_to_a_stock_optimizer(clip, couples, by_hook):
             optimizer.step = lambda: hook() or step()
         return optimizer
 
-    description = node(make).description["optimizers"]["optimizer"]
-    assert (description["couples_tensors"], description["is_plain"]) == (couples, False)
+    description = node(make).description.optimizers["optimizer"]
+    assert (description.couples_tensors, description.is_plain) == (couples, False)
 
 
 def test_the_description():
     def describe(make):
-        return node(make).description["optimizers"]["optimizer"]
+        return node(make).description.optimizers["optimizer"]
 
     adam = describe(adamw)
-    assert (adam["name"], adam["rate"], adam["is_plain"]) == ("AdamW", 0.003, False)
-    assert adam["state_vectors"] == pytest.approx(2, abs=0.1)
-    assert describe(lambda model: optim.SGD(model.parameters(), 0.1))["is_plain"]
-    assert describe(lambda model: Normalized(model.parameters(), 0.1))["couples_tensors"]
-    assert not describe(lambda model: Noisy(model.parameters(), 0.1))["couples_tensors"]
-    (warning,) = node(lambda model: optim.Adam(model.head.parameters())).description["warnings"]
+    assert (adam.name, adam.rate, adam.is_plain) == ("AdamW", 0.003, False)
+    assert adam.state_vectors == pytest.approx(2, abs=0.1)
+    assert describe(lambda model: optim.SGD(model.parameters(), 0.1)).is_plain
+    assert describe(lambda model: Normalized(model.parameters(), 0.1)).couples_tensors
+    assert not describe(lambda model: Noisy(model.parameters(), 0.1)).couples_tensors
+    (warning,) = node(lambda model: optim.Adam(model.head.parameters())).description.warnings
     assert "'embedding.weight' requires a gradient, but is in no parameter group" in warning
 
 
@@ -343,7 +325,7 @@ def test_refusals(optimizer, scheduler, message):
 def test_restored_state_creates_no_objects_of_other_classes():
     own = node(lambda model: Quirky(model.parameters()))
     own.train()
-    own.structure = own.structure.replace(json.dumps("Average"), json.dumps("subprocess.Popen"))
+    own.structure = own.structure.replace(b'"Average"', b'"subprocess.Popen"')
     with pytest.raises(TaskError, match=r"contains a subprocess\.Popen"):
         own.train()
 
@@ -369,5 +351,5 @@ def test_accumulation_in_a_custom_step_is_found(kind, clears_first, period, phas
             model, TOKENS, step=custom_step, optimizer=lambda x: kind(x[1].parameters(), 0.1)
         )
 
-    warnings = Node(make_task).description["warnings"]
+    warnings = Node(make_task).description.warnings
     assert any("accumulates gradients" in x for x in warnings) == (period > 1)

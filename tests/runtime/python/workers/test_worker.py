@@ -3,12 +3,10 @@
 import contextlib
 import copy
 import math
-import os
 import random
 import re
 import subprocess
 import sys
-import tempfile
 from types import SimpleNamespace
 
 import numpy as np
@@ -23,36 +21,26 @@ from caps_runtime import Task
 from caps_runtime._worker.data import datasets, overlap
 from caps_runtime._worker.errors import TaskError
 from caps_runtime._worker.model import checkpoint
-from caps_runtime._worker.tasks import worker
+from caps_runtime._worker.transport import task_wire as wire
 from caps_runtime._worker.user_code import loading
-from conftest import one_batch
+from worker_client import WorkerClient, training_batch
 
 GLOBAL_GENERATOR = np.random.default_rng()
 
 
-class Client:
-    """Plays the program's part for one worker."""
-
+class Client(WorkerClient):
     def __init__(self, task):
-        with tempfile.TemporaryFile() as vectors:
-            self.worker = worker.Worker(os.dup(vectors.fileno()))
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(worker, "load_task", lambda _: (task, []))
-            self.worker.load(
-                {}, seed=1, nodes=1, batch_size=4, dtype="float32", autocast="none", init_from=""
-            )
-        self.description = self.worker.describe({})[0]
-        self.warnings = " ".join(self.description["warnings"])
-        self.vectors = self.worker._vectors
-        self._initial = self.vectors.weights.clone(), self.vectors.buffers.clone()
+        super().__init__(lambda: task)
+        self.warnings = " ".join(self.description.warnings)
+        self._initial = self.weights.clone(), self.buffers.clone()
 
     def step(self, samples=range(4), seed=0):
-        self.reply = self.worker.gradient({}, one_batch(seed, samples))[0]
-        return self.vectors.gradient.clone()
+        self.reply = self.compute_gradient(training_batch(samples, seed))
+        return self.gradient.clone()
 
     def first_step(self, samples=range(4), seed=0):
         """Serves a node that has not trained yet."""
-        self.vectors.weights[:], self.vectors.buffers[:] = self._initial
+        self.weights[:], self.buffers[:] = self._initial
         return self.step(samples, seed)
 
 
@@ -109,8 +97,8 @@ def test_gradients_that_share_memory_accumulate_separately():
 
     rows = Rows()
     client = Client(Task(nn.ParameterList([torch.zeros(3), torch.ones(3)]), rows, loss=summed))
-    client.worker.gradient({}, {"batches": [one_batch(0, [i])["batches"][0] for i in (0, 1)]})
-    assert_close(client.vectors.gradient, rows.x[:2].mean(0).repeat(2))
+    client.compute_gradient(training_batch([0]), training_batch([1]))
+    assert_close(client.gradient, rows.x[:2].mean(0).repeat(2))
 
 
 def test_collate_may_modify_its_samples():
@@ -143,8 +131,8 @@ def test_the_digest_covers_every_sample(size, wrap):
     before = Client(task).description
     assert Client(task).description == before
     data.x[1, 0] += 1
-    assert Client(task).description["train"] != before["train"]
-    assert not before["warnings"]
+    assert Client(task).description.train != before.train
+    assert not before.warnings
 
 
 def test_a_partial_digest_is_reported():
@@ -272,14 +260,14 @@ def test_constant_buffers_keep_their_value(value, copied):
     client = Client(Task(model, Rows(), loss=loss))
     client.step()
     assert torch.equal(model.table, expected)
-    assert client.description["buffer_numel"] == copied
+    assert len(client.buffers) == copied
 
 
 def test_a_running_minimum_that_starts_at_infinity_is_not_averaged():
     model = nn.Sequential(nn.Linear(3, 1), torch.ao.quantization.MinMaxObserver())
     description = Client(Task(model, Rows(), loss=loss)).description
-    local = [x for x in description["buffers"] if x["is_local"]]
-    assert [x["name"] for x in local] == ["1.min_val", "1.max_val", "1.training"]
+    local = [x for x in description.buffers if x.is_local]
+    assert [x.name for x in local] == ["1.min_val", "1.max_val", "1.training"]
 
 
 def test_a_batch_may_depend_on_the_weights():
@@ -300,7 +288,7 @@ def test_derivatives_in_evaluation_are_explained():
 
     def evaluate(task_loss):
         client = Client(Task(nn.Linear(3, 1), Rows(), loss=task_loss))
-        client.worker.evaluate({}, 0, "train", range(4))
+        client.call(wire.Evaluate(client.model, "train", [0, 1, 2, 3]))
 
     with pytest.raises(TaskError, match="enable_grad"):
         evaluate(slope)
@@ -311,7 +299,7 @@ def test_the_default_loss_counts_labels():
     labels = torch.tensor([[0, 1], [1, -100], [-100, -100], [0, 0]])
     client = Client(Task(nn.Conv1d(3, 2, 1), TensorDataset(torch.randn(4, 3, 2), labels)))
     client.step()
-    assert client.reply["batches"][0]["count"] == 5
+    assert client.reply.batches[0].count == 5
     assert not client.step([2]).any()
 
 
@@ -352,7 +340,7 @@ class Peft(nn.Sequential):
 )
 def test_eval_mode_is_kept_unless_it_comes_from_loading(wrapper, base, is_training, warns):
     client = Client(Task(wrapper(base, nn.Linear(3, 1)), Rows(), loss=loss))
-    client.worker.evaluate({}, 0, "train", range(4))
+    client.call(wire.Evaluate(client.model, "train", [0, 1, 2, 3]))
     assert {x.training for x in base.modules()} == {is_training}
     assert ("'0' is in eval mode" in client.warnings) == warns
 
@@ -393,7 +381,7 @@ def test_a_zero_gradient_is_not_missing():
     task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, _: (model.weight * -0.0).sum())
     client = Client(task)
     assert not client.step().any()
-    assert client.reply["missing"] == [False, True]
+    assert client.reply.missing == [False, True]
 
 
 def test_a_cache_may_be_resized_in_place():
@@ -439,8 +427,8 @@ class Roles(nn.Module):
 
 
 def roles_of(model):
-    parameters = Client(Task(model, Rows(), loss=loss)).description["parameters"]
-    return {x["name"]: x["role"] for x in parameters}
+    parameters = Client(Task(model, Rows(), loss=loss)).description.parameters
+    return {x.name: x.role for x in parameters}
 
 
 @pytest.mark.parametrize(

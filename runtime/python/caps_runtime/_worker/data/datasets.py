@@ -17,9 +17,9 @@ from torch.utils.data import ConcatDataset, DataLoader, Subset, TensorDataset, d
 
 from ...task import Task
 from ..errors import TaskError
+from ..transport.task_wire import Settings
 from ..transport.tensors import is_storable
 from ..user_code.generators import Generators
-from ..user_code.loading import Settings
 from ..user_code.reproducibility import (
     MAX_READ_BYTES,
     MAX_READ_SAMPLES,

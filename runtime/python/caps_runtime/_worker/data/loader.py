@@ -9,8 +9,8 @@ import numpy as np
 
 from ...task import Task
 from ..errors import TaskError
+from ..transport.task_wire import LaterBatch, LoaderDescription, Settings
 from ..user_code.generators import Generators
-from ..user_code.loading import Settings
 from .datasets import PrivateSplit, Split, collate, read_batch
 from .prefetch import Prefetcher, Request
 from .samplers import Epoch, Samplers
@@ -36,15 +36,14 @@ class Loader:
         if task.sampler is not None or task.batch_sampler is not None:
             self._samplers = Samplers(task, settings, kept_epochs=self._lookahead + 1)
 
-    def describe(self) -> dict[str, Any]:
-        """Returns the program's `loading_options`."""
-        return {
-            "has_sampler": self._samplers is not None,
-            "has_batch_sampler": self._task.batch_sampler is not None,
-            "stream_sizes": getattr(self._split, "stream_sizes", []),
-            "lookahead": self._lookahead,
-            "shares_stream": isinstance(self._split, StreamSplit) and len(self._split.parts) == 1,
-        }
+    def describe(self) -> LoaderDescription:
+        return LoaderDescription(
+            has_sampler=self._samplers is not None,
+            has_batch_sampler=self._task.batch_sampler is not None,
+            stream_sizes=getattr(self._split, "stream_sizes", []),
+            lookahead=self._lookahead,
+            shares_stream=isinstance(self._split, StreamSplit) and len(self._split.parts) == 1,
+        )
 
     def trial_samples(self, index: int) -> list[int] | None:
         """Returns trial batch 0 or 1 if `collate` may accept only those of a batch sampler."""
@@ -72,12 +71,9 @@ class Loader:
         return Epoch(shard[epoch.samples], epoch.ends)
 
     def read(
-        self, request: Request, upcoming: Sequence[Any], generators: Generators
+        self, request: Request, upcoming: Sequence[LaterBatch], generators: Generators
     ) -> tuple[Any, int]:
-        """Returns a batch and its size, and leaves the generators as reading it here would.
-
-        `upcoming` has the samples and the seed of the node's next batches.
-        """
+        """Returns a batch and its size, and leaves the generators as reading it here would."""
         if not self._task.prefetch:
             return self._read(request, generators)
         is_stream = self._split.reader(request.node) is not None
@@ -85,7 +81,7 @@ class Loader:
             self._prefetcher = Prefetcher(
                 lambda x: (self._read(x, generators), generators.state()), self._task.prefetch
             )
-        later = [Request(request.node, tuple(samples), seed) for samples, seed in upcoming]
+        later = [Request(request.node, tuple(batch.samples), batch.seed) for batch in upcoming]
         result, state = self._prefetcher.read(request, later, is_stream)
         generators.seed(request.seed)  # those of the device are not in the state
         generators.restore(state)

@@ -15,8 +15,8 @@ from torch.utils.data import DistributedSampler, Subset
 
 from ...task import Task
 from ..errors import TaskError
+from ..transport.task_wire import Settings
 from ..user_code.generators import Generators
-from ..user_code.loading import Settings
 from ..user_code.reproducibility import digest
 
 #: A sampler is taken to be endless beyond this many passes over its dataset, or its length.

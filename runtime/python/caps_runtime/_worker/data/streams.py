@@ -19,8 +19,8 @@ import torch
 from torch.utils.data import IterableDataset
 
 from ..errors import TaskError
+from ..transport.task_wire import Settings
 from ..user_code.generators import Generators
-from ..user_code.loading import Settings
 from ..user_code.reproducibility import (
     MAX_READ_BYTES,
     MAX_READ_SAMPLES,

@@ -9,12 +9,12 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 import torch
 from torch.nn.modules.batchnorm import _NormBase
 
 from ..errors import TaskError
+from ..transport.task_wire import Buffer, FrozenTensor
 from ..transport.tensors import have_same_bits, is_storable
 from ..user_code.hidden_state import changed_paths, reachable_values
 from .objective import Objective
@@ -57,19 +57,15 @@ class Inventory:
             and x.tensor().dtype != torch.bool
         ]
 
-    def describe_policies(self) -> dict[str, list[dict[str, Any]]]:
-        """Lists the buffers with their default policies, and the frozen tensors."""
-        buffers = [
-            {
-                "name": x.name,
-                "shape": x.shape,
-                "is_local": x in self.local,
-                "is_averageable": x.is_averageable(),
-            }
-            for x in self.state
+    def describe_buffers(self) -> list[Buffer]:
+        return [
+            Buffer(x.name, list(x.shape), x in self.local, x.is_averageable()) for x in self.state
         ]
-        saved = [x for x in self.constants if x.name in self.persistent]
-        return {"buffers": buffers, "frozen": [{"name": x.name, "shape": x.shape} for x in saved]}
+
+    def describe_frozen(self) -> list[FrozenTensor]:
+        return [
+            FrozenTensor(x.name, list(x.shape)) for x in self.constants if x.name in self.persistent
+        ]
 
 
 def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool) -> Inventory:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import operator
 import warnings
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -15,6 +16,7 @@ from torch.nn import functional
 from ...task import Task
 from ..devices import make_current
 from ..errors import TaskError
+from ..transport.task_wire import BatchScores
 
 _RESERVED_METRICS = ("", "loss", "perplexity", "samples")
 
@@ -26,9 +28,11 @@ class Scores:
     loss: torch.Tensor
     metrics: dict[str, float] = field(default_factory=dict)
 
-    def values(self, count: float) -> list[float]:
-        """Returns the loss and the metrics. A mean of no terms is 0 instead of NaN."""
-        return [x if count else 0 for x in (self.loss.item(), *self.metrics.values())]
+    def report(self, count: float) -> BatchScores:
+        """A mean of no terms is 0 instead of NaN."""
+        if not count:
+            return BatchScores(0, 0, dict.fromkeys(self.metrics, 0))
+        return BatchScores(count, self.loss.item(), self.metrics)
 
 
 class Objective:
@@ -215,12 +219,24 @@ def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tens
     if not torch.is_tensor(logits) or not torch.is_tensor(target) or target.is_floating_point():
         raise TaskError("the default loss needs logits and integer class labels; set Task.loss")
     loss = functional.cross_entropy(logits, target.long())
-    counted = max(1, _count_labels(target))
-    return loss, {"accuracy": int((logits.argmax(1) == target).sum()) / counted}
+    predicted = logits.argmax(1)
+    if _is_short(target):
+        correct = sum(map(operator.eq, predicted.tolist(), target.tolist()))
+    else:
+        correct = int((predicted == target).sum())
+    return loss, {"accuracy": correct / max(1, _count_labels(target))}
 
 
 def _count_labels(target: torch.Tensor) -> int:
-    return int((target >= 0).sum())  # cross_entropy ignores the label -100
+    """``cross_entropy`` ignores the label -100."""
+    if _is_short(target):
+        return len([label for label in target.tolist() if label >= 0])
+    return int((target >= 0).sum())
+
+
+def _is_short(labels: torch.Tensor) -> bool:
+    """Whether Python counts them in less time than it takes to call PyTorch's operators."""
+    return labels.is_cpu and labels.dim() == 1 and labels.numel() <= 256
 
 
 def is_accumulator(metric: Any) -> bool:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import ctypes
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import torch
 
+from ..transport.heap import addresses_of
 from ..transport.tensors import as_array, is_storable
 
 _FINGERPRINT_ELEMENTS = 64
@@ -48,6 +50,15 @@ class Slot:
     def has_original_shape(self) -> bool:
         return _is_numeric(self.value) and getattr(self.value, "shape", ()) == self.shape
 
+    def is_in_place(self) -> bool:
+        """Whether a tensor's slot still has its first tensor, in the same memory."""
+        value = self._table[self.key]
+        return bool(
+            value is self._original
+            and value.data_ptr() == self._address
+            and value.shape == self.shape
+        )
+
     def assign(self, source: torch.Tensor) -> None:
         """Sets the value, keeping its type."""
         current = self.tensor()
@@ -72,16 +83,43 @@ class Slot:
             return summary
         # Writes through `.data` do not advance the version.
         stride = value.numel() // _FINGERPRINT_ELEMENTS | 1
+        is_plain = type(value) in (torch.Tensor, torch.nn.Parameter) and value.is_contiguous()
+        if stride == 1 and is_plain and (memory := addresses_of(value)).start:
+            return summary, ctypes.string_at(memory.start, len(memory))
         return summary, as_array(value).flat[::stride].tobytes()
 
     def addresses(self) -> range:
         """The memory of a dense tensor."""
-        first = self.value.data_ptr()
-        return range(first, first + self.value.numel() * self.value.element_size())
+        return addresses_of(self.value)
 
     def layer_type(self) -> str:
         """The class name of the module, also if it is scripted."""
         return getattr(self.module, "original_name", type(self.module).__name__)
+
+
+class Fingerprints:
+    """Finds the slots that are written after its construction."""
+
+    def __init__(self, slots: Sequence[Slot]) -> None:
+        # Most slots are settings of layers, for which the identity of the number settles it.
+        self._numbers: dict[Slot, Any] = {}
+        self._tensors: dict[Slot, Any] = {}
+        for slot in slots:
+            if type(value := slot.value) in (bool, int, float):
+                self._numbers[slot] = value
+            else:
+                self._tensors[slot] = slot.fingerprint()
+
+    def changed(self) -> list[Slot]:
+        return [slot for slot, old in self._tensors.items() if slot.fingerprint() != old] + [
+            slot
+            for slot, old in self._numbers.items()
+            if slot._table[slot.key] is not old and slot.fingerprint() != repr(old)
+        ]
+
+    def forget(self, slot: Slot) -> None:
+        self._numbers.pop(slot, None)
+        self._tensors.pop(slot, None)
 
 
 def parameter_slots(model: torch.nn.Module) -> list[Slot]:

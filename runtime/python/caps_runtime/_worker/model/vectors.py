@@ -2,68 +2,96 @@
 
 from __future__ import annotations
 
-import contextlib
-import mmap
-import os
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any, Optional
 
-import numpy as np
 import torch
 
 from ..errors import CorruptModelError, TaskError
+from ..transport.heap import Heap, ReadOnlyInput, Splitter, addresses_of, copy_all, have_same_memory
+from ..transport.task_wire import ModelVectors
+from .buffers import Buffers
 from .checkpoint import extra_state
 from .inventory import Inventory
-from .objective import describe_value
-from .slots import Slot, total_numel
+from .slots import Fingerprints, Slot, total_numel
 
 #: One per parameter, on its device and in the dtype of the vectors; None if it has no gradient.
 Gradients = dict[str, Optional[torch.Tensor]]
 
 
 class SharedVectors:
-    """Weights [P], gradient [P] and buffers [B], consecutive in one memory file."""
+    """Points a model at the weights [P] and buffers [B] of the node that a request is for.
 
-    def __init__(self, memory_fd: int, inventory: Inventory, dtype: torch.dtype) -> None:
-        parameters, state = inventory.parameters, inventory.state
-        sizes = [total_numel(parameters)] * 2 + [total_numel(state)]
-        os.ftruncate(memory_fd, sum(sizes) * torch.finfo(dtype).bits // 8)
-        memory = torch.frombuffer(mmap.mmap(memory_fd, 0), dtype=dtype)
-        self.weights, self.gradient, self.buffers = memory.split(sizes)
+    That memory may serve another node after the request. Call `read`, `edit` or `isolate` before
+    any code that could write to the model.
+    """
+
+    def __init__(self, heap: Heap, inventory: Inventory, dtype: torch.dtype) -> None:
+        slots = inventory.parameters
+        self._heap, self.dtype, self._numel = heap, dtype, total_numel(slots)
+        self._splitter = Splitter([slot.shape for slot in slots])
+        self.input_weights = ReadOnlyInput(heap, dtype, self._numel)
+        self.input_gradient = ReadOnlyInput(heap, dtype, self._numel)
+        self.weights = torch.empty(self._numel, dtype=dtype, device="cpu")
         self.parameters = {
-            slot.name: SharedParameter(slot, weights, own_gradient, slot in inventory.aliased)
-            for slot, weights, own_gradient in zip(
-                parameters, _views(self.weights, parameters), _views(self.gradient, parameters)
-            )
+            slot.name: _share(slot, view, slot in inventory.aliased)
+            for slot, view in zip(slots, self._splitter.split(self.weights))
         }
-        self._state = list(zip(state, _views(self.buffers, state)))
-        self.state_names = {x.name for x in state}
-        self._largest_integer = 2 / torch.finfo(dtype).eps
+        self.names = list(self.parameters)
+        self._copied = [x for x in self.parameters.values() if isinstance(x, CopiedParameter)]
+        self.buffers = Buffers(inventory.state, dtype)
+        self._buffer_vector = torch.empty(self.buffers.numel, dtype=dtype, device="cpu")
         self.store()
 
-    def forget(self, written: Collection[str]) -> None:
-        """Notes that the program has written to the "weights" or the "gradient"."""
-        for parameter in self.parameters.values():
-            parameter.forget(written)
+    def views(self) -> list[torch.Tensor]:
+        """Lists the parameters that have no memory of their own."""
+        return [x.tensor for x in self.parameters.values() if type(x) is SharedParameter]
+
+    def vector(self, offset: int) -> torch.Tensor:
+        """Returns a writable vector [P] of the program."""
+        return self._heap.vector(self.dtype, self._numel, offset)
+
+    def read(self, model: ModelVectors) -> None:
+        """Loads a model whose weights must stay as they are in the program."""
+        self.point_at(self.input_weights.open(model.weights))
+        self._buffer_vector = self._buffers_of(model)
+        self.load()
+
+    def edit(self, model: ModelVectors) -> None:
+        """Loads a model whose weights are updated in place."""
+        self.point_at(self.vector(model.weights))
+        self._buffer_vector = self._buffers_of(model)
+        self.load()
+
+    def isolate(self, values: torch.Tensor | None = None) -> None:
+        """Selects a private copy of `values`, or of the current weights."""
+        self.weights = (self.weights if values is None else values).clone()
+        for parameter, view in zip(self.parameters.values(), self._splitter.split(self.weights)):
+            parameter.point_at(view)
+        self.clear_gradients()
+
+    def point_at(self, weights: torch.Tensor) -> None:
+        """Selects the weights. A `CopiedParameter` gets them only with its `load`."""
+        self.weights = weights
+        for parameter, view in zip(self.parameters.values(), self._splitter.cached(weights)):
+            parameter.point_at(view)
 
     def load(self) -> None:
-        """Gives the model the shared weights and buffers, and clears its gradients."""
-        for parameter in self.parameters.values():
+        """Gives the model the selected weights and buffers, and clears its gradients."""
+        self.load_weights()
+        self.clear_gradients()
+        self.buffers.load(self._buffer_vector)
+
+    def load_weights(self) -> None:
+        for parameter in self._copied:
             parameter.load()
-        self.restart([view for _, view in self._state])
 
-    def state(self) -> list[torch.Tensor]:
-        """Returns copies of the model's buffers, on their device, with the precision of a node."""
-        return [_checked_value(slot).to(view.dtype, copy=True) for slot, view in self._state]
-
-    def restart(self, state: Sequence[torch.Tensor], keeps_gradients: bool = False) -> None:
-        """Prepares the model for a batch, with the given buffers."""
+    def clear_gradients(self, keeps_values: bool = False) -> None:
+        """Also undoes a freezing of parameters."""
         for parameter in self.parameters.values():
-            if not keeps_gradients:
+            if not keeps_values:
                 parameter.tensor.grad = None
             parameter.tensor.requires_grad = True
-        for (slot, _), value in zip(self._state, state):
-            slot.assign(value)
 
     def absorb(self) -> None:
         """Keeps what the model's own code has written to its parameters."""
@@ -72,96 +100,104 @@ class SharedVectors:
 
     def store(self) -> None:
         """Writes back what the model has changed since `load`."""
-        for parameter in self.parameters.values():
-            parameter.absorb()
+        self.absorb()
+        self.store_weights()
+        self.buffers.store(self._buffer_vector)
+
+    def store_weights(self) -> None:
+        for parameter in self._copied:
             parameter.store()
-        for slot, view in self._state:
-            value = _checked_value(slot)
-            view.copy_(value)
-            if (
-                not value.is_floating_point()
-                and np.abs(view.numpy()).max() >= self._largest_integer
-            ):
-                raise TaskError(
-                    f"the integer '{slot.name}' is too large to be stored exactly; "
-                    'model.dtype = "float64" raises the limit from 2^24 to 2^53'
-                )
+
+    def copy_to(self, model: ModelVectors) -> None:
+        self.vector(model.weights).copy_(self.weights)
+        self._buffers_of(model).copy_(self._buffer_vector)
+
+    def start_of(self, tensor: torch.Tensor) -> int | None:
+        """Returns the index of a tensor's first element in the weights, if it is a part of them."""
+        memory = addresses_of(self.weights)
+        is_plain = type(tensor) is torch.Tensor and tensor.is_cpu and tensor.is_contiguous()
+        if is_plain and tensor.dtype == self.dtype and tensor.data_ptr() in memory:
+            return (tensor.data_ptr() - memory.start) // tensor.element_size()
+        return None
 
     def take_gradients(self) -> Gradients:
         """Removes the gradients from the model. Each can be modified on its own."""
-        result, storages = {}, set()
+        result, storages, size = {}, set(), self.weights.element_size()
         for name, parameter in self.parameters.items():
             gradient, parameter.tensor.grad = parameter.tensor.grad, None
             if gradient is not None:
-                gradient = gradient.to_dense() if gradient.is_sparse else gradient.detach()
-                gradient = gradient.to(self.gradient.dtype)
-                storage = gradient.data_ptr() - gradient.storage_offset() * gradient.element_size()
+                if gradient.is_sparse or gradient.requires_grad or gradient.dtype != self.dtype:
+                    gradient = gradient.to_dense() if gradient.is_sparse else gradient.detach()
+                    gradient = gradient.to(self.dtype)
+                storage = gradient.data_ptr() - gradient.storage_offset() * size
                 gradient = gradient.clone() if storage in storages else gradient
                 storages.add(storage)
             result[name] = gradient
         return result
 
-    def store_gradients(self, gradients: Gradients) -> None:
-        """A missing gradient is stored as zeros."""
+    def store_gradients(self, gradients: Gradients, vector: torch.Tensor) -> None:
+        """Writes to `vector`, [P], with zeros for a missing gradient."""
+        views = (self._splitter.cached if vector.dtype == self.dtype else self._splitter.split)(
+            vector
+        )
+        targets, sources = [], []
+        for (name, parameter), view in zip(self.parameters.items(), views):
+            if (gradient := gradients.get(name)) is None:
+                view.zero_()
+            elif isinstance(parameter, DeviceParameter) and not gradient.is_cpu:
+                parameter.store_gradient(gradient, view)
+            else:
+                targets.append(view)
+                sources.append(gradient)
+        copy_all(targets, sources)
+
+    def load_gradients(self, offset: int, names: Sequence[str]) -> dict[str, torch.Tensor]:
+        """Returns parts of a vector [P] on their devices. The caller may modify the values."""
+        views = dict(zip(self.names, self._splitter.cached(self.input_gradient.open(offset))))
+        return {name: self.parameters[name].load_gradient(views[name]) for name in names}
+
+    def begin_update(self, gradients: Gradients) -> None:
+        """Gives the named parameters their exact values and gradients, for an optimizer's step."""
         for name, gradient in gradients.items():
-            self.parameters[name].store_gradient(gradient)
+            self.parameters[name].begin_update(gradient)
+
+    def end_update(self, gradients: Gradients) -> None:
+        for name in gradients:
+            self.parameters[name].end_update()
+
+    def _buffers_of(self, model: ModelVectors) -> torch.Tensor:
+        return self._heap.vector(self.dtype, self.buffers.numel, model.buffers)
 
 
 class SharedParameter:
-    """A view of shared memory, or a copy if its dtype, device, strides or aliases require one.
+    """A parameter that is a view of the node's weights."""
 
-    A copy has a master on its device, in the dtype of the vectors. On the CPU, that is the shared
-    memory itself. Elsewhere, it saves transfers while the shared memory is unchanged.
-    """
+    def __init__(self, slot: Slot, data: torch.Tensor) -> None:
+        self._slot = slot
+        self.tensor: torch.Tensor = slot.value
+        #: What the model computes with.
+        self._data, self._address = data, data.data_ptr()
+        #: The node's exact values. Call `commit` after changing them in place.
+        self.value = data
 
-    def __init__(
-        self, slot: Slot, weights: torch.Tensor, gradient: torch.Tensor, is_aliased: bool
-    ) -> None:
-        self._slot, self._weights, self._gradient = slot, weights, gradient
-        own = self.tensor = slot.value
-        self._is_rounded = own.dtype != weights.dtype
-        self._is_view = (
-            own.is_cpu and own.stride() == weights.stride() and not (self._is_rounded or is_aliased)
-        )
-        self._data = weights if self._is_view else own.data
-        self._address = self._data.data_ptr()
-        #: Whether the master has the values of the shared memory.
-        self._is_synchronized = False
-        #: The last stored gradient, if it is on a device and the program has not replaced it.
-        self._device_gradient: torch.Tensor | None = None
-        weights.copy_(own.data)
-        self.load()
+    def point_at(self, weights: torch.Tensor) -> None:
+        self.tensor.data = self.value = self._data = weights
+        self._address = weights.data_ptr()
 
-    @property
-    def value(self) -> torch.Tensor:
-        """The node's exact values. Call `commit` after changing them in place."""
-        return self._master if self._is_rounded else self._data
+    def load(self) -> None:
+        """Takes the values of the node's weights."""
+
+    def store(self) -> None:
+        """The inverse of `load`."""
 
     def commit(self) -> None:
-        self._is_synchronized = False
-        if self._is_rounded:
-            self._data.copy_(self._master)
+        """Notes a change of `value`."""
 
     def restore(self, earlier: torch.Tensor) -> None:
         """Undoes the model's own changes of `value`, so that `store` has nothing to transfer."""
         self.value.copy_(earlier)
-        if self._is_rounded:
+        if self.value is not self._data:
             self.commit()
-
-    def forget(self, written: Collection[str]) -> None:
-        if "weights" in written:
-            self._is_synchronized = False
-        if "gradient" in written:
-            self._device_gradient = None
-
-    def load(self) -> None:
-        if self.tensor.data_ptr() != self._address:
-            self.tensor.data = self._data
-        if self._is_view:
-            return
-        if not self._is_synchronized:
-            self._master, self._is_synchronized = self._weights.to(self._data.device), True
-        self._data.copy_(self._master)
 
     def absorb(self) -> None:
         own = self.tensor
@@ -171,36 +207,14 @@ class SharedParameter:
             )
         if own.data_ptr() != self._address:
             own.data = self._data.copy_(own.data)
-        if self._is_rounded and not torch.equal(self._data, self._master.to(own.dtype)):
-            self._master.copy_(self._data)
-            self._is_synchronized = False
 
-    def store(self) -> None:
-        if self._is_view or (self._is_synchronized and torch.equal(self.value, self._master)):
-            return
-        self._weights.copy_(self._master.copy_(self.value))
-        self._is_synchronized = True
-
-    def store_gradient(self, gradient: torch.Tensor | None) -> None:
-        self._device_gradient = None if self._data.is_cpu else gradient
-        if gradient is None:
-            self._gradient.zero_()
-        else:
-            self._gradient.copy_(gradient)
-
-    def load_gradient(self) -> torch.Tensor:
-        """Returns the shared gradient on the device. The caller may modify it."""
-        kept, self._device_gradient = self._device_gradient, None
-        return self._gradient.to(self._data.device) if kept is None else kept
+    def load_gradient(self, shared: torch.Tensor) -> torch.Tensor:
+        return shared
 
     def begin_update(self, gradient: torch.Tensor | None) -> None:
-        own, value = self.tensor, self.value
-        self._device_gradient = own.grad = None
-        if self._is_rounded:
-            own.data = value
-        if gradient is not None and gradient.stride() != value.stride():
-            gradient = torch.empty_like(value).copy_(gradient)
-        own.grad = gradient
+        if gradient is not None and gradient.stride() != self.value.stride():
+            gradient = torch.empty_like(self.value).copy_(gradient)
+        self.tensor.grad = gradient
 
     def end_update(self) -> None:
         own = self.tensor
@@ -211,16 +225,105 @@ class SharedParameter:
         self.commit()
 
 
-@contextlib.contextmanager
-def updating(vectors: SharedVectors, gradients: Gradients) -> Iterator[None]:
-    """Gives the named parameters their exact values and gradients, for an optimizer's step."""
-    try:
-        for name, gradient in gradients.items():
-            vectors.parameters[name].begin_update(gradient)
-        yield
-    finally:
-        for name in gradients:
-            vectors.parameters[name].end_update()
+class CopiedParameter(SharedParameter):
+    """A parameter whose dtype, strides or aliases rule out a view.
+
+    It has a master in the dtype of the vectors, which on the CPU is the node's memory itself.
+    """
+
+    def __init__(self, slot: Slot, weights: torch.Tensor) -> None:
+        super().__init__(slot, slot.value.data)
+        self._is_rounded = self._data.dtype != weights.dtype
+        self._weights = self._master = weights
+        #: False if `value` is known to differ from the node's weights.
+        self._is_synchronized = False
+
+    def point_at(self, weights: torch.Tensor) -> None:
+        self._weights, self.tensor.data = weights, self._data
+        if self._data.is_cpu:
+            self._use_master(weights)
+
+    def load(self) -> None:
+        self._data.copy_(self._master)
+        self._is_synchronized = True
+
+    def store(self) -> None:
+        if not (self._is_synchronized and torch.equal(self.value, self._master)):
+            self._write_back()
+            self._is_synchronized = True
+
+    def commit(self) -> None:
+        self._is_synchronized = False
+        if self._is_rounded:
+            self._data.copy_(self._master)
+
+    def absorb(self) -> None:
+        super().absorb()
+        if self._is_rounded and not torch.equal(self._data, self._master.to(self._data.dtype)):
+            self._master.copy_(self._data)
+            self._is_synchronized = False
+
+    def begin_update(self, gradient: torch.Tensor | None) -> None:
+        if self._is_rounded:
+            self.tensor.grad, self.tensor.data = None, self.value
+        super().begin_update(gradient)
+
+    def _use_master(self, master: torch.Tensor) -> None:
+        self._master, self.value = master, master if self._is_rounded else self._data
+
+    def _write_back(self) -> None:
+        self._master.copy_(self.value)
+
+
+class DeviceParameter(CopiedParameter):
+    """A parameter on an accelerator. Copies on the host tell which transfers are needless."""
+
+    def __init__(self, slot: Slot, weights: torch.Tensor) -> None:
+        super().__init__(slot, weights)
+        self._host_master = torch.empty_like(weights)
+        self._host_gradient = torch.empty_like(weights)
+        #: The last stored gradient, until something may modify it.
+        self._gradient: torch.Tensor | None = None
+
+    def load(self) -> None:
+        if not (self._is_synchronized and have_same_memory(self._host_master, self._weights)):
+            self._use_master(self._host_master.copy_(self._weights).to(self._data.device))
+        super().load()
+
+    def store_gradient(self, gradient: torch.Tensor, shared: torch.Tensor) -> None:
+        self._gradient = gradient
+        shared.copy_(self._host_gradient.copy_(gradient))
+
+    def load_gradient(self, shared: torch.Tensor) -> torch.Tensor:
+        kept, self._gradient = self._gradient, None
+        if kept is not None and have_same_memory(self._host_gradient, shared):
+            return kept
+        return shared.to(self._data.device)
+
+    def begin_update(self, gradient: torch.Tensor | None) -> None:
+        self._gradient = None
+        super().begin_update(gradient)
+
+    def _write_back(self) -> None:
+        super()._write_back()
+        self._weights.copy_(self._host_master.copy_(self._master))
+
+
+def _share(slot: Slot, weights: torch.Tensor, is_aliased: bool) -> SharedParameter:
+    """Moves a parameter's values to `weights`, which has its shape."""
+    own = slot.value
+    weights.copy_(own.data)
+    if (
+        own.is_cpu
+        and (own.dtype, own.stride()) == (weights.dtype, weights.stride())
+        and not is_aliased
+    ):
+        result = SharedParameter(slot, weights)
+    else:
+        result = (CopiedParameter if own.is_cpu else DeviceParameter)(slot, weights)
+    result.point_at(weights)
+    result.load()
+    return result
 
 
 class ConstantGuard:
@@ -228,10 +331,10 @@ class ConstantGuard:
 
     def __init__(self, inventory: Inventory) -> None:
         self._persistent = inventory.persistent
-        self._fingerprints = {x: x.fingerprint() for x in inventory.constants}
+        self._fingerprints = Fingerprints(inventory.constants)
 
     def check(self) -> None:
-        for slot in [x for x, old in self._fingerprints.items() if x.fingerprint() != old]:
+        for slot in self._fingerprints.changed():
             if slot.is_parameter and slot.value.requires_grad:
                 raise CorruptModelError(
                     f"'{slot.name}' was unfrozen during training; leave requires_grad = True "
@@ -242,7 +345,7 @@ class ConstantGuard:
                     f"the model changed '{slot.name}', which was constant in the trial steps; "
                     f"pass Task(state=['{slot.name}']) to give each node its own copy"
                 )
-            del self._fingerprints[slot]  # a cache that grows with the input
+            self._fingerprints.forget(slot)  # a cache that grows with the input
 
 
 class PrivacyGuard:
@@ -275,22 +378,8 @@ class PrivacyGuard:
         return shapes | {name: repr(x) for name, x in extra_state(saved).items()}
 
 
-def _checked_value(slot: Slot) -> torch.Tensor:
-    if not slot.has_original_shape():
-        raise TaskError(
-            f"'{slot.name}' became {describe_value(slot.value)}, but a node's state "
-            f"must keep its shape {list(slot.shape)}"
-        )
-    return slot.tensor()
-
-
 def _bits(slot: Slot) -> torch.Tensor:
     """Unlike the values, their bits compare equal for NaN."""
     value = slot.tensor()
     integers = {1: torch.uint8, 2: torch.int16, 4: torch.int32, 8: torch.int64}
     return value.view(integers[value.element_size()])
-
-
-def _views(vector: torch.Tensor, slots: list[Slot]) -> list[torch.Tensor]:
-    parts = vector.split([x.shape.numel() for x in slots])
-    return [part.view(slot.shape) for part, slot in zip(parts, slots)]

@@ -8,52 +8,25 @@ from __future__ import annotations
 import contextlib
 import json
 import math
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
+import torch
+
+from .. import linux
 from ..errors import CorruptModelError, TaskError
-from ..model.slots import Slot
-from ..model.vectors import Gradients, SharedVectors, updating
-from ..transport.arena import Arena, Place
-from ..transport.tensors import aligned
+from ..model.slots import Fingerprints, Slot
+from ..model.vectors import Gradients, SharedVectors
+from ..transport.heap import Heap, addresses_of, copy_all, have_same_memory, views_like
+from ..transport.task_wire import OptimizerLoan, Place, ReturnedLoan, StepRates
+from ..transport.tensors import Tensors, aligned
 from ..user_code.reproducibility import digest
+from .loaded_state import LoadedState
 from .optimizer_state import TensorLists
 from .optimizers import OptimizerSet, TaskOptimizer
 from .schedulers import overriding, plain_value
 
 #: A step with zero weights and gradients gives these their initial state, except for "step".
 _STARTS_AT_ZERO = ("Adadelta", "Adagrad", "Adam", "AdamW", "Muon", "RAdam", "RMSprop", "SGD")
-
-
-@dataclass(frozen=True)
-class Loan:
-    """A node's optimizer state."""
-
-    #: One of `OPTIMIZER_FIELDS`.
-    field: str
-    #: The parameters that this instance of the optimizer updates.
-    parameters: list[str]
-    #: JSON; empty before the first step.
-    structure: str
-    vectors: dict[str, Place]
-    #: Where the state starts in the arena.
-    offset: int
-    #: Whether the arena already had these vectors.
-    is_unchanged: bool = False
-
-
-@dataclass(frozen=True)
-class Rates:
-    """The settings of one step."""
-
-    #: The position in the schedule, and its row of the scheduler's table in JSON.
-    position: int
-    hyperparameters: str
-    #: Multiplies all learning rates.
-    factor: float
-    #: The resulting rate as the protocol sees it.
-    learning_rate: float = 0
 
 
 class BorrowedOptimizer:
@@ -69,42 +42,57 @@ class BorrowedOptimizer:
         self._source, self._vectors, self._untrained, self._seed = source, vectors, untrained, seed
         self._optimizers = source.create()
         self._is_on_device = not any(x.is_cpu for x in source.trainable)
-        #: The structure and places of the last `save`, while the device still has that state.
-        self.saved: tuple[str, dict[str, Place]] | None = None
+        #: Of the state that was last here; empty for none.
+        self._structure = b""
+        #: Its objects, if they can serve the next loan.
+        self._reusable: LoadedState | None = None
+        #: Copies of its vectors, while the device still has that state.
+        self._resident: Tensors | None = None
         #: A custom step's gradients belong to that state, but each request clears ``grad``.
         self._gradients: Gradients = {}
 
-    def borrow(self, loan: Loan, arena: Arena) -> None:
-        places = {kind: tuple(x) for kind, x in loan.vectors.items()}
-        is_resident = loan.is_unchanged and self.saved == (loan.structure, places)
-        self.loan, self.saved, self._rate = loan, None, None
-        self._is_new = not loan.structure
-        saved = {"steps": 0} if self._is_new else json.loads(loan.structure)
-        self._steps = saved["steps"]
-        for name, gradient in self._gradients.items() if is_resident else ():
-            self._source.parameters[name].grad = gradient
-        self._gradients = {}
-        if not (self._is_new or is_resident):
-            vectors = {kind: arena.vector(x) for kind, x in places.items()}
-            self._optimizers.state.load(saved["state"], vectors, aligns=not self._source.is_stock)
+    def borrow(self, loan: OptimizerLoan, structure: bytes, vectors: Tensors) -> None:
+        """Takes a node's state, whose `vectors` it may update until `give_back`."""
+        names = self._vectors.names
+        #: The parameters that it updates.
+        self.names = names if loan.parameters is None else [names[i] for i in loan.parameters]
+        self._steps, self._lent, self._is_new = loan.steps, vectors, not structure
+        self._rate: float | None = None
+        is_known, self._structure = structure == self._structure, structure
+        # Only a loan that is given back leaves something to reuse.
+        self._loaded = self._reusable if is_known else None
+        resident, gradients = self._resident if is_known else None, self._gradients
+        self._reusable, self._resident, self._gradients = None, None, {}
+        if self._loaded is not None:
+            self._loaded.point_at(vectors)
+        elif resident is not None and all(
+            have_same_memory(x, vectors[k]) for k, x in resident.items()
+        ):
+            for name, gradient in gradients.items():
+                self._source.parameters[name].grad = gradient
+        elif structure:
+            # The counters of a state on a device stay on the host, and outlive the loan.
+            own = _cloned(vectors) if self._is_on_device else vectors
+            aligns = not self._source.is_stock
+            self._loaded = self._optimizers.state.load(json.loads(structure), own, aligns)
 
-    def step(self, gradients: Gradients, rates: Rates) -> None:
+    def step(self, gradients: Gradients, rates: StepRates) -> None:
         """Updates the parameters of the loan. The optimizer may modify `gradients`."""
-        own = {name: gradients[name] for name in self.loan.parameters}
+        own = {name: gradients.get(name) for name in self.names}
         if not own:
             return
         if self._source.is_stock and not self._is_new:
-            with updating(self._vectors, own), self.scheduled(rates) as optimizers:
-                optimizers.step()
+            self._apply(own, rates)
             return
-        own = {name: x if x is None else aligned(x) for name, x in own.items()}
+        if not self._source.is_stock:  # it may assign to the ``data`` of a cached view
+            own = {name: x if x is None else aligned(x.detach()) for name, x in own.items()}
         # All nodes get the same random numbers, so that replicas stay equal.
-        self._seed(digest(self.loan.field, rates.position, self._steps))
-        with self._confined(own), updating(self._vectors, own), self.scheduled(rates) as optimizers:
-            optimizers.step()
+        self._seed(digest(self._source.field, rates.position, self._steps))
+        with self._confined(own):
+            self._apply(own, rates)
 
     @contextlib.contextmanager
-    def scheduled(self, rates: Rates) -> Iterator[OptimizerSet]:
+    def scheduled(self, rates: StepRates) -> Iterator[OptimizerSet]:
         """Yields the optimizers with the hyperparameters of one step."""
         self._create_if_new()
         groups = self._optimizers.groups
@@ -122,37 +110,55 @@ class BorrowedOptimizer:
         entries_of = self._optimizers.state.entries_of
         return {
             key: None if self._is_new else entries_of(self._source.parameters[key]).get(name)
-            for key in self.loan.parameters
+            for key in self.names
         }
 
-    def write(self, name: str, values: Gradients) -> None:
+    def write(self, name: str, values: Tensors) -> None:
         if absent := [k for k, x in self.read(name).items() if x is None and values[k].any()]:
             self._initialize(name, absent)
         for key, entry in self.read(name).items():
             if entry is not None:
                 entry.copy_(values[key])
 
-    def save(self) -> tuple[dict[str, Any], TensorLists]:
-        """Returns the reply's fields, except for the places of the tensors."""
-        if self._is_new:
-            return {"structure": "", "rate": None}, {}
-        source = self._source
-        names = source.parameters if source.has_custom_step else set(self.loan.parameters)
-        state, tensors = self._optimizers.state.save(names)
-        structure = json.dumps({"steps": self._steps, "state": state})
-        return {"structure": structure, "rate": self._rate}, tensors
-
-    def keep(self, structure: str, places: dict[str, Place]) -> None:
-        """Notes that the arena has the state. Only a device keeps its own copy."""
+    def give_back(self) -> tuple[ReturnedLoan, TensorLists]:
+        """Updates the loan's vectors, or else returns the tensors for the needed ones."""
+        result = ReturnedLoan(self._steps, applied_rate=self._rate)
+        if self._is_new or (self._loaded is not None and self._loaded.store(self._lent)):
+            self._reusable = self._loaded
+            return result, {}
+        source, self._loaded = self._source, None
+        state, tensors = self._optimizers.state.save(
+            source.parameters if source.has_custom_step else set(self.names)
+        )
+        if (structure := json.dumps(state).encode()) != self._structure:
+            result.structure = self._structure = structure
         if not self._is_on_device:
             self._optimizers.state.clear()
-        elif places == {kind: tuple(x) for kind, x in self.loan.vectors.items()}:
-            self.saved = structure, places  # otherwise, views of the arena are out of place
-            self._gradients = {
-                name: x.grad
-                for name, x in self._source.parameters.items()
-                if self._source.has_custom_step
-            }
+        needed = {
+            kind: Place(own[0].dtype, sum(map(torch.numel, own))) for kind, own in tensors.items()
+        }
+        if needed != {kind: Place(x.dtype, x.numel()) for kind, x in self._lent.items()}:
+            result.needed_vectors = needed
+            return result, tensors
+        _store(tensors, self._lent)
+        if self._is_on_device:
+            self._resident = _cloned(self._lent)
+            if source.has_custom_step:
+                self._gradients = {name: x.grad for name, x in source.parameters.items()}
+        return result, {}
+
+    def _apply(self, gradients: Gradients, rates: StepRates) -> None:
+        try:
+            self._vectors.begin_update(gradients)
+            if rates.factor == 1 and rates.hyperparameters == "[]":  # nothing is scheduled
+                self._create_if_new()
+                self._optimizers.step()
+                self._steps += 1
+            else:
+                with self.scheduled(rates) as optimizers:
+                    optimizers.step()
+        finally:
+            self._vectors.end_update(gradients)
 
     def _create_if_new(self) -> None:
         if self._is_new:
@@ -169,30 +175,33 @@ class BorrowedOptimizer:
                 f"cannot set the optimizer's '{name}' of '{keys[0]}' before its first step; take "
                 f"a step first, or use one of {', '.join(_STARTS_AT_ZERO)} without Task.step"
             )
-        own = dict.fromkeys(self.loan.parameters)
+        own: Gradients = dict.fromkeys(self.names)
         for key in keys:
             parameter = self._vectors.parameters[key]
             if self._is_new or not self._optimizers.state.entries_of(parameter.tensor):
                 own[key] = parameter.value.zero_().clone()
-        with updating(self._vectors, own):
+        try:
+            self._vectors.begin_update(own)
             self._create_if_new()
             self._optimizers.step()
             for optimizer in self._optimizers.nested:
                 for parameter, state in optimizer.state.items():
                     if parameter.grad is not None and "step" in state:
                         state["step"] *= 0
+        finally:
+            self._vectors.end_update(own)
 
     @contextlib.contextmanager
     def _confined(self, own: Gradients) -> Iterator[None]:
         """Keeps a user's optimizer from changing anything but the parameters in `own`."""
         parameters = self._vectors.parameters
         others = [(x, x.value.clone()) for name, x in parameters.items() if name not in own]
-        before = {x: x.fingerprint() for x in self._untrained}
+        before = Fingerprints(self._untrained)
         yield
-        for slot in [x for x, old in before.items() if x.fingerprint() != old]:
+        for slot in before.changed():
             raise CorruptModelError(
-                f"Task.{self.loan.field} changed '{slot.name}', but may change only the parameters "
-                "that it trains; update that tensor in Task.step"
+                f"Task.{self._source.field} changed '{slot.name}', but may change only the "
+                "parameters that it trains; update that tensor in Task.step"
             )
         for parameter, value in others:
             parameter.absorb()
@@ -203,29 +212,65 @@ class BorrowedOptimizer:
 class Loans:
     """Takes the loans of one request, and gives them back."""
 
-    def __init__(self, arena: Arena, make: Callable[[str], BorrowedOptimizer]) -> None:
+    def __init__(self, heap: Heap, make: Callable[[str], BorrowedOptimizer]) -> None:
         """`make` creates an instance for one of `OPTIMIZER_FIELDS`."""
-        self._arena, self._make = arena, make
+        self._heap, self._make = heap, make
         self._instances: dict[tuple[str, int], BorrowedOptimizer] = {}
         self._borrowed: list[BorrowedOptimizer] = []
+        #: See `OptimizerLoan.structure`.
+        self._last_structure = b""
+        #: The states that wait for `store`.
+        self._outgrown: list[TensorLists] = []
+        self._has_borrowed_vectors = False
 
-    def borrow(self, *loans: dict[str, Any]) -> list[BorrowedOptimizer]:
-        keys = [(loan["field"], index) for index, loan in enumerate(loans)]
-        for key, loan in zip(keys, loans):
-            if key not in self._instances:
-                self._instances[key] = self._make(loan["field"])
-            self._instances[key].borrow(Loan(**loan), self._arena)
-        for earlier in self._borrowed:
-            earlier.saved = None
-        self._borrowed = [self._instances[key] for key in keys]
+    def borrow(self, *loans: OptimizerLoan) -> list[BorrowedOptimizer]:
+        self._borrowed, self._outgrown = [], []
+        for index, loan in enumerate(loans):
+            if loan.structure is not None:
+                self._last_structure = loan.structure
+            if loan.vectors and not self._has_borrowed_vectors:
+                self._has_borrowed_vectors = True
+                linux.release_freed_memory()  # new optimizers had their state in this process
+            if (key := (loan.field, index)) not in self._instances:
+                self._instances[key] = self._make(loan.field)
+            self._instances[key].borrow(loan, self._last_structure, self._map(loan.vectors))
+            self._borrowed.append(self._instances[key])
         return self._borrowed
 
-    def give_back(self) -> list[dict[str, Any]]:
-        if not self._borrowed:
-            return []
-        states, tensors = zip(*(x.save() for x in self._borrowed))
-        places = self._arena.store(tensors, self._borrowed[0].loan.offset)
-        for optimizer, state, own in zip(self._borrowed, states, places):
-            state["vectors"] = own
-            optimizer.keep(state["structure"], own)
-        return list(states)
+    def give_back(self) -> list[ReturnedLoan]:
+        result = []
+        for optimizer in self._borrowed:
+            returned, tensors = optimizer.give_back()
+            if returned.structure is not None:
+                self._last_structure = returned.structure
+            if returned.needed_vectors is not None:
+                self._outgrown.append(tensors)
+            result.append(returned)
+        return result
+
+    def store(self, places: Mapping[str, Place]) -> None:
+        """Writes the next state for which `give_back` has needed new vectors."""
+        for kind, tensors in self._outgrown.pop(0).items():
+            with torch.no_grad():
+                copy_all(views_like(self._heap.at(places[kind]), tensors), tensors)
+
+    def _map(self, places: Mapping[str, Place]) -> Tensors:
+        return {kind: self._heap.at(place) for kind, place in places.items()}
+
+
+def _cloned(vectors: Tensors) -> Tensors:
+    return {kind: vector.clone() for kind, vector in vectors.items()}
+
+
+def _store(tensors: TensorLists, vectors: Tensors) -> None:
+    """Writes each list of tensors to its vector, of which they may be views in any order."""
+    lent = [addresses_of(vector) for vector in vectors.values()]
+    moves = []
+    for kind, own in tensors.items():
+        for part, tensor in zip(views_like(vectors[kind], own), own):
+            address = tensor.data_ptr() if tensor.is_cpu else 0
+            if address != part.data_ptr() or not tensor.is_contiguous():
+                may_be_overwritten = any(address in memory for memory in lent)
+                moves.append((part, tensor.clone() if may_be_overwritten else tensor))
+    for part, tensor in moves:
+        part.copy_(tensor.detach())

@@ -17,6 +17,7 @@ from torch.optim import Optimizer
 
 from ..errors import TaskError
 from ..transport.tensors import DTYPE_NAMES, aligned, is_storable
+from .loaded_state import LoadedState
 
 #: The tensors of a state by kind, such as "exp_avg.F32". Each list travels as one vector.
 TensorLists = dict[str, list[torch.Tensor]]
@@ -96,8 +97,13 @@ class OptimizerState:
             data["gradients"] = encoder.encode(gradients, "grad")
         return data, encoder.tensor_lists()
 
-    def load(self, data: Any, vectors: Mapping[str, torch.Tensor], aligns: bool = False) -> None:
-        """The inverse of `save`. The tensors are views of `vectors`, or else `aligned` copies."""
+    def load(
+        self, data: Any, vectors: Mapping[str, torch.Tensor], aligns: bool = False
+    ) -> LoadedState | None:
+        """The inverse of `save`. The tensors are views of `vectors`, or else `aligned` copies.
+
+        Returns None unless another state with the same `data` could replace it without decoding.
+        """
         decoder = _Decoder(
             self._parameters, self._classes, vectors, aligns, self._device, "is_from_device" in data
         )
@@ -116,6 +122,9 @@ class OptimizerState:
             parameter.grad = (
                 torch.sparse_coo_tensor(*parts, parameter.shape) if is_sparse else parts
             )
+        if self._keeps_gradients or self._device != _CPU or decoder.has_opaque_values:
+            return None
+        return LoadedState([*self._states(), *self._tables, *decoder.containers], decoder.parts)
 
     def clear(self) -> None:
         """Frees the tensors in ``state``."""
@@ -203,14 +212,14 @@ class _Encoder:
     def encode(self, x: Any, label: str = "tensor") -> Any:
         """`label` is the innermost string key, which names the kind of a tensor."""
         kind = type(x)
+        if x is None or kind in (str, bool, float):
+            return x
         if id(x) in self._names:
             return ["parameter", self._names[id(x)]]
         if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(x):
             return self._tensor(x, label)
-        if kind is int and x in self._names:  # addresses differ between workers
-            return ["id", self._names[x]]
-        if x is None or kind in (bool, int, float, str):
-            return x
+        if kind is int:  # addresses differ between workers
+            return ["id", self._names[x]] if x in self._names else x
         if kind in _SEQUENCES.values():
             return ["sequence", kind.__name__, [self.encode(y, label) for y in x]]
         if kind is collections.deque:
@@ -261,9 +270,19 @@ class _Decoder:
         self._parameters, self._classes, self._vectors = parameters, classes, vectors
         self._offsets = dict.fromkeys(vectors, 0)
         self._tensors: list[torch.Tensor] = []
+        #: For `LoadedState`.
+        self.containers: list[Any] = []
+        self.parts: dict[str, list[tuple[torch.Tensor, bool]]] = collections.defaultdict(list)
+        self.has_opaque_values = False
 
     def decode(self, x: Any) -> Any:
-        return getattr(self, f"_decode_{x[0]}")(*x[1:]) if type(x) is list else x
+        if type(x) is not list:
+            return x
+        result = getattr(self, f"_decode_{x[0]}")(*x[1:])
+        self.has_opaque_values |= x[0] in ("numpy", "generator", "object")
+        if isinstance(result, (dict, list, collections.deque)):
+            self.containers.append(result)
+        return result
 
     def _decode_parameter(self, name: str) -> torch.Tensor:
         return self._parameters[name]
@@ -279,7 +298,7 @@ class _Decoder:
     ) -> torch.Tensor:
         start = self._offsets[kind]
         end = self._offsets[kind] = start + torch.Size(shape).numel()
-        result = self._vectors[kind][start:end].view(shape)
+        result = view = self._vectors[kind][start:end].view(shape)
         if self._device != _CPU and not (is_cpu if self._is_from_device else _is_counter(kind)):
             result = result.to(self._device)
         elif self._aligns:
@@ -287,6 +306,7 @@ class _Decoder:
         if strides is not None:
             result = result.new_empty_strided(shape, strides).copy_(result)
         self._tensors.append(result)
+        self.parts[kind].append((result, result is view))
         return result
 
     def _decode_sequence(self, kind: str, items: list[Any]) -> Any:

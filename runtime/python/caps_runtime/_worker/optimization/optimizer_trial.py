@@ -10,6 +10,7 @@ from typing import Any
 import torch
 
 from ..errors import TaskError
+from ..transport.task_wire import OptimizerDescription
 from .optimizers import OptimizerSet, TaskOptimizer
 
 _STEPS = 3
@@ -28,14 +29,18 @@ class OptimizerTrial:
         reset: Callable[[], None],
         seed: Callable[[int], None],
         custom_step: Callable[[Any, int], Any],
+        movable: list[torch.Tensor],
     ) -> None:
-        """`reset` restores the model's initial values and dtypes, and clears its gradients."""
+        """`reset` restores the model's initial values and dtypes, and clears its gradients.
+
+        The `movable` parameters are at another address for each node.
+        """
         self._optimizer, self._reset, self._seed = optimizer, reset, seed
-        self._custom_step = custom_step
+        self._custom_step, self._movable = custom_step, movable
         self._trainable = optimizer.trainable
 
-    def run(self, is_split: bool) -> dict[str, Any]:
-        """Returns the size of the state in parameter vectors, and whether tensors are coupled.
+    def run(self, is_split: bool) -> OptimizerDescription:
+        """Measures the size of the state in parameter vectors, and whether tensors are coupled.
 
         Coupling is measured only if the optimizer `is_split`, since that takes many steps.
         """
@@ -50,11 +55,7 @@ class OptimizerTrial:
             self._refuse_hidden_state()
         couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
         self._reset()
-        return {
-            "state_vectors": size / vector,
-            "state_names": sorted(names),
-            "couples_tensors": couples_tensors,
-        }
+        return self._optimizer.describe(size / vector, sorted(names), couples_tensors)
 
     def restart_warnings(self) -> list[str]:
         """Warns if a custom step needs the gradients that a restart of the optimizer drops."""
@@ -92,7 +93,8 @@ class OptimizerTrial:
             raise TaskError(
                 f"Task.{self._optimizer.field} has state that cannot be kept per node: a copy of "
                 "its state, parameter groups and attributes continued differently; keep the state "
-                "in tensors and numbers in self.state, and use the global random generators"
+                "in tensors and numbers in self.state, keep parameters instead of views of them, "
+                "and use the global random generators"
             )
 
     def _couples_tensors(self) -> bool:
@@ -163,6 +165,8 @@ class OptimizerTrial:
             for kind, tensors in tensor_lists.items()
         }
         result = self._optimizer.create()
+        for parameter in self._movable:
+            parameter.data = parameter.data.clone()
         result.state.load(json.loads(json.dumps(data)), vectors)
         return result
 

@@ -11,6 +11,7 @@ import torch
 
 from ...task import Task
 from ..errors import TaskError
+from ..transport.task_wire import OptimizerDescription, ScheduleTable
 from .optimizer_state import OptimizerState, nested_optimizers, parameter_groups
 from .schedulers import plain_value, required_arguments, tabulate
 
@@ -35,6 +36,8 @@ class OptimizerSet:
         #: The members and the optimizers that they wrap.
         self.nested = nested_optimizers(self.members)
         self.groups = parameter_groups(self.nested)
+        sparse = [x for x in self.nested if isinstance(x, torch.optim.SparseAdam)]
+        self._sparse_groups = parameter_groups(sparse)
         self.state = OptimizerState(self.nested, parameters, classes, keeps_gradients)
 
     def parameters(self) -> list[torch.Tensor]:
@@ -54,8 +57,7 @@ class OptimizerSet:
 
     def step(self) -> None:
         """Applies all optimizers to the dense gradients in ``grad``."""
-        sparse = [x for x in self.nested if isinstance(x, torch.optim.SparseAdam)]
-        for group in parameter_groups(sparse):
+        for group in self._sparse_groups:
             for x in group["params"]:
                 if x.grad is not None:
                     x.grad = x.grad.to_sparse(1)  # the rows that were looked up
@@ -97,20 +99,26 @@ class TaskOptimizer:
             x.requires_grad_(False)
         return result
 
-    def describe(self) -> dict[str, Any]:
+    def describe(
+        self, state_vectors: float, state_names: list[str], couples_tensors: bool
+    ) -> OptimizerDescription:
+        """The arguments are the findings of a trial."""
         sgd_momenta = [
             float(group.get("momentum", 0))
             for member in self._unused.members
             if isinstance(member, torch.optim.SGD)
             for group in member.param_groups
         ]
-        return {
-            "name": " and ".join(type(x).__name__ for x in self._unused.members),
-            "rate": self._reference(self._unused)[1],
-            "is_plain": self._is_plain(self._unused),
-            "sgd_momentum": max(sgd_momenta, default=0.0),
-            "interval": self._interval if self._make_scheduler else None,
-        }
+        return OptimizerDescription(
+            name=" and ".join(type(x).__name__ for x in self._unused.members),
+            rate=self._reference(self._unused)[1],
+            is_plain=self._is_plain(self._unused),
+            sgd_momentum=max(sgd_momenta, default=0.0),
+            interval=self._interval if self._make_scheduler else None,
+            state_vectors=state_vectors,
+            state_names=state_names,
+            couples_tensors=couples_tensors,
+        )
 
     def warnings(self) -> list[str]:
         held = set(self._unused.parameters())
@@ -121,7 +129,7 @@ class TaskOptimizer:
             if x.requires_grad and x not in held
         ][:1]
 
-    def schedule(self, steps: int) -> dict[str, Any]:
+    def schedule(self, steps: int) -> ScheduleTable:
         """Returns each step's hyperparameters and its factor on the rate in `describe`."""
         optimizers = self.create()
         index, base_rate = self._reference(optimizers)
@@ -133,11 +141,11 @@ class TaskOptimizer:
         for step, x in enumerate(factors):
             if not abs(x) < float("inf"):
                 raise TaskError(f"Task.{self._scheduler_field} sets the rate {x} in step {step}")
-        return {
-            "factors": factors,
-            "hyperparameters": [json.dumps(row) for row in rows],
-            "is_plain": is_plain and all(key == "lr" for row in rows for _, key, _ in row),
-        }
+        return ScheduleTable(
+            factors=factors,
+            hyperparameters=[json.dumps(row) for row in rows],
+            is_plain=is_plain and all(key == "lr" for row in rows for _, key, _ in row),
+        )
 
     def _reference(self, optimizers: OptimizerSet) -> tuple[int, float]:
         """Returns the group whose rate protocols and logs see, and that rate; 1 if it has none."""

@@ -13,53 +13,42 @@ import torch
 from ...local_model import LocalModel, LocalOptimizer
 from ..errors import CorruptModelError, ProtocolError, TaskError
 from ..model.objective import Scores, checked_metrics, describe_value
-from ..optimization.loans import Rates
 from ..protocols.declarations import load_protocol
 from ..protocols.node_link import as_tensor
 from ..protocols.protocol_worker import ProtocolInstance
 from ..transport.codec import decode
 from ..transport.protocol_wire import FunctionLocator
-from ..transport.tensors import Reply, Tensors
+from ..transport.task_wire import Compute, FunctionValues, UpdateNeeded
 from ..user_code.reproducibility import seed_generators
 from ..user_code.sources import SOURCES
-from .training import Session, Step, StepResult, clip
+from .training import Session, StepResult, clip
 
 
 class FunctionCall:
     """One call of a function with the model of a session."""
 
     def __init__(
-        self,
-        session: Session,
-        step: Step,
-        rates: Rates | None,
-        ask_program: Callable[[dict[str, Any]], None],
+        self, session: Session, request: Compute, ask_program: Callable[[UpdateNeeded], None]
     ) -> None:
-        """`ask_program` sends fields in place of the reply, and waits for the answer."""
-        self._session, self._rates, self._ask_program = session, rates, ask_program
-        self._step = dataclasses.replace(step, measures_norm=True)
+        """`ask_program` sends its argument in place of the reply, and waits for the answer."""
+        self._session, self._request, self._ask_program = session, request, ask_program
+        self._step = dataclasses.replace(request.step, measures_norm=True)
         self._trainer = session.trainer
         #: Of the gradient in the last optimizer step.
         self._norm: float | None = None
 
-    def run(
-        self,
-        locator: str,
-        arguments: Tensors,
-        node: int,
-        learning_rate: float,
-        seed: Callable[[ProtocolInstance], None],
-    ) -> Reply:
-        """`locator` is from `python_role::locate_function`."""
-        instance, function, takes_values = _find(locator)
+    def run(self, seed: Callable[[ProtocolInstance], None]) -> FunctionValues:
+        """Returns the reply, except for its loans."""
+        request, arguments = self._request, self._request.arguments
+        instance, function, takes_values = _find(request.locator)
         objective, vectors = self._trainer.objective, self._trainer.vectors
         seed(instance)
-        drawn = [self._trainer.read(**x) for x in self._step.batches]
+        drawn = [self._trainer.read(x) for x in self._step.batches]
         local = LocalModel(
-            id=node,
+            id=request.node,
             step=self._step.number,
             model=objective.model,
-            optimizer=LocalOptimizer(self._update, self._clear, learning_rate),
+            optimizer=LocalOptimizer(self._update, self._clear, request.learning_rate),
             loss=objective.loss,
             batches=[batch for batch, _ in drawn],
             device=objective.device,
@@ -80,7 +69,7 @@ class FunctionCall:
         """All nodes of a worker share the module's attributes, unless they are state."""
         after = _attributes(self._trainer.objective.model)
         changed = {name for name, _ in before.items() ^ after.items()}
-        for name in sorted(changed - self._trainer.vectors.state_names):
+        for name in sorted(changed - self._trainer.vectors.buffers.names):
             raise CorruptModelError(
                 f"the function changed '{name}' of the module, which is not kept per node; undo "
                 "that, return the value and keep it in node.state, or create it in the task and "
@@ -103,12 +92,12 @@ class FunctionCall:
             raise ProtocolError("no parameter has a gradient; call backward() before each step()")
         self._norm = clip(gradients, self._step)
         with torch.no_grad():
-            self._session.update(gradients, self._rates)
+            self._session.update(gradients, self._step.rates)
         if not self._session.optimizers:
-            self._ask_program({"update": missing})
+            self._ask_program(UpdateNeeded(missing))
             self._session.reload()
 
-    def _reply(self, name: str, returned: Any, count: float) -> Reply:
+    def _reply(self, name: str, returned: Any, count: float) -> FunctionValues:
         if returned is not None and not isinstance(returned, Mapping):
             raise TaskError(f"{name} returned {describe_value(returned)}, expected a dict or None")
         values = {key: as_tensor(key, x) for key, x in (returned or {}).items()}
@@ -120,9 +109,7 @@ class FunctionCall:
                 )
             metrics = checked_metrics({k: x for k, x in values.items() if k == "accuracy"})
             result.scores.append((Scores(values["loss"], metrics), count))
-        fields, tensors = result.reply()
-        fields.update(names=list(values), has_stepped=self._norm is not None)
-        return fields, tensors | {str(index): x for index, x in enumerate(values.values())}
+        return FunctionValues(values, self._norm is not None, result.report(), loans=[])
 
 
 def _attributes(model: torch.nn.Module) -> dict[str, str]:

@@ -45,10 +45,11 @@ def scaled_backward(
             "return the sum of the losses instead"
         )
     scales = [x for x in SCALES if x <= torch.finfo(loss.dtype).max] if loss.isfinite() else [1.0]
-    state = vectors.state()
+    state = vectors.buffers.copies()
     for attempt, scale in enumerate(scales):
         if attempt > 0:  # activation checkpointing updates buffers in each backward pass
-            vectors.restart(state)
+            vectors.clear_gradients()
+            vectors.buffers.assign(state)
         loss.backward(torch.full_like(loss, scale), retain_graph=True)
         gradients = vectors.take_gradients()
         finite = [x.div_(scale).isfinite().all() for x in gradients.values() if x is not None]

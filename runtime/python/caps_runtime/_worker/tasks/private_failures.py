@@ -15,7 +15,8 @@ import torch
 
 from ..errors import CorruptModelError
 from ..model.objective import Scores
-from .training import Step, StepResult, Trainer
+from ..transport.task_wire import TrainingStep
+from .training import StepResult, Trainer
 
 #: Many training scripts call ``sys.exit`` if the loss is not finite.
 TASK_FAILURES = (Exception, SystemExit)
@@ -37,19 +38,19 @@ def report_failure(unit: str, error: BaseException) -> None:
 class PrivateClientTrainer(Trainer):
     """The trainer of a client that noises its upload. A step that fails has a gradient of zero."""
 
-    def gradient(self, step: Step) -> StepResult:
+    def gradient(self, step: TrainingStep) -> StepResult:
         try:
             return super().gradient(step)
         except TASK_FAILURES as error:
             return self._failed_step(step, error)
 
-    def custom_step(self, step: Step, optimizers: Callable[[], Any]) -> StepResult:
+    def custom_step(self, step: TrainingStep, optimizers: Callable[[], Any]) -> StepResult:
         try:
             return super().custom_step(step, optimizers)
         except TASK_FAILURES as error:
             return self._failed_step(step, error)
 
-    def _failed_step(self, step: Step, error: BaseException) -> StepResult:
+    def _failed_step(self, step: TrainingStep, error: BaseException) -> StepResult:
         if isinstance(error, CorruptModelError):
             raise error
         report_failure("local step", error)

@@ -9,30 +9,23 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-import numpy as np
 import torch
 
 from ..devices import read_scalars
 from ..errors import TaskError
 from ..model.objective import Objective, Scores
 from ..model.vectors import Gradients, SharedVectors
-from ..optimization.loans import BorrowedOptimizer, Rates
-from ..transport.tensors import Reply
+from ..optimization.loans import BorrowedOptimizer
+from ..transport.heap import Heap
+from ..transport.task_wire import (
+    Place,
+    SessionStart,
+    StepRates,
+    StepReport,
+    TrainingBatch,
+    TrainingStep,
+)
 from . import loss_scaling
-
-
-@dataclass(frozen=True)
-class Step:
-    """The program's `step_request`."""
-
-    #: For each mini-batch, the arguments of `Trainer.read`.
-    batches: Sequence[dict[str, Any]]
-    number: int = 0
-    max_grad_norm: float = 0
-    measures_norm: bool = False
-    #: The parameters with these policies.
-    personal: Sequence[str] = ()
-    frozen: Sequence[str] = ()
 
 
 @dataclass
@@ -43,11 +36,9 @@ class StepResult:
     #: Of the shared parameters' gradient, if it is measured.
     norm: float = 0
 
-    def reply(self) -> Reply:
-        batches = [{"metrics": list(x.metrics), "count": count} for x, count in self.scores]
-        values = [self.norm, *(y for x, count in self.scores for y in x.values(count))]
-        missing = [x is None for x in self.gradients.values()]
-        return {"batches": batches, "missing": missing}, {"values": np.array(values, np.float64)}
+    def report(self) -> StepReport:
+        batches = [scores.report(count) for scores, count in self.scores]
+        return StepReport(batches, self.norm, [x is None for x in self.gradients.values()])
 
 
 @dataclass(frozen=True)
@@ -57,18 +48,19 @@ class Trainer:
     objective: Objective
     vectors: SharedVectors
     #: Seeds the generators, and returns a batch and its weight in means.
-    read: Callable[..., tuple[Any, float]]
+    read: Callable[[TrainingBatch], tuple[Any, float]]
     #: Raises an error if the model has changed a constant.
     check: Callable[[], None]
     uses_float16: bool
 
-    def gradient(self, step: Step) -> StepResult:
+    def gradient(self, step: TrainingStep) -> StepResult:
         """Returns the clipped mean of the mini-batches' gradients, weighted by their counts."""
         result, total = StepResult(), 0.0
         for index, description in enumerate(step.batches):
             if index > 0:
-                self.vectors.restart(self.vectors.state())
-            batch, count = self.read(**description)
+                self.vectors.clear_gradients()
+                self.vectors.buffers.round()
+            batch, count = self.read(description)
             scores = self.objective.training_scores(batch)
             gradients = self._backward(scores.loss, count)
             result.scores.append((Scores(scores.loss.detach(), scores.metrics), count))
@@ -79,18 +71,18 @@ class Trainer:
         result.norm = clip(result.gradients, step)
         return result
 
-    def custom_step(self, step: Step, optimizers: Callable[[], Any]) -> StepResult:
+    def custom_step(self, step: TrainingStep, optimizers: Callable[[], Any]) -> StepResult:
         """Runs ``Task.step``. The weights stay, and the gradient is the old minus the new ones.
 
         `optimizers` returns a context that yields an `OptimizerSet`.
         """
-        batch, count = self.read(**step.batches[0])
+        batch, count = self.read(step.batches[0])
         old = {name: x.value.clone() for name, x in self.vectors.parameters.items()}
         with optimizers() as own:
             scores = self.objective.step_scores(batch, own.value, step.number)
         self.check()
         self.vectors.absorb()
-        changes = {}
+        changes: Gradients = {}
         for name, parameter in self.vectors.parameters.items():
             changes[name] = old[name] - parameter.value
             parameter.restore(old.pop(name))
@@ -112,61 +104,66 @@ class Trainer:
 
 
 class Session:
-    """A node's model from ``begin_training`` to ``end_training``.
+    """A node's model while it stays in this worker.
 
     Without `optimizers`, the program applies a built-in one to the shared vectors after each step.
-    `center`, `mu` and `drift` are the program's `step_correction`.
     """
 
     def __init__(
         self,
         trainer: Trainer,
         optimizers: Sequence[BorrowedOptimizer],
-        mu: float,
-        center: torch.Tensor | None = None,
-        drift: torch.Tensor | None = None,
+        heap: Heap,
+        start: SessionStart,
     ) -> None:
         self.trainer, self.optimizers, self._vectors = trainer, optimizers, trainer.vectors
-        self._mu, self._center, self._drift = mu, self._split(center), self._split(drift)
+        self._mu, self._gradient_offset = start.mu, start.gradient
+        self._center, self._drift = self._split(heap, start.center), self._split(heap, start.drift)
         self._frozen: dict[str, torch.Tensor] = {}
 
-    def step(self, step: Step, rates: Rates | None, is_last: bool) -> Reply:
-        vectors, has_custom_step = self._vectors, self.trainer.objective.task.step is not None
+    def step(self, step: TrainingStep, is_last: bool) -> StepReport:
+        vectors, rates = self._vectors, step.rates
+        has_custom_step = self.trainer.objective.task.step is not None
         self.reload()
-        self._restore_frozen(step.frozen)
-        vectors.restart(vectors.state(), keeps_gradients=has_custom_step)
-        if has_custom_step:
+        self._restore_frozen([vectors.names[index] for index in step.frozen])
+        vectors.clear_gradients(keeps_values=has_custom_step)
+        vectors.buffers.round()
+        if has_custom_step and rates is not None:
             result = self.trainer.custom_step(step, lambda: self.optimizers[0].scheduled(rates))
         else:
             result = self.trainer.gradient(step)
-        reply = result.reply()
+        report = result.report()
         if is_last and self.optimizers:
-            vectors.store_gradients(result.gradients)
+            self._store(result.gradients)
         if has_custom_step:
-            self._subtract(result.gradients.items())
+            self._subtract(zip(result.gradients, _present(result.gradients)))
         else:
             self.update(result.gradients, rates)
-        self._subtract((name, x * rates.learning_rate) for name, x in self._drift.items())
-        return reply
+        if self._drift and rates is not None:
+            self._subtract((name, x * rates.learning_rate) for name, x in self._drift.items())
+        return report
 
-    def update(self, gradients: Gradients, rates: Rates | None) -> None:
+    def update(self, gradients: Gradients, rates: StepRates | None) -> None:
         """Steps the task's optimizers, or else prepares the program's step."""
         parameters = self._vectors.parameters
         for name, center in self._center.items():
             pull, own = (parameters[name].value - center).mul_(self._mu), gradients[name]
             if own is not None or pull.any():
                 gradients[name] = pull.add_(0 if own is None else own)
+        if rates is None:
+            self._store(gradients)
+            self._vectors.store_weights()
+            return
         for optimizer in self.optimizers:
             optimizer.step(gradients, rates)
-        if not self.optimizers:
-            self._vectors.store_gradients(gradients)
-            for parameter in parameters.values():
-                parameter.store()
 
     def reload(self) -> None:
         """Takes the weights from the program's step, if there was one."""
-        for parameter in () if self.optimizers else self._vectors.parameters.values():
-            parameter.load()
+        if not self.optimizers:
+            self._vectors.load_weights()
+
+    def _store(self, gradients: Gradients) -> None:
+        self._vectors.store_gradients(gradients, self._vectors.vector(self._gradient_offset))
 
     def _restore_frozen(self, names: Sequence[str]) -> None:
         """A node discards what a forward pass writes to these parameters."""
@@ -183,32 +180,32 @@ class Session:
             self._vectors.parameters[name].value.sub_(change)
             self._vectors.parameters[name].commit()
 
-    def _split(self, vector: torch.Tensor | None) -> dict[str, torch.Tensor]:
+    def _split(self, heap: Heap, place: Place | None) -> dict[str, torch.Tensor]:
         """Splits a vector of the shared parameters, and moves it to their device."""
-        if vector is None:
+        if place is None:
             return {}
-        values = {x: self._vectors.parameters[x].value for x in self.optimizers[0].loan.parameters}
-        parts = vector.split([x.numel() for x in values.values()])
+        values = {x: self._vectors.parameters[x].value for x in self.optimizers[0].names}
+        parts = heap.at(place).split([x.numel() for x in values.values()])
         return {k: part.view(x.shape).to(x.device) for (k, x), part in zip(values.items(), parts)}
 
 
-def clip(gradients: Gradients, step: Step) -> float:
+def clip(gradients: Gradients, step: TrainingStep) -> float:
     """Clips in place as ``clip_grad_norm_`` does, and returns `StepResult.norm`."""
     if not (step.max_grad_norm or step.measures_norm):
         return 0
     frozen, personal = set(step.frozen), set(step.personal)
-    trained = {name: x for name, x in gradients.items() if x is not None and name not in frozen}
+    trained = {i: x for i, x in enumerate(gradients.values()) if x is not None and i not in frozen}
     if not trained:
         return 0
     norms = read_scalars(map(torch.linalg.vector_norm, trained.values()))
-    squares = {name: x * x for name, x in zip(trained, norms)}
+    squares = {index: norm * norm for index, norm in zip(trained, norms)}
     scale = step.max_grad_norm / (sum(squares.values()) ** 0.5 + 1e-6)
     if step.max_grad_norm and scale < 1:
         for gradient in trained.values():
             gradient.mul_(scale)
     else:
         scale = 1
-    return scale * sum(x for name, x in squares.items() if name not in personal) ** 0.5
+    return scale * sum(x for index, x in squares.items() if index not in personal) ** 0.5
 
 
 def _present(gradients: Gradients) -> list[torch.Tensor]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import dataclasses
 import functools
-import json
-import os
+import time
 from collections.abc import Callable, Sequence
 from typing import Any
 from warnings import catch_warnings, simplefilter
@@ -15,6 +15,7 @@ import numpy as np
 import torch
 
 from ...task import Task
+from .. import linux
 from ..data.datasets import (
     UNINDEXED_STREAM,
     PrivateSplit,
@@ -36,29 +37,31 @@ from ..model.inventory import take_inventory
 from ..model.objective import Objective, Scores, foreign_parameters
 from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
 from ..model.vectors import ConstantGuard, PrivacyGuard, SharedVectors
-from ..optimization.loans import BorrowedOptimizer, Loans, Rates
+from ..optimization.loans import BorrowedOptimizer, Loans
 from ..optimization.optimizer_trial import OptimizerTrial
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
-from ..transport.arena import Arena, Place
-from ..transport.channel import Channel
-from ..transport.tensors import Reply, RequestHandler, Tensors, encode
+from ..transport import task_wire as wire
+from ..transport.channel import Channel, RequestHandler
+from ..transport.channel_wire import Done
+from ..transport.heap import Heap
 from ..user_code.generators import Generators
-from ..user_code.loading import Settings, load_task
+from ..user_code.loading import load_task
 from ..user_code.reproducibility import digest, seed_generators, use_deterministic_kernels
 from . import loss_scaling
 from .functions import FunctionCall
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
 from .private_failures import PrivateClientTrainer
-from .training import Session, Step, StepResult, Trainer
+from .training import Session, StepResult, Trainer
 
 
 class Worker(RequestHandler):
     """Receives `load`, then `describe`, then the other requests in any order."""
 
+    records = wire
+
     def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
-        self._memory_fd, self._channel = memory_fd, channel
-        self._arena = Arena(memory_fd)
-        self._loans = Loans(self._arena, self._make_borrower)
+        self._heap, self._channel = Heap(memory_fd), channel
+        self._loans = Loans(self._heap, self._make_borrower)
         self._session: Session | None = None
         self._optimizers: dict[str, TaskOptimizer] = {}
         self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
@@ -75,12 +78,10 @@ class Worker(RequestHandler):
         #: The number of samples in the latest batch of the current request.
         self._batch_size: int | None = None
 
-    def dispatch(self, method: str, tensors: Tensors, fields: dict[str, Any]) -> Reply:
-        if written := fields.pop("written", None):
-            self._vectors.forget(written)
+    def dispatch(self, method: str, request: Any) -> object:
         self._batch_size = None
         try:
-            return super().dispatch(method, tensors, fields)
+            return super().dispatch(method, request)
         except (TaskError, ProtocolError):
             raise
         except Exception as error:
@@ -89,9 +90,9 @@ class Worker(RequestHandler):
                 raise TaskError(format_error(error) + advice) from None
             raise
 
-    def load(self, _: Tensors, **fields: Any) -> Reply:
+    def load(self, request: wire.Load) -> None:
         """Builds the model and the datasets."""
-        settings = self._settings = Settings(**fields)
+        settings = self._settings = request.settings
         seed_generators(settings.seed)
         task = self._load_task()
         self._objective = Objective(task, settings.autocast)
@@ -103,10 +104,8 @@ class Worker(RequestHandler):
         self._task, self._model = task, self._objective.model
         self._whole_set = WholeSetMetrics(self._objective)
         use_deterministic_kernels(self._objective.device)
-        return {}, {}
 
-    def describe(self, _: Tensors) -> Reply:
-        """Returns the layout and dataset sizes, and shares the initial values."""
+    def describe(self, _: wire.Describe) -> wire.Description:
         try:
             batch = self._trial_batches()
             self._prepare_model(batch)
@@ -118,7 +117,7 @@ class Worker(RequestHandler):
         parameters = self._inventory.parameters
         is_double = any(x.value.dtype == torch.float64 for x in parameters)
         dtype = "float64" if is_double else self._settings.dtype
-        self._vectors = SharedVectors(self._memory_fd, self._inventory, getattr(torch, dtype))
+        self._vectors = SharedVectors(self._heap, self._inventory, getattr(torch, dtype))
         self._reset_guard()
         self._trainer = (PrivateClientTrainer if self._settings.noises_uploads else Trainer)(
             self._objective,
@@ -134,209 +133,185 @@ class Worker(RequestHandler):
             self._reset_guard()
         elif not self._inventory.state:  # the program refuses state
             self._guard.check()  # these trials have used private samples too
-        fields, tensors = self._describe_data()
-        roles = parameter_roles(self._model, parameters, self._uses)
-        fields.update(
-            dtype=dtype,
-            numel=len(self._vectors.weights),
-            buffer_numel=len(self._vectors.buffers),
-            parameters=[
-                {"name": x.name, "shape": x.shape, "role": role, "aliases": x.aliases}
-                for x, role in zip(parameters, roles)
-            ],
-            **self._inventory.describe_policies(),
-            has_whole_set_metrics=bool(self._whole_set),
-            is_on_device=self._objective.device.type != "cpu",
-            has_custom_step=self._task.step is not None,
-            clips_per_sample=self._clipper is not None,
-            privacy=self._privacy,
-            optimizers=optimizers,
-            warnings=list(dict.fromkeys(self._warnings)),
-        )
-        return fields, tensors
+        result = self._description(optimizers)
+        linux.release_freed_memory()  # the trials have needed several copies of the model
+        return result
 
-    def load_node(self, _: Tensors, node: int) -> Reply:
-        """Builds a node's private dataset and returns its digest."""
-        content, warnings = self._splits["train"].node_digest(node, self._generators.seed)
-        is_stream = self._splits["train"].reader(node) is not None
-        return {"digest": content, "warnings": warnings, "is_stream": is_stream}, {}
+    def store_model(self, request: wire.StoreModel) -> None:
+        self._vectors.copy_to(request.model)
 
-    def batches(self, tensors: Tensors, node: int, epoch: int) -> Reply:
-        """Returns the batches of a node's sampler or stream in one epoch over its "shard"."""
-        result = self._loader.epoch(node, tensors["shard"].numpy(), epoch)
-        return {}, {name: torch.from_numpy(x) for name, x in vars(result).items()}
+    def load_node(self, request: wire.LoadNode) -> wire.LoadedNode:
+        split = self._splits["train"]
+        assert isinstance(split, PrivateSplit)
+        content, warnings = split.node_digest(request.node, self._generators.seed)
+        return wire.LoadedNode(content, split.reader(request.node) is not None, warnings)
 
-    def gradient(
-        self,
-        _: Tensors,
-        step: dict[str, Any],
-        loan: dict[str, Any] | None = None,
-        rates: dict[str, Any] | None = None,
-        clip_norm: float = 0,
-    ) -> Reply:
-        """Updates the shared vectors and returns the means over the batches of a `Step`.
+    def batches(self, request: wire.Batches) -> wire.EpochBatches:
+        epoch = self._loader.epoch(request.node, np.array(request.shard, np.int64), request.epoch)
+        return wire.EpochBatches(epoch.samples.tolist(), epoch.ends.tolist())
 
-        With `clip_norm`, it returns only the sum of the samples' clipped gradients. A custom step
-        gets a `loan` and `rates`, unless it is a trial.
-        """
-        self._vectors.load()
-        if clip_norm and self._clipper is not None:
-            return self._clipped_sum(clip_norm, **step["batches"][0])
-
-        def optimizers() -> Any:
-            if loan is None:
-                return contextlib.nullcontext(self._optimizers["optimizer"].create())
-            return borrowed.scheduled(Rates(**rates))
-
-        borrowed = loan and self._loans.borrow(loan)[0]
-        if self._task.step is None:
-            result = self._trainer.gradient(Step(**step))
+    def gradient(self, request: wire.Gradient) -> wire.ComputedGradient:
+        vectors, step, target = self._vectors, request.step, self._heap.at(request.result)
+        vectors.read(request.model)
+        if request.clip_norm and self._clipper is not None:
+            target.copy_(self._clipped_sum(self._clipper, step.batches[0], request.clip_norm))
+            result = StepResult([(Scores(torch.zeros(())), len(step.batches[0].samples))])
         else:
-            result = self._trainer.custom_step(Step(**step), optimizers)
-        self._vectors.store()
-        self._vectors.store_gradients(result.gradients)
-        fields, values = result.reply()
-        return {**fields, "state": loan and self._loans.give_back()[0]}, values
+            result = (
+                self._custom_step(request)
+                if self._task.step is not None
+                else self._trainer.gradient(step)
+            )
+            vectors.store_gradients(result.gradients, target)
+        vectors.store()
+        returned = None if request.loan is None else self._loans.give_back()[0]
+        return wire.ComputedGradient(result.report(), vectors.input_weights.has_changed(), returned)
 
-    def begin_training(
-        self, _: Tensors, loans: Sequence[dict] = (), mu: float = 0, **terms: Place
-    ) -> Reply:
-        """Loads a node's model for `train_step` and `compute`; see `Session`."""
-        self._vectors.load()
-        vectors = {name: self._arena.vector(x) for name, x in terms.items()}
-        self._session = Session(self._trainer, self._loans.borrow(*loans), mu, **vectors)
-        return {}, {}
+    def train(self, request: wire.Train) -> wire.TakenSteps:
+        deadline = time.monotonic() + request.seconds
+        if request.start is not None:
+            self._session = self._start_session(request.start)
+        assert self._session is not None
+        reports = []
+        for step in request.steps:
+            is_last = request.is_last and step is request.steps[-1]
+            reports.append(self._session.step(step, is_last))
+            if is_last:
+                self._session = None
+                self._vectors.store()
+                return wire.TakenSteps(reports, self._loans.give_back())
+            if time.monotonic() >= deadline:
+                break
+        return wire.TakenSteps(reports, None)
 
-    def train_step(self, _: Tensors, step: dict, rates: dict | None, is_last: bool) -> Reply:
-        return self._session.step(Step(**step), rates and Rates(**rates), is_last)
-
-    def compute(
-        self,
-        tensors: Tensors,
-        step: dict,
-        rates: dict | None,
-        seed: int,
-        names: Sequence[str] = (),
-        **fields: Any,
-    ) -> Reply:
-        """Runs a function of the protocol, whose arguments are the numbered `tensors`."""
-
+    def compute(self, request: wire.Compute) -> wire.FunctionValues | wire.UpdateNeeded:
         def seed_all(protocol: Any) -> None:
-            protocol.generators.seed(step["batches"][0]["seed"] if step["batches"] else seed)
-            self._generators.seed(seed)
+            batches = request.step.batches
+            protocol.generators.seed(batches[0].seed if batches else request.seed)
+            self._generators.seed(request.seed)
 
-        call = FunctionCall(
-            self._session, Step(**step), rates and Rates(**rates), self._ask_program
-        )
-        arguments = {name: tensors[str(index)] for index, name in enumerate(names)}
-        return call.run(arguments=arguments, seed=seed_all, **fields)
+        call = FunctionCall(self._start_session(request.start), request, self._ask_program)
+        result = call.run(seed_all)
+        result.loans = self._loans.give_back()
+        return result
 
-    def end_training(self, _: Tensors) -> Reply:
-        """Writes the model back, and returns the optimizers' state."""
-        self._session.reload()
-        self._session = None
-        self._vectors.store()
-        return {"states": self._loans.give_back()}, {}
-
-    def optimizer_step(self, _: Tensors, loan: dict, rates: dict, skipped: Sequence[bool]) -> Reply:
-        """Updates the loan's part of the shared weights with that of the shared gradient."""
-        optimizer = self._borrow(loan)
-        own = {name: self._vectors.parameters[name] for name in loan["parameters"]}
-        gradients = {
-            k: None if skip else x.load_gradient() for (k, x), skip in zip(own.items(), skipped)
-        }
-        optimizer.step(gradients, Rates(**rates))
-        for parameter in own.values():
+    def optimizer_step(self, request: wire.OptimizerStep) -> wire.ReturnedLoan:
+        vectors = self._vectors
+        vectors.point_at(vectors.vector(request.weights))
+        vectors.clear_gradients()
+        (optimizer,) = self._loans.borrow(request.loan)
+        own = [vectors.parameters[name] for name in optimizer.names]
+        for parameter in own:
+            parameter.load()
+        stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
+        optimizer.step({**vectors.load_gradients(request.gradient, stepped)}, request.rates)
+        for parameter in own:
             parameter.store()
-        return {"state": self._loans.give_back()[0]}, {}
+        vectors.input_gradient.note_writes()
+        return self._loans.give_back()[0]
 
-    def read_optimizer_state(self, _: Tensors, loan: dict, name: str) -> Reply:
-        """Writes one kind of state to the shared gradient."""
-        self._vectors.store_gradients(self._borrow(loan).read(name))
-        self._vectors.forget(["gradient"])
-        return {}, {}
+    def store_optimizer_state(self, request: wire.StoreOptimizerState) -> None:
+        self._loans.store(request.vectors)
 
-    def write_optimizer_state(self, _: Tensors, loan: dict, name: str) -> Reply:
-        """The inverse of `read_optimizer_state`."""
-        values = {x: self._vectors.parameters[x].load_gradient() for x in loan["parameters"]}
-        self._borrow(loan).write(name, values)
-        return {"state": self._loans.give_back()[0]}, {}
+    def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
+        self._vectors.isolate()
+        state = self._loans.borrow(request.loan)[0].read(request.name)
+        on_host = {name: x if x is None else x.cpu() for name, x in state.items()}
+        self._vectors.store_gradients(on_host, self._vectors.vector(request.values))
 
-    def optimizer_schedule(self, _: Tensors, field: str, steps: int) -> Reply:
-        """See `TaskOptimizer.schedule`."""
+    def write_optimizer_state(self, request: wire.WriteOptimizerState) -> wire.ReturnedLoan:
+        self._vectors.isolate()
+        (optimizer,) = self._loans.borrow(request.loan)
+        optimizer.write(request.name, self._vectors.load_gradients(request.values, optimizer.names))
+        return self._loans.give_back()[0]
+
+    def optimizer_schedule(self, request: wire.OptimizerSchedule) -> wire.ScheduleTable:
+        self._vectors.isolate()
         self._seed_step(0)
-        return self._optimizers[field].schedule(steps), {}
+        return self._optimizers[request.field].schedule(request.steps)
 
-    def evaluate(self, _: Tensors, seed: int, split: str, samples: Sequence[int]) -> Reply:
-        """Returns the sums over a batch."""
-        if isinstance(self._splits[split], StreamSplit):
+    def evaluate(self, request: wire.Evaluate) -> wire.BatchScores:
+        if isinstance(self._splits[request.split], StreamSplit):
             raise TaskError(UNINDEXED_STREAM)
-        self._vectors.load()
-        batch, count = self._batch(digest(self._settings.seed, seed), split, samples)
-        scores = self._evaluation_scores(batch)
-        sums = np.array(scores.values(count), np.float64) * count
-        return {"metrics": list(scores.metrics), "count": count}, {"values": sums}
+        self._vectors.read(request.model)
+        batch, count = self._evaluation_batch(request.split, self._settings.seed, request.samples)
+        return self._evaluation_scores(batch).report(count)
 
-    def evaluate_step(self, _: Tensors, step: dict[str, Any]) -> Reply:
-        """Returns the means over the training batches of a `Step`, in evaluation mode."""
+    def evaluate_step(self, request: wire.EvaluateStep) -> wire.StepReport:
         result = StepResult()
-        for description in step["batches"]:
-            self._vectors.load()
-            batch, count = self._training_batch(**description)
+        for description in request.step.batches:
+            self._vectors.read(request.model)
+            batch, count = self._training_batch(description)
             result.scores.append((self._evaluation_scores(batch), count))
-        return result.reply()
+        return result.report()
 
-    def whole_set_metrics(self, _: Tensors, split: str, batches: Sequence[Sequence[int]]) -> Reply:
-        """Returns the metrics over all `batches`, which are seeded as in `evaluate`."""
-        self._vectors.load()
+    def whole_set_metrics(self, request: wire.WholeSetMetrics) -> wire.MetricValues:
+        self._vectors.read(request.model)
         metrics = self._whole_set.compute(
-            self._batch(digest(self._settings.seed, x[0]), split, x)[0] for x in batches
+            self._evaluation_batch(request.split, self._settings.seed, samples)[0]
+            for samples in request.batches
         )
         self._guard.check()
-        values = torch.tensor(list(metrics.values()), dtype=torch.float64, device="cpu")
-        return {"metrics": list(metrics)}, {"values": values}
+        return wire.MetricValues(metrics)
 
-    def try_evaluation(self, _: Tensors, split: str, batch_size: int) -> Reply:
-        """Returns the directions of the metrics and the warnings about them."""
-        source = self._splits[split]
+    def try_evaluation(self, request: wire.TryEvaluation) -> wire.EvaluationFindings:
+        source = self._splits[request.split]
         if isinstance(source, (StreamSplit, PrivateSplit)):  # these are never evaluated
-            return {"higher_is_better": {}, "warnings": []}, {}
-
-        def read(seed: int, samples: Sequence[int]) -> tuple[Any, float]:
-            return self._batch(digest(seed, samples[0]), split, samples)
-
-        self._vectors.load()
-        trial = EvaluationTrial(self._objective, self._whole_set, read, source.size, batch_size)
+            return wire.EvaluationFindings({}, [])
+        self._vectors.read(request.model)
+        read = functools.partial(self._evaluation_batch, request.split)
+        trial = EvaluationTrial(
+            self._objective, self._whole_set, read, source.size, request.batch_size
+        )
         with catch_warnings():
             simplefilter("ignore")  # such as that a class has no samples
-            fields = {"higher_is_better": trial.directions(), "warnings": trial.warnings()}
-            fields["warnings"] += trial.unsaved_state_warnings(self._inventory.unsaved_state())
+            result = wire.EvaluationFindings(trial.directions(), trial.warnings())
+            result.warnings += trial.unsaved_state_warnings(self._inventory.unsaved_state())
         self._guard.check()
-        return fields, {}
+        return result
 
-    def state_dict(self, _: Tensors) -> Reply:
-        """Returns the metadata and tensors of a checkpoint."""
+    def state_dict(self, request: wire.StateDict) -> wire.Checkpoint:
         if self._privacy_level() != "none":
             self._guard.check()  # a step that has raised an exception was not checked
-        self._vectors.load()
+        self._vectors.read(request.model)
         metadata, tensors = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
-        content = metadata | self._frozen.describe(tensors), tensors
-        return content if self._settings.saves_frozen else self._frozen.omit(*content)
+        metadata |= self._frozen.describe(tensors)
+        if not self._settings.saves_frozen:
+            metadata, tensors = self._frozen.omit(metadata, tensors)
+        result = wire.Checkpoint(metadata, [])
+        has_changed = self._vectors.input_weights.has_changed()  # in a hook of the model
+        for name, tensor in tensors.items():
+            start = None if has_changed else self._vectors.start_of(tensor)
+            value = tensor if start is None else None
+            result.tensors.append(wire.SavedTensor(name, list(tensor.shape), value, start or 0))
+        return result
 
-    def load_state_dict(self, tensors: Tensors, origin: str, metadata: dict[str, str]) -> Reply:
-        """Writes a state dictionary to the shared vectors."""
-        checkpoint.check_constants(self._inventory.constants, tensors, origin)
-        self._vectors.load()
-        saved = checkpoint.SavedModel(
-            metadata, checkpoint.join_state_dict(metadata, tensors), origin
-        )
+    def load_state_dict(self, request: wire.LoadStateDict) -> None:
+        checkpoint.check_constants(self._inventory.constants, request.tensors, request.origin)
+        self._vectors.edit(request.model)
+        entries = checkpoint.join_state_dict(request.metadata, request.tensors)
+        saved = checkpoint.SavedModel(request.metadata, entries, request.origin)
         try:
             saved.load(self._model)
             saved.check_omitted(self._frozen.names)
         finally:
             self._reset_guard()
         self._vectors.store()
-        return {}, {}
+
+    def _start_session(self, start: wire.SessionStart) -> Session:
+        self._vectors.edit(start.model)
+        return Session(self._trainer, self._loans.borrow(*start.loans), self._heap, start)
+
+    def _custom_step(self, request: wire.Gradient) -> StepResult:
+        step, rates = request.step, request.step.rates
+        if request.loan is None or rates is None:  # a trial
+            create = self._optimizers["optimizer"].create
+            return self._trainer.custom_step(step, lambda: contextlib.nullcontext(create()))
+        (borrowed,) = self._loans.borrow(request.loan)
+        return self._trainer.custom_step(step, lambda: borrowed.scheduled(rates))
+
+    def _evaluation_batch(self, split: str, seed: int, samples: Sequence[int]) -> tuple[Any, float]:
+        return self._batch(digest(seed, samples[0]), split, samples)
 
     def _evaluation_scores(self, batch: Any) -> Scores:
         try:
@@ -374,19 +349,10 @@ class Worker(RequestHandler):
         untrained = self._inventory.state + self._inventory.constants
         return BorrowedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
 
-    def _borrow(self, loan: dict[str, Any]) -> BorrowedOptimizer:
-        """Loads the parameters of a loan, and its state."""
-        for name in loan["parameters"]:
-            self._vectors.parameters[name].load()
-        self._vectors.restart(())
-        return self._loans.borrow(loan)[0]
-
-    def _ask_program(self, fields: dict[str, Any]) -> None:
-        """Has the program step a built-in optimizer."""
-        self._channel.send(encode({"fields": json.dumps(fields)}, {}))
-        if not self._channel.receive():
-            os._exit(0)  # the program has ended
-        self._vectors.forget(["weights"])
+    def _ask_program(self, update: wire.UpdateNeeded) -> None:
+        assert self._channel is not None
+        self._channel.send(update)
+        self._channel.receive(Done)
 
     def _load_task(self) -> Task:
         def build() -> Task:
@@ -425,18 +391,15 @@ class Worker(RequestHandler):
         self._warnings += check.add(dict(enumerate(train.parts)), self._shard_warnings)
 
     def _clipped_sum(
-        self, clip_norm: float, seed: int, samples: Sequence[int], **origin: Any
-    ) -> Reply:
-        """Attaches the sum, which the dtype of the shared gradient would round."""
-
+        self, clipper: PerSampleClipper, batch: wire.TrainingBatch, clip_norm: float
+    ) -> torch.Tensor:
         def read(part: Sequence[int]) -> tuple[Any, float]:
-            return self._training_batch(digest(seed, part), samples=part, **origin)
+            seed = digest(batch.seed, part)
+            return self._training_batch(dataclasses.replace(batch, seed=seed, samples=list(part)))
 
-        total = self._clipper.clipped_sum(read, samples, clip_norm)
+        total = clipper.clipped_sum(read, batch.samples, clip_norm)
         self._guard.check()
-        self._vectors.store()
-        fields, values = StepResult([(Scores(torch.zeros(())), len(samples))]).reply()
-        return fields, {**values, "clipped_sum": total}
+        return total
 
     def _prepare_clipper(self) -> None:
         if is_prepared_by_opacus(self._model):
@@ -463,21 +426,25 @@ class Worker(RequestHandler):
     def _seed_step(self, seed: int) -> None:
         self._generators.seed(digest(self._settings.seed, seed))
 
-    def _try_optimizer(self, optimizer: TaskOptimizer, batch: Callable[[int], Any]) -> dict:
+    def _try_optimizer(
+        self, optimizer: TaskOptimizer, batch: Callable[[int], Any]
+    ) -> wire.OptimizerDescription:
         """Returns the optimizer's description, and leaves the shared vectors unchanged."""
-        initial = self._vectors.weights.clone()
+        initial = self._vectors.weights
 
         def reset() -> None:
-            self._vectors.weights.copy_(initial)
+            self._vectors.isolate(initial)
             self._vectors.load()
 
         def custom_step(optimizers: Any, number: int) -> None:
             self._objective.step_scores(batch(0), optimizers, number)
 
         self._warnings += optimizer.warnings()
-        trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step)
+        trial = OptimizerTrial(
+            optimizer, reset, self._seed_step, custom_step, self._vectors.views()
+        )
         try:
-            facts = trial.run(self._settings.splits_optimizer)
+            description = trial.run(self._settings.splits_optimizer)
             if self._settings.is_federated:
                 self._warnings += trial.restart_warnings()
         except TaskError:
@@ -486,32 +453,23 @@ class Worker(RequestHandler):
             raise TaskError(
                 f"in a trial step of Task.{optimizer.field}: {format_error(error)}"
             ) from None
-        return {**optimizer.describe(), **facts}
+        return description
 
-    def _training_batch(
-        self,
-        seed: int,
-        split: str,
-        samples: Sequence[int],
-        node: int | None = None,
-        upcoming: Sequence[Any] = (),
-        data_digest: int | None = None,
-    ) -> tuple[Any, float]:
-        """Like `_batch`, for a batch that `node` has drawn, or else for a trial step.
-
-        `data_digest` is another worker's reply to `load_node`.
-        """
+    def _training_batch(self, drawn: wire.TrainingBatch) -> tuple[Any, float]:
+        """Like `_batch`, for a batch that a node has drawn, or else for a trial step."""
+        seed, split, samples, node = drawn.seed, drawn.split, drawn.samples, drawn.node
         if split != "train":
             return self._batch(seed, split, samples)
-        if node is None:
+        if node < 0:
             return self._batch(seed, split, self._loader.trial_samples(0) or samples)
-        if data_digest is not None and data_digest != self.load_node({}, node)[0]["digest"]:
+        expected = drawn.data_digest
+        if expected is not None and expected != self.load_node(wire.LoadNode(node)).digest:
             raise TaskError(
                 f"Task.train({node}) gives other samples in each worker process; seed its random "
                 "generators (the global ones are already seeded), and do not modify its data"
             )
         request = Request(node, tuple(samples), seed)
-        batch, self._batch_size = self._loader.read(request, upcoming, self._generators)
+        batch, self._batch_size = self._loader.read(request, drawn.upcoming, self._generators)
         batch = self._on_device(batch)
         return batch, self._objective.count(batch, self._batch_size)
 
@@ -628,25 +586,46 @@ class Worker(RequestHandler):
         with self._objective.evaluating():  # an override of train() may modify weights
             return loss.detach()
 
-    def _describe_data(self) -> Reply:
-        train = self._splits["train"]
-        fields = {"perplexity": bool(self._task.perplexity), "node_sizes": train.node_sizes}
-        fields["test_node_sizes"] = getattr(self._splits.get("test"), "node_sizes", [])
-        tensors = {}
-        if self._task.labels is not None:
-            tensors["train.labels"] = class_indices(self._task.labels, train.size)
+    def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
+        splits, parameters = self._describe_splits(), self._inventory.parameters
+        return wire.Description(
+            dtype=self._vectors.dtype,
+            parameters=[
+                wire.Parameter(slot.name, list(slot.shape), role, slot.aliases)
+                for slot, role in zip(
+                    parameters, parameter_roles(self._model, parameters, self._uses)
+                )
+            ],
+            buffers=self._inventory.describe_buffers(),
+            frozen=self._inventory.describe_frozen(),
+            train=splits["train"],
+            test=splits.get("test"),
+            loader=self._loader.describe(),
+            has_perplexity=bool(self._task.perplexity),
+            has_whole_set_metrics=bool(self._whole_set),
+            is_on_device=self._objective.device.type != "cpu",
+            has_custom_step=self._task.step is not None,
+            clips_per_sample=self._clipper is not None,
+            privacy=None if self._privacy is None else wire.OpacusSettings(**self._privacy),
+            optimizers=optimizers,
+            warnings=list(dict.fromkeys(self._warnings)),
+        )
+
+    def _describe_splits(self) -> dict[str, wire.SplitDescription]:
+        result = {}
         for name, split in self._splits.items():
             content, warnings = split.digest(self._generators.seed)
-            fields[name] = {
-                "size": split.size,
-                "digest": digest(split.size, split.node_sizes, content),
-            }
+            own = digest(split.size, split.node_sizes, content)
+            result[name] = wire.SplitDescription(split.size, own, split.node_sizes)
             self._warnings += warnings
+        train = result["train"]
+        data: dict[str, Any] = {"size": train.size, "digest": train.digest}
+        if self._task.labels is not None:
+            data["train.labels"] = train.labels = class_indices(self._task.labels, train.size)
         # Workers, hosts and resumed runs compare this digest, so it covers the whole task.
         values = [x.value for x in self._inventory.parameters + self._inventory.constants]
-        fields["train"]["digest"] = digest(fields["train"], tensors, self._source_code, values)
-        fields["train"]["loading"] = self._loader.describe()
-        return fields, tensors
+        train.digest = digest(data, self._source_code, values)
+        return result
 
 
 def _lazy_names(model: torch.nn.Module) -> list[str]:

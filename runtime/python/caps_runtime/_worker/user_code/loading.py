@@ -9,8 +9,6 @@ import inspect
 import json
 import os
 import sys
-from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -20,37 +18,8 @@ import torch
 from ...task import Task
 from ..devices import prepare_devices
 from ..errors import TaskError
+from ..transport.task_wire import Settings
 from .sources import SOURCES, is_library_file, source_directory
-
-
-@dataclass(frozen=True)
-class Settings:
-    """The scenario's keys that a worker needs."""
-
-    seed: int
-    nodes: int
-    batch_size: int
-    dtype: str
-    autocast: str
-    init_from: str
-    entry_point: str = ""
-    #: Keyword arguments of the entry point, in JSON.
-    options: str = "{}"
-    #: The number of samples of each node if they are private, else empty.
-    node_sizes: Sequence[int] = ()
-    drop_last: bool = False
-    accumulation_steps: int = 1
-    privacy_level: str = "none"
-    #: Whether ``privacy.noise_at`` is "clients".
-    noises_uploads: bool = False
-    #: Whether an optimizer may get only some tensors: a server's shard, or the personal ones.
-    splits_optimizer: bool = False
-    #: Whether the nodes are clients, whose optimizers restart in every round.
-    is_federated: bool = False
-    #: Whether checkpoints include the frozen tensors.
-    saves_frozen: bool = True
-    #: Among the workers of one process. It selects a device, and must not affect results.
-    worker_index: int = 0
 
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:

@@ -1,0 +1,239 @@
+#include "runtime/bridge/shared_heap.hpp"
+
+#include "messages/base/errors.hpp"
+
+#include <ATen/ops/from_blob.h>
+#include <c10/core/CPUAllocator.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <bit>
+#include <cerrno>
+#include <cstring>
+#include <ranges>
+#include <utility>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+namespace caps {
+
+namespace {
+
+/// That of LibTorch's own allocator. BLAS may round by alignment.
+constexpr size_t heap_alignment = 64;
+/// A multiple of every page size.
+constexpr size_t heap_segment_unit = 1 << 20;
+
+size_t next_multiple(size_t value, size_t unit) {
+  return (value + unit - 1) / unit * unit;
+}
+
+/// There are eight sizes per power of two, so that an optimizer's state whose
+/// size varies still finds free blocks. Untouched pages take no memory.
+size_t heap_block_size(size_t bytes) {
+  return next_multiple(std::max<size_t>(bytes, 1),
+                       std::max(heap_alignment, std::bit_floor(bytes) / 8));
+}
+
+/// LibTorch's CPU allocator, once there has been a `shared_allocation`.
+class heap_router final : public c10::Allocator {
+public:
+  /// Never destroyed, because tensors point to their allocator.
+  static heap_router& instance() {
+    static auto* result = new heap_router;
+    return *result;
+  }
+
+  void add(shared_heap* heap, size_t bytes) {
+    std::lock_guard lock{mutex_};
+    routes_.push_back({heap, bytes, ::getpid()});
+    bytes_min_ = std::min(bytes_min_.load(), bytes);
+  }
+
+  void remove(shared_heap* heap) {
+    std::lock_guard lock{mutex_};
+    std::erase_if(routes_, [&](const route& own) { return own.heap == heap; });
+    if (routes_.empty())
+      bytes_min_ = SIZE_MAX;
+  }
+
+  // The virtual functions depend on the LibTorch version.
+  c10::DataPtr allocate(size_t bytes) const {
+    if (bytes >= bytes_min_) {
+      std::lock_guard lock{mutex_};
+      // A forked process would hand out the same blocks as its parent.
+      for (const auto& own : routes_ | std::views::reverse)
+        if (own.bytes == bytes && own.process == ::getpid()) {
+          auto block = own.heap->empty(static_cast<int64_t>(bytes), at::kByte);
+          auto* address = block.tensor.data_ptr();
+          blocks_[address] = std::move(block.tensor);
+          return {address, address, &release, at::kCPU};
+        }
+    }
+    return standard_->allocate(bytes);
+  }
+
+  c10::DataPtr allocate(size_t bytes) {
+    return std::as_const(*this).allocate(bytes);
+  }
+
+  void copy_data(void* target, const void* source, size_t bytes) const {
+    std::memcpy(target, source, bytes);
+  }
+
+  c10::DeleterFnPtr raw_deleter() const override { return &release; }
+
+private:
+  struct route {
+    shared_heap* heap;
+    size_t bytes;
+    pid_t process;
+  };
+
+  heap_router() { c10::SetCPUAllocator(this); }
+
+  /// Users of `raw_allocate` also pass memory of the standard allocator.
+  static void release(void* address) {
+    auto& self = instance();
+    std::lock_guard lock{self.mutex_};
+    if (self.blocks_.erase(address) == 0)
+      self.standard_->raw_deallocate(address);
+  }
+
+  c10::Allocator* standard_ = c10::GetCPUAllocator();
+  /// Lets small tensors pass without the lock.
+  std::atomic<size_t> bytes_min_ = SIZE_MAX;
+  mutable std::mutex mutex_;
+  std::vector<route> routes_;
+  mutable std::map<void*, at::Tensor> blocks_;
+};
+
+} // namespace
+
+shared_heap::shared_heap() : file_(make_memory_file("Python task")) {
+  copied_bytes_ = reinterpret_cast<uint64_t*>(take_block(heap_alignment));
+}
+
+shared_heap::~shared_heap() {
+  for (const auto& [address, mapped] : segments_)
+    ::munmap(address, mapped.bytes);
+}
+
+shared_vector shared_heap::empty(int64_t numel, at::ScalarType dtype) {
+  auto bytes
+    = heap_block_size(static_cast<size_t>(numel) * c10::elementSize(dtype));
+  auto* address = take_block(bytes);
+  auto give_back = [self = shared_from_this(), address, bytes](void*) {
+    std::lock_guard lock{self->mutex_};
+    self->free_[bytes].push_back(address);
+  };
+  auto tensor = at::from_blob(address, {numel}, give_back, at::dtype(dtype));
+  // Without an allocator, a tensor counts as borrowed, and the recorder would
+  // copy it.
+  tensor.storage().unsafeGetStorageImpl()->set_allocator(
+    c10::GetDefaultCPUAllocator());
+  return {std::move(tensor), offset_of(address).value()};
+}
+
+shared_vector shared_heap::copy_of(const at::Tensor& source,
+                                   at::ScalarType dtype) {
+  auto result = empty(source.numel(), dtype);
+  copy(result.tensor, source);
+  return result;
+}
+
+shared_vector shared_heap::input(const at::Tensor& vector,
+                                 at::ScalarType dtype) {
+  auto result = output(vector, dtype);
+  copy(result.tensor, vector);
+  return result;
+}
+
+shared_vector shared_heap::output(const at::Tensor& vector,
+                                  at::ScalarType dtype) {
+  if (vector.is_cpu() && vector.is_contiguous()
+      && vector.scalar_type() == dtype)
+    if (auto offset = offset_of(static_cast<std::byte*>(vector.data_ptr()));
+        offset && static_cast<size_t>(*offset) % heap_alignment == 0)
+      return {vector, *offset};
+  return empty(vector.numel(), dtype);
+}
+
+void shared_heap::copy(const at::Tensor& target, const at::Tensor& source) {
+  if (source.numel() == 0 || target.is_same(source))
+    return;
+  std::atomic_ref{* copied_bytes_} += target.nbytes();
+  auto is_plain = [&](const at::Tensor& tensor) {
+    return tensor.is_cpu() && tensor.is_contiguous()
+           && tensor.dtype() == target.dtype()
+           && tensor.numel() == target.numel();
+  };
+  if (is_plain(source) && is_plain(target)) // faster than LibTorch's loop
+    std::memmove(target.data_ptr(), source.data_ptr(), target.nbytes());
+  else
+    target.copy_(source);
+}
+
+std::optional<int64_t> shared_heap::offset_of(std::byte* address) const {
+  std::lock_guard lock{mutex_};
+  auto after = segments_.upper_bound(address);
+  if (after == segments_.begin())
+    return std::nullopt;
+  const auto& [start, mapped] = *std::prev(after);
+  if (!std::less{}(address, start + mapped.bytes))
+    return std::nullopt;
+  return static_cast<int64_t>(mapped.offset) + (address - start);
+}
+
+std::byte* shared_heap::take_block(size_t bytes) {
+  std::lock_guard lock{mutex_};
+  if (auto& blocks = free_[bytes]; !blocks.empty()) {
+    auto* result = blocks.back();
+    blocks.pop_back();
+    return result;
+  }
+  if (bytes > unused_bytes_)
+    add_segment(bytes);
+  unused_bytes_ -= bytes;
+  return std::exchange(unused_, unused_ + bytes);
+}
+
+void shared_heap::add_segment(size_t block_bytes) {
+  // The sizes of the free blocks may never be needed again.
+  for (const auto& [size, blocks] : free_)
+    for (auto* block : blocks)
+      discard_shared_pages(block, size);
+  // Growing by a factor keeps the number of mappings small.
+  auto bytes = next_multiple(next_multiple(file_bytes_ / 4 + 1, block_bytes),
+                             heap_segment_unit);
+  auto* address = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
+                         file(), static_cast<off_t>(file_bytes_));
+  if (address == MAP_FAILED
+      || ::ftruncate(file(), static_cast<off_t>(file_bytes_ + bytes)) != 0) {
+    std::string reason = std::strerror(errno);
+    if (address != MAP_FAILED)
+      ::munmap(address, bytes);
+    throw error(fmt::format("cannot share {} bytes with the Python workers: "
+                            "{}; check ulimit -v and ulimit -f",
+                            file_bytes_ + bytes, reason));
+  }
+  unused_ = static_cast<std::byte*>(address);
+  unused_bytes_ = bytes;
+  segments_[unused_] = {file_bytes_, bytes};
+  file_bytes_ += bytes;
+}
+
+shared_allocation::shared_allocation(std::shared_ptr<shared_heap> heap,
+                                     size_t bytes)
+  : heap_(std::move(heap)) {
+  heap_router::instance().add(heap_.get(), bytes);
+}
+
+shared_allocation::~shared_allocation() {
+  heap_router::instance().remove(heap_.get());
+}
+
+} // namespace caps

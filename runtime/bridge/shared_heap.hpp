@@ -1,0 +1,97 @@
+#pragma once
+
+#include "runtime/os/file_descriptors.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+namespace caps {
+
+/// A vector in a `shared_heap`.
+struct shared_vector {
+  at::Tensor tensor{};
+  /// In the heap's file, in bytes.
+  int64_t offset = 0;
+};
+
+/// Allocates vectors in a memory file that all workers of a task map, so that a
+/// request can name a vector by its offset instead of copying it. The other end
+/// is _worker/transport/heap.py.
+///
+/// The file is not in /dev/shm, whose size containers limit. It grows by
+/// segments, and no vector spans two of them. Freed blocks are reused, because
+/// faulting pages in costs several times as much as copying them.
+///
+/// Thread-safe. Create it with `make_shared`; its tensors keep it alive.
+class shared_heap : public std::enable_shared_from_this<shared_heap> {
+public:
+  shared_heap();
+  ~shared_heap();
+
+  int file() const noexcept { return file_.get(); }
+
+  /// Returns a vector with undefined contents.
+  /// @throws error if the memory cannot be mapped
+  shared_vector empty(int64_t numel, at::ScalarType dtype);
+
+  /// Returns a new vector with the values of `source`.
+  shared_vector copy_of(const at::Tensor& source, at::ScalarType dtype);
+
+  /// Returns `vector` itself if it is here and has this dtype, or else a copy.
+  shared_vector input(const at::Tensor& vector, at::ScalarType dtype);
+
+  /// Like `input`, but without the values. Once a worker has written them,
+  /// `copy` the result to `vector`.
+  shared_vector output(const at::Tensor& vector, at::ScalarType dtype);
+
+  /// Copies between tensors of any dtype and device, unless they are the same.
+  /// The first 64 bits of the file count the bytes, for tests and profiles.
+  void copy(const at::Tensor& target, const at::Tensor& source);
+
+private:
+  struct segment {
+    size_t offset = 0;
+    size_t bytes = 0;
+  };
+
+  std::optional<int64_t> offset_of(std::byte* address) const;
+  std::byte* take_block(size_t bytes);
+
+  // Needs the lock.
+  void add_segment(size_t block_bytes);
+
+  unique_fd file_;
+  uint64_t* copied_bytes_ = nullptr;
+  mutable std::mutex mutex_;
+  /// By address.
+  std::map<std::byte*, segment> segments_;
+  size_t file_bytes_ = 0;
+  /// The part of the last segment that has never been allocated.
+  std::byte* unused_ = nullptr;
+  size_t unused_bytes_ = 0;
+  /// By size. The last of a list is the most likely to be in a cache.
+  std::map<size_t, std::vector<std::byte*>> free_;
+};
+
+/// While this object exists, LibTorch allocates all CPU tensors of one size in
+/// a heap. The weights and gradients of nodes thus get there, whichever
+/// protocol or operator creates them.
+class shared_allocation {
+public:
+  shared_allocation(std::shared_ptr<shared_heap> heap, size_t bytes);
+  ~shared_allocation();
+
+  shared_allocation(const shared_allocation&) = delete;
+  shared_allocation& operator=(const shared_allocation&) = delete;
+
+private:
+  std::shared_ptr<shared_heap> heap_;
+};
+
+} // namespace caps

@@ -1,0 +1,474 @@
+#pragma once
+
+#include "models/io/safetensors.hpp"
+#include "runtime/bridge/channel_wire.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+/// The requests to the worker of a task, and its replies; see wire_codec.hpp.
+///
+/// Vectors are named by their offsets in the `shared_heap`, in bytes. A worker
+/// changes only those that a request calls written or updated, and keeps none
+/// after it, so any worker can repeat a request. Parameters are named by their
+/// indices in `description::parameters`.
+namespace caps::task_wire {
+
+// -- startup ------------------------------------------------------------------
+
+/// The scenario's keys that a worker needs.
+struct settings {
+  int64_t seed = 0;
+  int64_t nodes = 0;
+  int64_t batch_size = 0;
+  std::string dtype{};
+  std::string autocast{};
+  std::string init_from{};
+  std::string entry_point{};
+  /// Keyword arguments of the entry point, in JSON.
+  std::string options{};
+  /// The number of samples of each node if they are private, else empty.
+  std::vector<int64_t> node_sizes{};
+  bool drop_last = false;
+  int64_t accumulation_steps = 1;
+  std::string privacy_level{};
+  /// Whether `privacy.noise_at` is "clients".
+  bool noises_uploads = false;
+  /// Whether an optimizer may get only a server's or the personal tensors.
+  bool splits_optimizer = false;
+  /// Whether the nodes are clients, whose optimizers restart in every round.
+  bool is_federated = false;
+  /// Whether checkpoints include the frozen tensors.
+  bool saves_frozen = true;
+  /// Selects a device, and must not affect results.
+  int64_t worker_index = 0;
+};
+
+/// The first request: builds the model and the datasets.
+struct load {
+  using reply = channel_wire::done;
+  task_wire::settings settings{};
+};
+
+struct parameter {
+  std::string name{};
+  std::vector<int64_t> shape{};
+  std::string role{};
+  std::vector<std::string> aliases{};
+};
+
+struct buffer {
+  std::string name{};
+  std::vector<int64_t> shape{};
+  bool is_local = false;
+  bool is_averageable = false;
+};
+
+struct frozen_tensor {
+  std::string name{};
+  std::vector<int64_t> shape{};
+};
+
+/// The training set or the test set.
+struct split_description {
+  int64_t size = 0;
+  uint64_t digest = 0;
+  /// Empty unless each node has its own dataset.
+  std::vector<int64_t> node_sizes{};
+  /// The class of each sample, as int64.
+  std::optional<at::Tensor> labels{};
+};
+
+/// As `loading_options`.
+struct loader_description {
+  bool has_sampler = false;
+  bool has_batch_sampler = false;
+  std::vector<int64_t> stream_sizes{};
+  int64_t lookahead = 0;
+  bool shares_stream = false;
+};
+
+/// As `task_optimizer` and `optimizer`.
+struct optimizer_description {
+  std::string name{};
+  double rate = 1;
+  bool is_plain = false;
+  /// `Task.scheduler_interval`, if there is a scheduler.
+  std::optional<std::string> interval{};
+  double state_vectors = 0;
+  std::vector<std::string> state_names{};
+  bool couples_tensors = false;
+  double sgd_momentum = 0;
+};
+
+/// The settings that the task has given to Opacus.
+struct opacus_settings {
+  double noise_multiplier = 0;
+  double clip_norm = 0;
+};
+
+/// All workers of a task must give the same one.
+struct description {
+  /// Of the weights, gradients and buffers.
+  at::ScalarType dtype = at::kFloat;
+  std::vector<parameter> parameters{};
+  std::vector<buffer> buffers{};
+  std::vector<frozen_tensor> frozen{};
+  split_description train{};
+  std::optional<split_description> test{};
+  loader_description loader{};
+  bool has_perplexity = false;
+  bool has_whole_set_metrics = false;
+  bool is_on_device = false;
+  bool has_custom_step = false;
+  bool clips_per_sample = false;
+  std::optional<opacus_settings> privacy{};
+  /// By the field of `Task`: "optimizer" or "outer_optimizer".
+  std::map<std::string, optimizer_description> optimizers{};
+  std::vector<std::string> warnings{};
+};
+
+/// The second request: takes trial steps. The model keeps its initial values.
+struct describe {
+  using reply = description;
+};
+
+// -- data ---------------------------------------------------------------------
+
+struct loaded_node {
+  uint64_t digest = 0;
+  bool is_stream = false;
+  std::vector<std::string> warnings{};
+};
+
+/// Builds a node's private dataset.
+struct load_node {
+  using reply = loaded_node;
+  int64_t node = 0;
+};
+
+/// As `batch_list`.
+struct epoch_batches {
+  std::vector<int64_t> samples{};
+  std::vector<int64_t> ends{};
+};
+
+/// Runs a node's sampler or stream for one epoch over its samples.
+struct batches {
+  using reply = epoch_batches;
+  int64_t node = 0;
+  int64_t epoch = 0;
+  std::vector<int64_t> shard{};
+};
+
+// -- models -------------------------------------------------------------------
+
+/// Vectors of shapes [P] and [B].
+struct model_vectors {
+  int64_t weights = 0;
+  int64_t buffers = 0;
+};
+
+/// Writes the values that the model had at the end of the previous request.
+struct store_model {
+  using reply = channel_wire::done;
+  model_vectors model{};
+};
+
+/// An entry of a state dictionary.
+struct saved_tensor {
+  std::string name{};
+  std::vector<int64_t> shape{};
+  /// Unset if it is the part of the weights that begins at element `start`.
+  std::optional<at::Tensor> value{};
+  int64_t start = 0;
+};
+
+struct checkpoint {
+  std::map<std::string, std::string> metadata{};
+  std::vector<saved_tensor> tensors{};
+};
+
+struct state_dict {
+  using reply = checkpoint;
+  model_vectors model{};
+};
+
+struct load_state_dict {
+  using reply = channel_wire::done;
+  /// Updated.
+  model_vectors model{};
+  std::map<std::string, std::string> metadata{};
+  std::vector<named_tensor> tensors{};
+  /// Names the file in errors.
+  std::string origin{};
+};
+
+// -- optimizers ---------------------------------------------------------------
+
+/// A vector whose type is not that of the weights.
+struct place {
+  at::ScalarType dtype = at::kFloat;
+  int64_t numel = 0;
+  int64_t offset = 0;
+};
+
+/// A node's optimizer state, for one request or session.
+struct optimizer_loan {
+  /// The field of `Task`.
+  std::string field{};
+  /// Those that this optimizer updates; unset for all.
+  std::optional<std::vector<int64_t>> parameters{};
+  /// The steps that it has taken.
+  int64_t steps = 0;
+  /// JSON that only workers interpret; empty before the first step. Unset if it
+  /// is the last one that this worker has received or returned.
+  std::optional<binary_data> structure{};
+  /// Updated. The state's tensors, concatenated by kind, such as "exp_avg.F32".
+  std::map<std::string, place> vectors{};
+};
+
+struct returned_loan {
+  int64_t steps = 0;
+  /// Unset if it is that of the loan.
+  std::optional<binary_data> structure{};
+  /// Set if the state no longer fits the loan's vectors: those that it needs,
+  /// without offsets. `store_optimizer_state` must follow.
+  std::optional<std::map<std::string, place>> needed_vectors{};
+  /// See `optimizer::applied_rate`.
+  std::optional<double> applied_rate{};
+};
+
+/// Writes the next state that has `needed_vectors`.
+struct store_optimizer_state {
+  using reply = channel_wire::done;
+  std::map<std::string, place> vectors{};
+};
+
+/// The settings of one optimizer step.
+struct step_rates {
+  /// In the schedule.
+  int64_t position = 0;
+  /// Multiplies all learning rates.
+  double factor = 1;
+  /// The resulting rate as the protocol sees it.
+  double learning_rate = 0;
+  /// One of `schedule_table::hyperparameters`.
+  std::string hyperparameters{};
+};
+
+/// Both vectors have shape [P], but only the loan's parameters count.
+struct optimizer_step {
+  using reply = returned_loan;
+  /// Updated.
+  int64_t weights = 0;
+  int64_t gradient = 0;
+  optimizer_loan loan{};
+  step_rates rates{};
+  /// For each parameter of the loan, whether it has no gradient.
+  std::vector<bool> skipped{};
+};
+
+/// See `optimizer::read_state`.
+struct read_optimizer_state {
+  using reply = channel_wire::done;
+  /// Written; [P].
+  int64_t values = 0;
+  optimizer_loan loan{};
+  std::string name{};
+};
+
+/// See `optimizer::write_state`.
+struct write_optimizer_state {
+  using reply = returned_loan;
+  int64_t values = 0;
+  optimizer_loan loan{};
+  std::string name{};
+};
+
+/// What a scheduler does at each position.
+struct schedule_table {
+  /// On `optimizer_description::rate`.
+  std::vector<double> factors{};
+  /// JSON that only workers interpret.
+  std::vector<std::string> hyperparameters{};
+  bool is_plain = false;
+};
+
+struct optimizer_schedule {
+  using reply = schedule_table;
+  std::string field{};
+  int64_t steps = 0;
+};
+
+// -- training -----------------------------------------------------------------
+
+/// A batch that the worker may read ahead.
+struct later_batch {
+  uint64_t seed = 0;
+  std::vector<int64_t> samples{};
+};
+
+struct training_batch {
+  uint64_t seed = 0;
+  /// The node that has drawn it; negative for a trial step.
+  int64_t node = -1;
+  /// "train" or "test".
+  std::string split{};
+  std::vector<int64_t> samples{};
+  std::vector<later_batch> upcoming{};
+  /// Of a private dataset, which each worker builds itself.
+  std::optional<uint64_t> data_digest{};
+};
+
+/// As `step_request`.
+struct training_step {
+  std::vector<training_batch> batches{};
+  int64_t number = 0;
+  double max_grad_norm = 0;
+  bool measures_norm = false;
+  /// The parameters with these policies.
+  std::vector<int64_t> personal{};
+  std::vector<int64_t> frozen{};
+  /// Set if the step has a loan.
+  std::optional<step_rates> rates{};
+};
+
+/// The means over a batch.
+struct batch_scores {
+  /// Their denominator.
+  double count = 0;
+  double loss = 0;
+  std::map<std::string, double> metrics{};
+};
+
+struct step_report {
+  std::vector<batch_scores> batches{};
+  /// Of the shared parameters' gradient, if it is measured.
+  double norm = 0;
+  /// For each parameter, whether it has no gradient.
+  std::vector<bool> missing{};
+};
+
+struct computed_gradient {
+  step_report report{};
+  /// Whether the model has changed its weights, which `store_model` then gives.
+  bool has_new_weights = false;
+  std::optional<returned_loan> loan{};
+};
+
+struct gradient {
+  using reply = computed_gradient;
+  /// Only the buffers are updated.
+  model_vectors model{};
+  /// Written; [P].
+  place result{};
+  training_step step{};
+  /// See `gradient_request::clip_norm`.
+  double clip_norm = 0;
+  /// For a custom step, unless it is a trial.
+  std::optional<optimizer_loan> loan{};
+};
+
+/// Gives a worker a node's model for a `training_session`. The vectors stay
+/// valid until a reply returns the loans, or an unrelated request comes.
+struct session_start {
+  /// Updated.
+  model_vectors model{};
+  /// Written by the last step, and before each update by this program; [P].
+  int64_t gradient = 0;
+  /// Empty if this program steps a built-in optimizer.
+  std::vector<optimizer_loan> loans{};
+  /// As in `step_correction`.
+  std::optional<place> center{};
+  double mu = 0;
+  std::optional<place> drift{};
+};
+
+struct taken_steps {
+  std::vector<step_report> reports{};
+  /// Set if the session has ended.
+  std::optional<std::vector<returned_loan>> loans{};
+};
+
+/// Takes the first step, and as many others as begin within `seconds`.
+struct train {
+  using reply = taken_steps;
+  /// Set in the first request of a session.
+  std::optional<session_start> start{};
+  std::vector<training_step> steps{};
+  double seconds = 0;
+  /// Whether the last of the steps ends the session.
+  bool is_last = false;
+};
+
+struct function_values {
+  std::vector<named_tensor> values{};
+  bool has_stepped = false;
+  step_report report{};
+  std::vector<returned_loan> loans{};
+};
+
+/// Asks for a step of a built-in optimizer. After `done`, the function goes on.
+struct update_needed {
+  std::vector<bool> missing{};
+};
+
+/// Runs a `model_function` as a session of its own.
+struct compute {
+  using reply = std::variant<function_values, update_needed>;
+  session_start start{};
+  training_step step{};
+  binary_data locator{};
+  std::vector<named_tensor> arguments{};
+  int64_t node = 0;
+  uint64_t seed = 0;
+  double learning_rate = 0;
+};
+
+// -- evaluation ---------------------------------------------------------------
+
+/// Scores samples as one batch.
+struct evaluate {
+  using reply = batch_scores;
+  model_vectors model{};
+  std::string split{};
+  std::vector<int64_t> samples{};
+};
+
+/// Scores training batches in evaluation mode.
+struct evaluate_step {
+  using reply = step_report;
+  model_vectors model{};
+  training_step step{};
+};
+
+struct metric_values {
+  std::map<std::string, double> metrics{};
+};
+
+struct whole_set_metrics {
+  using reply = metric_values;
+  model_vectors model{};
+  std::string split{};
+  std::vector<std::vector<int64_t>> batches{};
+};
+
+struct evaluation_findings {
+  /// The direction of each metric that declares one.
+  std::map<std::string, bool> higher_is_better{};
+  std::vector<std::string> warnings{};
+};
+
+/// Evaluates a few samples before training.
+struct try_evaluation {
+  using reply = evaluation_findings;
+  model_vectors model{};
+  std::string split{};
+  int64_t batch_size = 0;
+};
+
+} // namespace caps::task_wire

@@ -1,0 +1,71 @@
+"""Lets one decoded optimizer state serve all nodes whose states have the same structure."""
+
+from __future__ import annotations
+
+import itertools
+import operator
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import torch
+
+from ..transport.heap import Splitter
+
+
+class LoadedState:
+    """The objects that decoding a state has given to optimizers.
+
+    Most steps change only the values in tensors. The state then needs no encoding, and the same
+    objects can be pointed at the vectors of the next node.
+    """
+
+    def __init__(
+        self, containers: Sequence[Any], parts: Mapping[str, Sequence[tuple[torch.Tensor, bool]]]
+    ) -> None:
+        """Takes all mutable containers, and each vector's tensors with whether they view it."""
+        self._containers = [*containers, *(x.values() for x in containers if isinstance(x, dict))]
+        self._sizes = list(map(len, self._containers))
+        self._items = list(itertools.chain(*self._containers))
+        self._parts = parts
+        self._splitters: dict[str, Splitter] = {}
+        self._tensors = [tensor for own in parts.values() for tensor, _ in own]
+        self._formats = self._current_formats()
+        self._addresses = self._current_addresses()
+        self._kinds_with_copies = [
+            kind for kind, own in parts.items() if not all(is_view for _, is_view in own)
+        ]
+
+    def point_at(self, vectors: Mapping[str, torch.Tensor]) -> None:
+        for kind, own in self._parts.items():
+            for (tensor, is_view), part in zip(own, self._split(kind, vectors[kind])):
+                if is_view:
+                    tensor.data = part
+                else:
+                    tensor.copy_(part)
+        self._addresses = self._current_addresses()
+
+    def store(self, vectors: Mapping[str, torch.Tensor]) -> bool:
+        """Completes the loaded vectors. Returns False instead if the structure may have changed."""
+        if not (
+            self._sizes == list(map(len, self._containers))
+            and all(map(operator.is_, self._items, itertools.chain(*self._containers)))
+            and self._addresses == self._current_addresses()
+            and self._formats == self._current_formats()
+        ):
+            return False
+        for kind in self._kinds_with_copies:
+            for (tensor, is_view), part in zip(self._parts[kind], self._split(kind, vectors[kind])):
+                if not is_view:
+                    part.copy_(tensor)
+        return True
+
+    def _split(self, kind: str, vector: torch.Tensor) -> Sequence[torch.Tensor]:
+        if kind not in self._splitters:
+            self._splitters[kind] = Splitter([tensor.shape for tensor, _ in self._parts[kind]])
+        return self._splitters[kind].cached(vector)
+
+    def _current_addresses(self) -> list[int]:
+        return list(map(torch.Tensor.data_ptr, self._tensors))
+
+    def _current_formats(self) -> list[tuple[Any, ...]]:
+        return [(x.numel(), x.stride(), x.requires_grad) for x in self._tensors]

@@ -1,0 +1,149 @@
+"""Maps the vectors that a task's requests name; see runtime/bridge/shared_heap.hpp."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import functools
+import mmap
+import os
+from collections.abc import Sequence
+
+import torch
+from torch._utils import _unflatten_dense_tensors
+
+from .. import linux
+from .task_wire import Place
+
+#: For smaller vectors, a system call costs more than the work that it saves.
+_LARGE_BYTES = 256 << 10
+#: Bounds each cache of views to about 10 MB.
+_MAX_VIEWS = 20_000
+
+_memcmp = ctypes.CDLL(None).memcmp
+_memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
+
+
+class Heap:
+    """One mapping of the memory file, which the program extends by whole segments."""
+
+    def __init__(self, memory_fd: int, access: int = mmap.ACCESS_WRITE) -> None:
+        self.memory_fd, self._access = memory_fd, access
+        #: By their offsets in the file.
+        self._segments: dict[int, mmap.mmap] = {}
+        self._end = 0
+        #: Returns the vector with a dtype, a number of elements and an offset in bytes.
+        self.vector = functools.lru_cache(_MAX_VIEWS)(self._map)
+
+    def at(self, place: Place) -> torch.Tensor:
+        return self.vector(place.dtype, place.numel, place.offset)
+
+    def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor:
+        if numel == 0:
+            return torch.empty(0, dtype=dtype, device="cpu")
+        if offset >= self._end:
+            size = os.fstat(self.memory_fd).st_size - self._end
+            self._segments[self._end] = mmap.mmap(
+                self.memory_fd, size, access=self._access, offset=self._end
+            )
+            self._end += size
+        start = max(first for first in self._segments if first <= offset)
+        segment = self._segments[start]
+        result = torch.frombuffer(segment, dtype=dtype, count=numel, offset=offset - start)
+        if len(addresses_of(result)) >= _LARGE_BYTES:
+            linux.prefault(segment, offset - start, len(addresses_of(result)))
+        return result
+
+
+class ReadOnlyInput:
+    """Shows vectors that must not change to the user's code, which may write to them.
+
+    They are mapped copy-on-write, so the kernel both protects them and knows of any write, even
+    one through ``.data`` or NumPy. Page faults cost more than copies, though, so after the first
+    write each vector is copied instead. So are small ones.
+    """
+
+    def __init__(self, heap: Heap, dtype: torch.dtype, numel: int) -> None:
+        self._heap, self._dtype, self._numel = heap, dtype, numel
+        self._copy_on_write: Heap | None = None
+        is_large = numel * torch.finfo(dtype).bits // 8 >= _LARGE_BYTES
+        if is_large and linux.reports_copied_pages(heap.memory_fd):
+            self._copy_on_write = Heap(heap.memory_fd, mmap.ACCESS_COPY)
+        self._offset, self._shown = 0, heap.vector(dtype, 0, 0)
+
+    def open(self, offset: int) -> torch.Tensor:
+        """Returns the values of a vector, which are valid until the next call."""
+        self._offset = offset
+        if self._copy_on_write is not None:
+            with contextlib.suppress(OSError):  # the system may limit private mappings
+                self._shown = self._copy_on_write.vector(self._dtype, self._numel, offset)
+                if not linux.has_copied_pages(addresses_of(self._shown)):
+                    return self._shown
+            self._copy_on_write = None
+        self._shown = self._copy.copy_(self._original())
+        return self._shown
+
+    def note_writes(self) -> None:
+        """Switches to copies if the open vector was written."""
+        if self._copy_on_write is not None and linux.has_copied_pages(addresses_of(self._shown)):
+            self._copy_on_write = None
+
+    def has_changed(self) -> bool:
+        """Whether the open vector now has other bits than the program's."""
+        self.note_writes()
+        return self._copy_on_write is None and not have_same_memory(self._shown, self._original())
+
+    @functools.cached_property
+    def _copy(self) -> torch.Tensor:
+        return torch.empty(self._numel, dtype=self._dtype, device="cpu")
+
+    def _original(self) -> torch.Tensor:
+        return self._heap.vector(self._dtype, self._numel, self._offset)
+
+
+class Splitter:
+    """Splits vectors of one dtype into views of the given shapes."""
+
+    def __init__(self, shapes: Sequence[Sequence[int]]) -> None:
+        scalar = torch.empty((), device="cpu")
+        self._templates = [scalar.expand(shape) for shape in shapes]
+        self._views: dict[int, Sequence[torch.Tensor]] = {}
+
+    def split(self, vector: torch.Tensor) -> Sequence[torch.Tensor]:
+        return views_like(vector, self._templates)
+
+    def cached(self, vector: torch.Tensor) -> Sequence[torch.Tensor]:
+        """Like `split`, for a vector that will come again. It is kept alive."""
+        if (views := self._views.get(vector.data_ptr())) is None:
+            views = self.split(vector)
+            if len(self._views) * len(views) > _MAX_VIEWS:
+                self._views.popitem()  # nodes take turns, so the latest is needed last
+            self._views[vector.data_ptr()] = views
+        return views
+
+
+def views_like(vector: torch.Tensor, tensors: Sequence[torch.Tensor]) -> Sequence[torch.Tensor]:
+    """Splits a vector into views with the shapes of `tensors`."""
+    views: Sequence[torch.Tensor] = _unflatten_dense_tensors(vector, tensors) if tensors else ()
+    return views
+
+
+def copy_all(targets: Sequence[torch.Tensor], sources: Sequence[torch.Tensor]) -> None:
+    """Like ``copy_`` for each pair."""
+    if targets and targets[0].is_cpu and sources[0].is_cpu and hasattr(torch, "_foreach_copy_"):
+        torch._foreach_copy_(list(targets), list(sources))
+    else:
+        for target, source in zip(targets, sources):
+            target.copy_(source)
+
+
+def addresses_of(tensor: torch.Tensor) -> range:
+    """Returns the memory of a dense tensor."""
+    first = tensor.data_ptr()
+    return range(first, first + tensor.numel() * tensor.element_size())
+
+
+def have_same_memory(first: torch.Tensor, second: torch.Tensor) -> bool:
+    """Whether two contiguous CPU tensors have the same bytes. Stops at the first difference."""
+    left, right = addresses_of(first), addresses_of(second)
+    return len(left) == len(right) and not _memcmp(left.start, right.start, len(left))
