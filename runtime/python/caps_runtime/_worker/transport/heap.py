@@ -16,7 +16,7 @@ from .. import linux
 from .task_wire import Place
 
 #: For smaller vectors, a system call costs more than the work that it saves.
-_LARGE_BYTES = 256 << 10
+_LARGE_BYTES = 64 << 10
 #: Bounds each cache of views to about 10 MB.
 _MAX_VIEWS = 20_000
 
