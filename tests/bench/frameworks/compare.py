@@ -1,4 +1,4 @@
-"""Compare the CaPS runtime with PyTorch DDP, Flower and pfl; see README.md.
+"""Compare the CaPS runtime with a plain loop, PyTorch DDP, Flower and pfl; see README.md.
 
 With several repetitions, exits with code 1 if the final losses of a workload disagree.
 """
@@ -7,11 +7,9 @@ import argparse
 import dataclasses
 import functools
 import importlib.metadata
-import math
 import os
 import subprocess
 import sys
-import time
 from pathlib import Path
 from statistics import mean, median
 
@@ -19,10 +17,8 @@ from workloads import OVERHEADS, WORKLOADS
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-FRAMEWORKS = ["built-in", "task", "ddp", "pfl", "flower"]
-QUICK_WORKLOADS = ["fedavg-lenet5", "cnn1", "gpt", *OVERHEADS]
-QUICK_FRAMEWORKS = ["built-in", "task", "ddp", "pfl"]
-QUICK_SECONDS = 240
+FRAMEWORKS = ["built-in", "task", "plain", "ddp", "pfl", "flower"]
+QUICK_WORKLOADS = ["gossip-mlp", "async-resnet", "fedavg-lenet5", "cnn1", "ring3"]
 #: Mean final losses may differ by this fraction of the decrease, plus the range over seeds.
 LOSS_TOLERANCE = 0.1
 
@@ -31,16 +27,16 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     workloads = [*WORKLOADS, *OVERHEADS]
-    add("--quick", action="store_true", help="the table of README.md, in at most four minutes")
+    add("--quick", action="store_true", help="only the workloads of the table in README.md")
     add("--workloads", nargs="+", choices=workloads)
-    add("--frameworks", nargs="+", choices=FRAMEWORKS)
+    add("--frameworks", nargs="+", choices=FRAMEWORKS, default=FRAMEWORKS)
     add("--repetitions", type=int, default=3, help="runs with different seeds [3]")
+    add("--cores", type=int, help="for all contenders [as in workloads.py]")
     add("--memory-format", choices=["contiguous_format", "channels_last"], help="of the modules")
     add("--program", default=ROOT / "build/caps_runtime", help="[build/caps_runtime]")
     add("--python", help="has requirements.txt installed [creates build/venv-frameworks]")
     result = parser.parse_args()
     result.workloads = result.workloads or (QUICK_WORKLOADS if result.quick else workloads)
-    result.frameworks = result.frameworks or (QUICK_FRAMEWORKS if result.quick else FRAMEWORKS)
     return result
 
 
@@ -77,32 +73,24 @@ def contenders(name, arguments):
     workload = WORKLOADS[name]
     if arguments.memory_format:
         workload = dataclasses.replace(workload, memory_format=arguments.memory_format)
-    unsuitable = ["ddp"] if workload.cohort else ["pfl", "flower"]
-    unsuitable += workload.skipped
+    if arguments.cores:
+        workload = dataclasses.replace(workload, cores=arguments.cores)
     return {
         x: functools.partial(trials.run, workload, x, program=program)
-        for x in arguments.frameworks
-        if x not in unsuitable
+        for x in workload.frameworks
+        if x in arguments.frameworks
     }
 
 
-def measure(arguments, deadline):
-    """Returns the results by workload and contender. They alternate, in case the machine drifts.
-
-    Omits the repetitions that would end after `deadline`.
-    """
+def measure(arguments):
+    """Returns the results by workload and contender. They alternate, in case the speed drifts."""
     runners = {name: contenders(name, arguments) for name in arguments.workloads}
     results = {name: {x: [] for x in runners[name]} for name in runners if runners[name]}
-    durations = {}
     for seed in range(1, arguments.repetitions + 1):
         for name, runs in results.items():
-            start = time.monotonic()
-            if seed > 1 and start + 1.2 * durations[name] > deadline:
-                continue
             print(f"repetition {seed}: {name}", file=sys.stderr)
             for contender in list(runs)[:: 1 if seed % 2 else -1]:
                 runs[contender].append(runners[name][contender](seed))
-            durations[name] = time.monotonic() - start
     return results
 
 
@@ -115,7 +103,7 @@ def print_rows(name, results):
     """A ratio compares the runs of one repetition."""
     if name in WORKLOADS:
         gradients, unit = WORKLOADS[name].timed_gradients, "gradients/s"
-        baseline = "pfl" if WORKLOADS[name].cohort else "ddp"
+        baseline = WORKLOADS[name].rivals[0]
     else:
         gradients, baseline = OVERHEADS[name], next(iter(results))
         unit = "gradients/s" if gradients else "s"
@@ -151,9 +139,8 @@ def main():
     if not Path(arguments.program).is_file():
         sys.exit(f"{arguments.program}: no such file; run ./bootstrap or pass --program")
     restart_in(arguments.python)
-    start = time.monotonic()
     print_versions(arguments.program)
-    results = measure(arguments, start + QUICK_SECONDS if arguments.quick else math.inf)
+    results = measure(arguments)
     print("\n| workload | contender | result | ratio | peak MB | final loss |")
     print("|---" * 6 + "|")
     disagreeing = []

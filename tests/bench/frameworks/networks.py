@@ -1,4 +1,6 @@
-"""PyTorch modules with the state dictionaries of the built-in models."""
+"""PyTorch modules; all but the small ResNet have the state dictionary of a built-in model."""
+
+import functools
 
 import torch
 from gpt_task import GPT, CausalAttention
@@ -6,9 +8,17 @@ from safetensors.torch import load_file, save_file
 from torch import nn
 from torch.nn import functional as F
 
-from workloads import CONTEXT_LENGTH, GPT_SIZE, VOCABULARY
+from workloads import CONTEXT_LENGTH, GPT_SIZE, MLP_LAYERS, VOCABULARY
 
 # As in the built-in models, ReLU works in place and follows pooling, where it is cheaper.
+
+
+def mlp(hidden):
+    model = nn.Sequential(nn.Flatten())
+    for layer, (inputs, outputs) in enumerate(zip([784, *hidden], [*hidden, 10]), start=1):
+        model.add_module(f"fc{layer}", nn.Linear(inputs, outputs))
+        model.add_module(f"relu{layer}", nn.ReLU(inplace=True))
+    return model[:-1]
 
 
 class LeNet5(nn.Module):
@@ -67,6 +77,13 @@ class ResNet18(nn.Module):
         return self.linear(self.layer4(self.layer3(self.layer2(x))).mean((2, 3)))
 
 
+def small_resnet():
+    """Has many small tensors, and buffers."""
+    blocks = [BasicBlock(16, 16) for _ in range(9)]
+    head = nn.AdaptiveAvgPool2d(1), nn.Flatten(), nn.Linear(16, 10)
+    return nn.Sequential(nn.Conv2d(1, 16, 3, stride=4, padding=1), *blocks, *head)
+
+
 class FusedAttention(CausalAttention):
     def forward(self, x):
         query, key, value = self.c_attn(x).unflatten(2, (3, self.heads, -1)).permute(2, 0, 3, 1, 4)
@@ -83,7 +100,14 @@ def gpt():
     return model
 
 
-NETWORKS = {"lenet5": LeNet5, "cnn1": CNN1, "resnet18": ResNet18, "gpt": gpt}
+NETWORKS = {
+    "lenet5": LeNet5,
+    "cnn1": CNN1,
+    "resnet18": ResNet18,
+    "small_resnet": small_resnet,
+    "gpt": gpt,
+    **{name: functools.partial(mlp, hidden) for name, hidden in MLP_LAYERS.items()},
+}
 
 
 def load_model(workload, path):
@@ -98,8 +122,9 @@ def save_model(model, path):
 
 
 def make_optimizer(workload, parameters, **changes):
+    is_fused = workload.is_tuned or workload.optimizer != "SGD"
     return getattr(torch.optim, workload.optimizer)(
-        parameters, **(workload.options | changes), fused=True
+        parameters, **(workload.options | changes), fused=is_fused
     )
 
 

@@ -63,3 +63,9 @@ def shuffled_batches(workload, data):
     """Yields the batches of one epoch. Indexing tensors is faster than a DataLoader."""
     for indices in torch.randperm(len(data[0])).split(workload.batch_size):
         yield [x[indices] for x in data]
+
+
+def endless_batches(workload, data, node):
+    own = shard(workload, data, node)
+    while True:
+        yield from shuffled_batches(workload, own)

@@ -52,10 +52,11 @@ def run_caps(trial, framework, program):
 
 def run_script(trial, framework):
     cores = trial.workload.cores
-    ranks = {"ddp": trial.workload.nodes, "pfl": cores, "flower": 1}[framework]
+    ranks = {"ddp": trial.workload.nodes, "pfl": cores}.get(framework, 1)
     is_distributed = ranks > 1 or framework == "ddp"
     environments = processes.torchrun_environments(ranks) if is_distributed else [{}]
-    environments = [x | {"OMP_NUM_THREADS": trial.workload.intra_op_threads} for x in environments]
+    threads = cores if framework == "plain" else trial.workload.intra_op_threads
+    environments = [x | {"OMP_NUM_THREADS": threads} for x in environments]
     command = [sys.executable, Path(__file__).with_name(f"with_{framework}.py"), trial.folder]
     return processes.run(command, environments, cores, trial.folder / "log")
 

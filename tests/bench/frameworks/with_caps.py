@@ -9,17 +9,28 @@ from torch.utils.data import TensorDataset
 import caps_runtime as caps
 import networks
 import samples
-from workloads import CONTEXT_LENGTH, GPT_SIZE, VOCABULARY, Trial
+from workloads import CONTEXT_LENGTH, GPT_SIZE, MLP_LAYERS, VOCABULARY, Trial
 
 
 def make_task(folder):
     trial = Trial(folder)
     model = networks.load_model(trial.workload, trial.initial_weights)
-    return caps.Task(model, TensorDataset(*samples.load(trial, "train")), loss=networks.loss)
+    data = TensorDataset(*samples.load(trial, "train"))
+
+    def make_optimizer(module):
+        return networks.make_optimizer(trial.workload, module.parameters())
+
+    optimizer = None if trial.workload.is_tuned else make_optimizer
+    return caps.Task(model, data, loss=networks.loss, optimizer=optimizer)
+
+
+def optimizer_keys(workload):
+    return prefixed("optimizer", {"name": workload.optimizer.lower(), **workload.options})
 
 
 def python_task_keys(trial):
-    return {"task.python": f"{__file__}:make_task", "task.options.folder": str(trial.folder)}
+    keys = {"task.python": f"{__file__}:make_task", "task.options.folder": str(trial.folder)}
+    return keys | (optimizer_keys(trial.workload) if trial.workload.is_tuned else {})
 
 
 def built_in_keys(trial):
@@ -28,7 +39,10 @@ def built_in_keys(trial):
         "model.init_from": str(trial.initial_weights),
         "data.path": str(trial.folder / "data"),
         "evaluation.test_samples": 1,
+        **optimizer_keys(trial.workload),
     }
+    if hidden := MLP_LAYERS.get(trial.workload.model):
+        keys |= {"model.name": "mlp", "model.hidden": hidden}
     if trial.workload.model != "gpt":
         return keys | {"data.name": "npz", "data.classes": 10, "data.mean": [0], "data.std": [1]}
     text = {"name": "text", "context_length": CONTEXT_LENGTH, "vocabulary_size": VOCABULARY}
@@ -44,22 +58,24 @@ def training_keys(trial):
         "nodes.count": workload.nodes,
         "partition.kind": "contiguous",
         "training.batch_size": workload.batch_size,
-        "recording.level": "off",
-        **prefixed("optimizer", {"name": workload.optimizer.lower(), **workload.options}),
+        "protocol.name": workload.protocol,
     }
-    if workload.cohort:
+    if workload.is_tuned:
+        keys["recording.level"] = "off"
+    interval = workload.warmup or workload.length
+    if workload.protocol == "fedavg":
         return keys | {
-            "protocol.name": "fedavg",
             "protocol.clients_per_round": workload.cohort,
             "training.rounds": workload.length,
-            "evaluation.every": workload.warmup,
+            "evaluation.every": interval,
         }
+    if workload.protocol == "diloco":
+        keys["protocol.local_steps"] = workload.local_steps
+    if workload.protocol == "allreduce_sgd":
+        keys |= {"clock.kind": "real", "evaluation.mean_model": False}
     return keys | {
-        "protocol.name": "allreduce_sgd",
-        "clock.kind": "real",
-        "training.steps": workload.length,
-        "evaluation.every_steps": workload.warmup,
-        "evaluation.mean_model": False,
+        "training.steps": workload.length * workload.local_steps,
+        "evaluation.every_steps": interval * workload.local_steps,
     }
 
 
@@ -79,8 +95,12 @@ def command(trial, program, model_keys):
 def collect(trial):
     """Converts the outputs of the server, or of node 0, to the results of the trial."""
     workload, run = trial.workload, trial.folder / "run"
-    node, clock = (workload.nodes, "wall_time") if workload.cohort else (0, "virtual_time")
+    node = workload.nodes if workload.protocol in ("fedavg", "async_sgd") else 0
+    shutil.move(run / f"{node}.safetensors", trial.final_weights)
+    if not workload.warmup:
+        trial.write_seconds(json.loads((run / "summary.json").read_text())["wall_seconds"])
+        return
+    clock = "virtual_time" if workload.protocol == "allreduce_sgd" else "wall_time"
     with (run / "metrics.csv").open() as file:
         rows = [x for x in csv.DictReader(file) if int(x["node"]) == node]
     trial.write_times({int(x["step"]) - 1: float(x[clock]) for x in rows})
-    shutil.move(run / f"{node}.safetensors", trial.final_weights)

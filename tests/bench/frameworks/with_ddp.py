@@ -23,8 +23,7 @@ def main(trial):
         static_graph=True,
     )
     optimizer = networks.make_optimizer(workload, model.parameters())
-    data = samples.shard(workload, samples.load(trial, "train"), rank)
-    batches = (x for _ in itertools.count() for x in samples.shuffled_batches(workload, data))
+    batches = samples.endless_batches(workload, samples.load(trial, "train"), rank)
     ends = []
     for batch in itertools.islice(batches, workload.length):
         optimizer.zero_grad()
