@@ -17,9 +17,10 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults fencing routes schedulers schedules)
+foreach(name checks faults fencing routes schedulers schedules slurm_studies)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
+caps_test_without_forks(cluster.slurm_studies)
 # The full tier has only the case with "default" in its name.
 caps_system_test(cuts ${CAPS_TEST_PYTHON} -k default)
 caps_system_test(cuts_long ${CAPS_TEST_PYTHON} -k "not default")

@@ -1,13 +1,14 @@
-"""Extracts commands from the guide to schedulers."""
+"""Extracts commands from the guides to schedulers."""
 
 import re
 from pathlib import Path
 
-GUIDE = Path(__file__).resolve().parents[3] / "runtime/cluster/launchers.md"
+ROOT = Path(__file__).resolve().parents[3]
 
 
-def code_block(containing):
+def code_block(containing, guide="runtime/cluster/launchers.md"):
     """Returns the only code block with this text."""
-    blocks = re.findall(r"^```\w+\n(.*?)^```$", GUIDE.read_text(), re.DOTALL | re.MULTILINE)
+    text = (ROOT / guide).read_text()
+    blocks = re.findall(r"^```\w+\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
     (block,) = (x for x in blocks if containing in x)
     return block

@@ -2,7 +2,6 @@
 
 import os
 import re
-import time
 
 import pytest
 
@@ -10,26 +9,7 @@ from checks import check_replay, check_same_weights
 from cluster import SCENARIO, caps_runtime, program, read_summary
 from guide import code_block
 from network import Network
-
-HOSTS = ["n1", "n2", "n3"]
-
-# The hosts claim the eight cores that the guide requests. /run is private to the network.
-SLURM_CONF = """
-ClusterName=test
-SlurmctldHost=login
-SlurmUser=root
-StateSaveLocation=/run/slurmctld
-SlurmdSpoolDir=/run/slurmd-%n
-SlurmdPidFile=/run/slurmd-%n.pid
-SlurmdParameters=config_overrides
-ProctrackType=proctrack/linuxproc
-SelectType=select/cons_tres
-SchedulerParameters=batch_sched_delay=0,sched_interval=1
-MailProg=/bin/true
-KillWait=5
-NodeName=n[1-3] CPUs=8
-PartitionName=all Nodes=ALL Default=YES
-"""
+from slurm import HOSTS, Slurm, wait_until
 
 # Replaces ssh for mpirun.
 REMOTE_SHELL = """#!/bin/sh
@@ -37,13 +17,6 @@ host=$1
 shift
 exec nsenter --net=/run/netns/$host --uts=/run/uts/$host sh -c "$*"
 """
-
-
-def wait_until(condition, seconds=120):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.2)
 
 
 def write_scenario(directory, epochs):
@@ -74,37 +47,6 @@ def network(namespaces, tmp_path, monkeypatch):
         yield network
 
 
-class Slurm:
-    def __init__(self, network):
-        self.network = network
-        self.directory = network.directory
-        (self.directory / "slurm.conf").write_text(SLURM_CONF)
-        # With the default, cgroup/v2, slurmd requires systemd.
-        (self.directory / "cgroup.conf").write_text("CgroupPlugin=cgroup/v1\n")
-        self.run("mkdir", "/run/munge")
-        self.run("mungekey", "--keyfile=/run/munge/key")
-        files = [f"--{x}-file=/run/munge/{x}" for x in ("key", "log", "pid", "seed")]
-        self.run("munged", "--force", *files)
-        network.start("login", "slurmctld", "-D", log="slurmctld.log")
-        for host in HOSTS:
-            network.start(host, "slurmd", "-D", "-N", host, log=f"slurmd-{host}.log")
-        wait_until(lambda: self.run("sinfo", "--noheader", "--format=%D %t") == "3 idle\n")
-
-    def run(self, *command, stdin=""):
-        return self.network.run("login", *command, stdin=stdin)
-
-    def submit(self, script):
-        options = ["--parsable", "--output=job.log", "--open-mode=append"]
-        return self.run("sbatch", *options, stdin=script).strip()
-
-    def show(self, job):
-        return dict(re.findall(r"(\w+)=(\S*)", self.run("scontrol", "show", "job", job)))
-
-    def wait_for_success(self, job):
-        wait_until(lambda: self.run("squeue", "--noheader") == "")
-        assert self.show(job)["JobState"] == "COMPLETED", (self.directory / "job.log").read_text()
-
-
 @pytest.fixture
 def slurm(network, monkeypatch):
     monkeypatch.setenv("SLURM_CONF", str(network.directory / "slurm.conf"))
@@ -123,11 +65,9 @@ def test_slurm_requeue_resumes(slurm):
     log = results / "log.txt"
     job = slurm.submit(code_block("#SBATCH"))
     wait_until(lambda: log.exists() and "finished epoch 3" in log.read_text())
-    slurm.run("scontrol", "requeue", job)
-    wait_until(lambda: slurm.show(job)["JobState"] == "PENDING")
+    slurm.requeue(job)
     assert read_summary(results).get("status") != "ok"
-    # By default, Slurm delays a requeued job for two minutes.
-    slurm.run("scontrol", "update", f"JobId={job}", "StartTime=now")
+    slurm.start_now(job)
     slurm.wait_for_success(job)
     assert slurm.show(job)["Restarts"] == "1"
     assert "resuming from the run snapshot" in log.read_text()

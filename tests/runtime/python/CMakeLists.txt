@@ -68,7 +68,7 @@ caps_pytest_folder(recordings
   task_recordings)
 caps_pytest_folder(reports
   landscape_figures report report_figures study study_file study_rules
-  time_curves)
+  study_slurm time_curves)
 caps_pytest_folder(security
   approval non_interference policy privacy private_data sensitivity)
 caps_pytest_folder(training

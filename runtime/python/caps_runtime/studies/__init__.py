@@ -1,8 +1,8 @@
 """Parameter sweeps and hyperparameter searches: `caps_runtime.study` and the command `study`.
 
 `runner` is the outline. It parses a `definition` with `study_file`, expands it into trials
-(`planning`), lets the program train them (`execution`) while Optuna prunes (`stopping`), and
-presents the `results` (`summary`, `page`). See runtime/experiments/study/README.md.
+(`planning`), lets the program train them (`execution`, `slurm`) while Optuna prunes (`stopping`),
+and presents the `results` (`summary`, `page`). See runtime/experiments/study/README.md.
 """
 
 from __future__ import annotations
@@ -111,8 +111,9 @@ def study(
     out: str | os.PathLike[str] | None = None,
     only: str | Sequence[str] = (),
     seeds: int | None = None,
-    jobs: int = 1,
+    jobs: int | None = None,
     threads: int | None = None,
+    slurm: bool = False,
     plugins: Sequence[str | os.PathLike[str]] = (),
     quiet: bool = False,
 ) -> StudyResults:
@@ -131,8 +132,10 @@ def study(
         out: The output directory, whose completed runs are reused; by default runs/<name>.
         only: Run only cells whose name (table/row/column) contains one of these texts.
         seeds: Use only this many of the study's seeds.
-        jobs: The number of concurrent runs.
+        jobs: The number of concurrent runs; by default 1.
         threads: Compute threads per run; by default the cores divided by `jobs`.
+        slurm: Start each run as a step of the current Slurm job, whose `--ntasks` and
+            `--cpus-per-task` are then the defaults of `jobs` and `threads`.
         plugins: Shared libraries that provide components.
         quiet: Do not print the progress and the tables. A best value at the edge of a search
             goes to `warnings.warn`.
@@ -163,7 +166,9 @@ def study(
         seeds=seeds,
         jobs=jobs,
         threads=threads,
+        slurm=slurm,
         plugins=tuple(os.fspath(plugin) for plugin in plugins),
+        slurm=slurm,
     )
     log = (lambda line: None) if quiet else print
     with ExitStack() as stack:

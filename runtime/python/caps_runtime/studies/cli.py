@@ -33,6 +33,7 @@ def main(arguments: list[str]) -> int:
         jobs=parsed.jobs,
         threads=parsed.threads,
         plugins=tuple(parsed.plugin),
+        slurm=parsed.slurm,
     )
     log = (lambda line: None) if parsed.json else _print_progress
     finished = run_study(*read_file(parsed.study), options, log)
@@ -74,8 +75,14 @@ def _parser() -> ArgumentParser:
         metavar="N",
         help="Use only the first N seeds of the study [all]",
     )
-    add("--jobs", type=_up_to(1024), default=1, metavar="N", help="Number of concurrent runs [1]")
+    add("--jobs", type=_up_to(1024), metavar="N", help="Number of concurrent runs [1]")
     add("--threads", type=_up_to(1024), metavar="N", help="Compute threads per run [cores / jobs]")
+    add(
+        "--slurm",
+        action="store_true",
+        help="Start each run as a step of the current Slurm job, whose --ntasks and "
+        "--cpus-per-task are then the defaults of --jobs and --threads",
+    )
     add(
         "--plugin",
         **repeatable,

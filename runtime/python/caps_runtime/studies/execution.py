@@ -6,35 +6,52 @@ import json
 import signal
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
 from .. import _program
+from .._errors import RunError, printable
 from .definition import Study
 from .planning import Options
 from .program import Child
+from .slurm import Allocation, JobStep
 from .stopping import Schedule
-from .trial import INTERRUPTED, Outcome, Trial, TrialFiles
+from .trial import INTERRUPTED, LOST, Outcome, Trial, TrialFiles
 
 #: A trial waits up to this long after each evaluation.
 _POLL_SECONDS = 0.01
+#: A trial fails once it has been lost this often. A step that cannot start counts once a minute,
+#: so this outlasts the five minutes for which Slurm, by default, still assigns a dead node.
+_LOSSES_MAX = 8
+#: The study gives up if Slurm keeps all its trials queued for this long.
+_STALL_SECONDS = 300
 
 
 class Executor:
     """Trains the trials that schedules ask for.
 
     Attributes:
+        jobs: The number of concurrent trials.
         interrupts: The number of times that the user asked to stop. After the first, running
             trials save their results; after the second, they exit at once.
         due, made: The number of executions scheduled and ended so far. Successive halving
             executes a trial once per rung.
     """
 
-    def __init__(self, study: Study, options: Options, files: TrialFiles) -> None:
+    def __init__(
+        self, study: Study, options: Options, files: TrialFiles, log: Callable[[str], None]
+    ) -> None:
         self._study = study
         self._options = options
         self._files = files
+        self._log = log
+        self._losses: Counter[Trial] = Counter()
+        self._active_at = time.monotonic()
+        self._allocation = allocation = Allocation() if options.slurm else None
+        self._threads = options.threads or (allocation.cpus_per_task if allocation else None)
+        self.jobs = options.jobs or (allocation.tasks if allocation else 1)
         self.interrupts = 0
         self.due = 0
         self.made = 0
@@ -52,30 +69,77 @@ class Executor:
                         self.made += 1
                         on_end(trial)
 
-    def _execute(self, waiting: dict[Trial, Schedule]) -> Iterator[Trial]:
-        """Yield each trial when it has ended. They start in order, since later ones may wait."""
-        running: list[_Execution] = []
+    def _execute(self, due: dict[Trial, Schedule]) -> Iterator[Trial]:
+        """Yield each trial when it has ended. They start in order, since later ones may wait.
+
+        A lost or paused trial keeps its place in `due`, and so starts again.
+        """
+        running: dict[Trial, _Execution] = {}
         try:
-            while running or (waiting and not self.interrupts):
-                for trial in list(waiting):
-                    if trial.is_over:  # decided by values from an earlier invocation
-                        del waiting[trial]
+            while running or (due and not self.interrupts):
+                for trial in list(due):
+                    if trial in running:
+                        continue
+                    if trial.is_over:  # decided by values from an earlier execution
+                        del due[trial]
                         yield trial
-                    elif len(running) == self._options.jobs or self.interrupts:
+                    elif len(running) == self.jobs or self.interrupts:
                         break
                     elif not trial.awaits_verdict:
-                        arguments = self._arguments(trial)
-                        running.append(
-                            _Execution(trial, waiting.pop(trial), self._files, arguments)
-                        )
+                        running[trial] = _Execution(trial, due[trial], self._files, self._start)
                 time.sleep(_POLL_SECONDS)
-                for execution in list(running):
-                    if execution.advance(self.interrupts):
-                        running.remove(execution)
-                        yield execution.trial
+                self._resolve_deadlock(list(running.values()))
+                for trial, execution in list(running.items()):
+                    if not execution.advance(self.interrupts):
+                        continue
+                    del running[trial]
+                    if execution.loss_reason:
+                        self._count_loss(execution)
+                    due[trial].update()
+                    if trial.outcome or not (execution.loss_reason or execution.is_paused):
+                        del due[trial]
+                        yield trial
         finally:
-            for execution in running:
+            for execution in running.values():
                 execution.child.close()
+
+    def _start(self, trial: Trial) -> Child:
+        arguments = self._arguments(trial)
+        return JobStep(self._allocation, trial, arguments) if self._allocation else Child(arguments)
+
+    def _resolve_deadlock(self, running: list[_Execution]) -> None:
+        """Pause the started trials if all of them wait for trials that Slurm has queued.
+
+        This happens under the median rule if fewer than `jobs` trials fit into the allocation.
+
+        Raises:
+            RunError: Slurm starts no trial, although none holds any resources.
+        """
+        started = [execution for execution in running if not execution.is_queued]
+        if started or not running:
+            self._active_at = time.monotonic()
+        elif time.monotonic() - self._active_at > _STALL_SECONDS:
+            raise RunError(
+                f"--slurm: the job has had no free resources for {_STALL_SECONDS} s; another step "
+                "holds them, or Slurm did not release them after a node failed; resume the study "
+                "in a job of its own, without --no-kill",
+                LOST,
+            )
+        if len(started) < len(running) and all(execution.is_blocked for execution in started):
+            for execution in started:
+                execution.is_paused = True
+
+    def _count_loss(self, execution: _Execution) -> None:
+        """Announce that a lost trial is repeated, or let it fail if it is lost too often."""
+        trial, reason = execution.trial, execution.loss_reason
+        self._losses[trial] += 1
+        error = f"lost {_LOSSES_MAX} times, the last time because {reason}"
+        if self._losses[trial] < _LOSSES_MAX:
+            self._log(printable(f"{trial.name}: repeating the run, because {reason}"))
+        elif execution.is_queued:  # the remaining trials would not start either
+            raise RunError(f"{trial.name}: {error}; resume the study in a new job", LOST)
+        else:
+            trial.outcome = Outcome(LOST, error=error)
 
     def _arguments(self, trial: Trial) -> list[str]:
         options = self._options
@@ -83,7 +147,7 @@ class Executor:
             "study-trial",
             f"--scenario={self._study.base}",
             f"--out={trial.folder}",
-            f"--threads={options.threads}" if options.threads else f"--jobs={options.jobs}",
+            f"--threads={self._threads}" if self._threads else f"--jobs={self.jobs}",
             *(f"--set={setting}" for setting in trial.settings),
             *(f"--plugin={file}" for file in options.plugins),
             *([f"--metric={self._study.metric.name}"] if self._files.logs_values(trial) else []),
@@ -110,12 +174,19 @@ class Executor:
 
 
 class _Execution:
-    """A running trial."""
+    """A running trial.
+
+    Attributes:
+        is_paused: Set to stop the trial at its current evaluation, and resume it later.
+        loss_reason: Why Slurm lost the trial; empty if it has not.
+    """
 
     def __init__(
-        self, trial: Trial, schedule: Schedule, files: TrialFiles, arguments: list[str]
+        self, trial: Trial, schedule: Schedule, files: TrialFiles, start: Callable[[Trial], Child]
     ) -> None:
         self.trial = trial
+        self.is_paused = False
+        self.loss_reason = ""
         self._schedule = schedule
         self._files = files
         self._interrupts = 0
@@ -125,30 +196,45 @@ class _Execution:
         if files.logs_values(trial):
             trial.values = {}  # a resumed run reports them again
             files.write_values(trial)
-        self.child = Child(arguments)
+        self.child = start(trial)
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the trial is idle until earlier trials have caught up."""
+        return self._awaits_reply and self.trial.awaits_verdict
+
+    @property
+    def is_queued(self) -> bool:
+        return isinstance(self.child, JobStep) and self.child.is_queued
 
     def advance(self, interrupts: int) -> bool:
         """Forward interrupts and handle messages. Return whether the process has ended."""
         if self._interrupts < interrupts:
             self._interrupts += 1
             # Unlike SIGINT, SIGTERM is not ignored while a background process starts.
-            self.child.process.send_signal(
-                signal.SIGINT if self._interrupts > 1 else signal.SIGTERM
-            )
-        exit_code = self.child.process.poll()
+            self.child.send_signal(signal.SIGINT if self._interrupts > 1 else signal.SIGTERM)
+        exit_code = self.child.poll()
         while line := self.child.receive():
             self._handle(json.loads(line))
         if exit_code is not None:
             self.child.close()
-            self.trial.outcome = self._outcome(exit_code)
-            self.trial.is_partial = self.trial.outcome is None and exit_code == INTERRUPTED
-            self._schedule.update()
+            self._end(exit_code)
             return True
-        if self._awaits_reply and (self._interrupts or not self.trial.awaits_verdict):
+        must_stop = bool(self._interrupts) or self.is_paused
+        if self._awaits_reply and (must_stop or not self.trial.awaits_verdict):
             self._awaits_reply = False
-            self._was_stopped = bool(self._interrupts) or not self._schedule.continues(self.trial)
+            self._was_stopped = must_stop or not self._schedule.continues(self.trial)
             self.child.send(not self._was_stopped)
         return False
+
+    def _end(self, exit_code: int) -> None:
+        if isinstance(self.child, JobStep) and self.child.loss_reason:
+            self.trial.is_partial = self._files.is_resumable(self.trial)
+            if not (self._was_stopped or self._interrupts):
+                self.loss_reason = self.child.loss_reason
+        else:
+            self.trial.outcome = self._outcome(exit_code)
+            self.trial.is_partial = self.trial.outcome is None and exit_code == INTERRUPTED
 
     def _handle(self, message: dict[str, Any]) -> None:
         if "error" in message:

@@ -27,9 +27,10 @@ class Options:
     out: Path | None = None
     only: tuple[str, ...] = ()
     seeds: int | None = None
-    jobs: int = 1
+    jobs: int | None = None
     threads: int | None = None
     plugins: tuple[str, ...] = ()
+    slurm: bool = False
 
     def selects(self, cell: Cell) -> bool:
         return not self.only or any(map(cell.matches, self.only))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import selectors
+import signal
 import socket
 import subprocess
 from collections.abc import Sequence
@@ -29,9 +30,18 @@ class Child:
     def __init__(self, arguments: Sequence[str]) -> None:
         self._socket, theirs = socket.socketpair()
         with theirs:
-            channel = theirs.fileno()
-            self.process = _program.start([*arguments, f"--channel={channel}"], pass_fds=[channel])
+            self.process = self._start(arguments, theirs.fileno())
         self._received = b""
+
+    def _start(self, arguments: Sequence[str], channel: int) -> subprocess.Popen[bytes]:
+        return _program.start([*arguments, f"--channel={channel}"], pass_fds=[channel])
+
+    def poll(self) -> int | None:
+        """Return the exit code, which is negative for a signal; None while the program runs."""
+        return self.process.poll()
+
+    def send_signal(self, number: int) -> None:
+        self.process.send_signal(number)
 
     def send(self, message: Any) -> None:
         """Send a message, unless the process has ended."""
@@ -120,11 +130,15 @@ class Queries:
         return json.loads(self._answer(**query))
 
     def _answer(self, **query: Any) -> bytes:
+        # Slurm sends SIGTERM to all processes of a job, after which the study writes its tables.
+        if self._child and self._child.poll() == -signal.SIGTERM:
+            self._child.close()
+            self._child = None
         if self._child is None:
             self._child = Child(["study-queries", *(f"--plugin={file}" for file in self._plugins)])
         self._child.send(query)
         while True:
-            code = self._child.process.poll()
+            code = self._child.poll()
             if line := self._child.receive(_POLL_SECONDS):
                 break
             if code is not None:

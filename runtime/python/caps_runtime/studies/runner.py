@@ -92,6 +92,7 @@ def run_study(
 def _run_in(
     folder: Path, study: Study, options: Options, queries: Queries, log: Callable[[str], None]
 ) -> Finished:
+    executor = Executor(study, options, TrialFiles(study, queries), log)
     planned = {table: plan_trials(study, table, options, folder, queries) for table in study.tables}
     trials = [trial for own in planned.values() for trial in own]
     schedules = [
@@ -103,9 +104,8 @@ def _run_in(
     done = sum(trial.is_selected and trial.is_over for trial in trials)
     log(
         f"{study.name}: {done} of {selected} runs done, {selected - done} remaining, "
-        f"{options.jobs} at a time; output in {folder}"
+        f"{executor.jobs} at a time; output in {folder}"
     )
-    executor = Executor(study, options, TrialFiles(study, queries))
     executor.run(
         schedules,
         lambda trial: log(

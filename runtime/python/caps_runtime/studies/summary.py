@@ -16,8 +16,7 @@ from .trial import Trial
 
 def progress(study: Study, trial: Trial) -> str:
     """Describe a trial that has just ended, or reached a rung."""
-    fold = f" fold {trial.fold}" if trial.table.folds else ""
-    return f"{trial.cell.name} seed {trial.seed}{fold}: {_state(study, trial)}"
+    return f"{trial.name}: {_state(study, trial)}"
 
 
 def _state(study: Study, trial: Trial) -> str:

@@ -20,7 +20,7 @@ from .program import Queries
 from .target_cost import cost_of_target
 from .text import shortest
 
-DIVERGED, INTERRUPTED = 4, 130
+DIVERGED, LOST, INTERRUPTED = 4, 5, 130
 _SOURCE_BYTES_MAX = 1 << 26
 
 
@@ -86,6 +86,11 @@ class Trial:
     interval_ns: int = 0
 
     @property
+    def name(self) -> str:
+        fold = f" fold {self.fold}" if self.table.folds else ""
+        return f"{self.cell.name} seed {self.seed}{fold}"
+
+    @property
     def is_over(self) -> bool:
         return self.stopped_at is not None or (self.outcome is not None and not self.awaits_verdict)
 
@@ -136,16 +141,20 @@ class TrialFiles:
         outcome = self.read_outcome(trial)
         if self.logs_values(trial):
             trial.values = self._read_values(trial)
-        if outcome is None:
-            trial.is_partial = not os.path.lexists(trial.folder / "summary.json")
-        elif not outcome.is_final:
-            trial.is_partial = outcome.exit_code == INTERRUPTED
+        if outcome is None or not outcome.is_final:
+            trial.is_partial = self.is_resumable(trial)
         elif (
             outcome.diverged
             or not self.logs_values(trial)
             or trial.position >= (outcome.ended_at or trial.length)  # pruning needs all values
         ):
             trial.outcome = outcome
+
+    def is_resumable(self, trial: Trial) -> bool:
+        """Return whether a trial's run was killed or interrupted. Raises like `restore`."""
+        if outcome := self.read_outcome(trial):
+            return outcome.exit_code == INTERRUPTED
+        return not os.path.lexists(trial.folder / "summary.json")
 
     def read_outcome(self, trial: Trial) -> Outcome | None:
         """Read summary.json; None if it is missing or corrupt. Raises like `restore`."""
