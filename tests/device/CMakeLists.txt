@@ -20,7 +20,7 @@ if(NOT CAPS_SANITIZE)
   add_test(NAME device.python_worker
     COMMAND ${python} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_python_worker.py)
   set_tests_properties(device.python_worker PROPERTIES LABELS "device;long"
-    SKIP_RETURN_CODE 77 DEPENDS python.current_pytorch) # both may install it
+    SKIP_RETURN_CODE 77 RESOURCE_LOCK conda-pytorch) # other tests also install it
   caps_test_timeout(device.python_worker 2400)
   caps_set_test_environment(device.python_worker)
   set_property(TEST device.python_worker APPEND PROPERTY ENVIRONMENT_MODIFICATION

@@ -14,7 +14,7 @@ unavailable='cannot download|Download error|Failed to download|Transfer finalize
 unavailable+='|Subdir .* not loaded|needs Linux on x86_64'
 
 skip() {
-  echo "python.current_pytorch: no PyTorch from conda-forge: $*" \
+  echo "python.current_pytorch, python.types: no PyTorch from conda-forge: $*" \
     | tee -a "${CAPS_SKIPPED_TESTS:-/dev/null}"
   exit 77
 }
