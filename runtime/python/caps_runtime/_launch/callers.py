@@ -30,7 +30,7 @@ def package_of(frame: FrameType | None) -> str:
 
 def caller(skipped: Collection[str] = ()) -> FrameType | None:
     """Returns the innermost frame outside this package and the `skipped` modules or packages."""
-    frame = sys._getframe(1)
+    frame: FrameType | None = sys._getframe(1)
     while frame:
         module = module_of(frame)
         package = module.partition(".")[0]

@@ -148,7 +148,7 @@ class SimulatedGrid(Grid):
         operation = self._node.start(
             wire.ClientRequest(client, kind, min(metadata.ttl, _TTL_MAX), encode_message(message))
         )
-        header = Message(content=RecordDict(), metadata=metadata)
+        header = Message(content=RecordDict(), metadata=metadata)  # type: ignore[call-overload]
         self._requests[message_id] = _Request(operation, header)
         return message_id
 
@@ -172,7 +172,7 @@ class SimulatedGrid(Grid):
             return Message(Error(code, reason), reply_to=request.message)
         reply = decode_message(result.tensors["message"])
         if reply.has_error():
-            self._exceptions.setdefault(reply.metadata.message_type, reply.error.reason)
+            self._exceptions.setdefault(reply.metadata.message_type, reply.error.reason or "")
         else:
             self._exceptions[reply.metadata.message_type] = ""
         return reply

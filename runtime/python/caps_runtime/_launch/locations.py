@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import weakref
 from collections.abc import Callable, Sequence
 from typing import Any
@@ -12,7 +13,7 @@ from torch.multiprocessing.reductions import StorageWeakRef
 
 from .callers import source_line
 
-_is_cpu = Tensor.is_cpu.__get__
+_is_cpu = inspect.getattr_static(Tensor, "is_cpu").__get__
 
 
 class Locations:

@@ -30,7 +30,7 @@ _SPLITS = {"train": "", "val": "val:", "test": "test:"}
 class _CpuTimer(threading.local):
     """Reads the real CPU time of each thread."""
 
-    _clock = time.thread_time
+    _clock = staticmethod(time.thread_time)
     _start = 0.0
 
     def restart(self) -> float:

@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, NoReturn
 
 import torch
 import torch.distributed as dist
@@ -22,7 +22,11 @@ from .work import PendingWork, Work
 
 Tensor = torch.Tensor
 
-_REDUCTIONS = {
+#: PyTorch annotates the overloads that callers see. A backend implements other signatures, those
+#: of the C++ class, which also differ between releases.
+_Backend: Any = dist.ProcessGroup
+
+_REDUCTIONS: dict[str, Callable[[Tensor, Tensor], Tensor]] = {
     "SUM": torch.add,
     "AVG": torch.add,
     "PRODUCT": torch.mul,
@@ -34,7 +38,7 @@ _REDUCTIONS = {
 }
 
 
-class ProcessGroup(dist.ProcessGroup):
+class ProcessGroup(_Backend):
     """Turns each call into one operation of the node.
 
     PyTorch fixes the names of the methods and their arguments. Most lists have one entry per device
@@ -366,17 +370,22 @@ def _key(*values: Any) -> int:
     return 1 + int.from_bytes(hashlib.blake2b(repr(values).encode(), digest_size=6).digest(), "big")
 
 
+def _refuse(feature: str) -> NoReturn:
+    assert Node.current is not None
+    Node.current.refuse(feature)
+
+
 def _reduction(opts: Any) -> str:
     op = getattr(opts, "reduceOp", dist.ReduceOp.SUM if opts is None else opts)
     for name in _REDUCTIONS:
         if op == getattr(dist.ReduceOp, name):
             return name
-    Node.current.refuse("ReduceOp.PREMUL_SUM")
+    _refuse("ReduceOp.PREMUL_SUM")
 
 
 def _flat(tensor: Tensor) -> Tensor:
     if tensor.layout != torch.strided:
-        Node.current.refuse("sparse tensors")
+        _refuse("sparse tensors")
     return tensor.detach().contiguous().view(-1)
 
 

@@ -34,6 +34,7 @@ def run_script(settings: Settings, arguments: Iterable[str]) -> None:
     SOURCES.enter(import_root(settings))
     if settings.module:
         spec = main.__spec__ = _find_module(settings.module)
+        assert spec.origin is not None
         main.__file__, main.__package__ = spec.origin, spec.parent
     sys.argv[0] = main.__file__
     with checked_exit(settings):
@@ -74,14 +75,15 @@ def checked_exit(settings: Settings) -> Iterator[None]:
 
 def finish_like_the_interpreter() -> None:
     """Lets threads and exit handlers save their results before the run ends."""
-    threading._shutdown()
+    threading._shutdown()  # type: ignore[attr-defined]
     atexit._run_exitfuncs()
     for x in gc.get_objects():
         if issubclass(type(x), io.IOBase):
             with contextlib.suppress(ValueError, OSError):  # it is closed, or only for reading
                 x.flush()
     with contextlib.suppress(ValueError):
-        sys.__stdout__.flush()
+        if sys.__stdout__:
+            sys.__stdout__.flush()
 
 
 def explain(error: BaseException, settings: Settings, role: str = "program") -> str:

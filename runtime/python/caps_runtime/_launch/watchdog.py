@@ -55,7 +55,7 @@ class Watchdog:
             is_active = activity % 2 or activity != self._link.activity
             if is_active or not thread or not self._scheduler.is_concurrent:
                 silent, spins, self._loop_state = 0, 0, []
-            elif frame := sys._current_frames().get(thread.ident):
+            elif thread.ident and (frame := sys._current_frames().get(thread.ident)):
                 silent, spins = silent + 1, spins + 1 if self._spins(frame) else 0
                 is_late = 0 < _TIMEOUT_SHARE * self._timeout <= silent * _INTERVAL_SECONDS
                 if is_late or spins >= _SPINS_MAX:

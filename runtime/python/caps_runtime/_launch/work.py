@@ -75,10 +75,10 @@ class Work(WorkBase):
     def result(self) -> list[torch.Tensor]:
         return self._outputs
 
-    def _source_rank(self) -> int | None:
+    def _source_rank(self) -> int | None:  # type: ignore[override]
         return self.source
 
-    source_rank = _source_rank
+    source_rank = _source_rank  # type: ignore[assignment]
 
     def get_future(self) -> torch.futures.Future:
         if self.future is None:

@@ -77,7 +77,7 @@ class WorkMeter:
         """Returns the work since the last call, in steps and in FLOPs."""
         flops, self._taken_flops = self._flops - self._taken_flops, self._flops
         self._largest_take = max(self._largest_take, flops)
-        total = self._empty_steps
+        total: float = self._empty_steps
         if self.step_flops:
             total += self._flops / self.step_flops
         elif flops and not self.has_optimizer:  # no step may ever come

@@ -6,7 +6,8 @@ import ctypes
 import os
 import sys
 from collections.abc import Callable
-from typing import Any
+from types import ModuleType
+from typing import Any, ClassVar
 
 from .._worker.transport import program_wire as wire
 from .._worker.transport.channel import Channel, RequestHandler
@@ -16,7 +17,7 @@ from .script import explain
 
 
 class ProgramWorker(RequestHandler):
-    records = wire
+    records: ClassVar[ModuleType] = wire
 
     def __init__(self, channel: Channel, output_fd: int) -> None:
         self._channel = channel

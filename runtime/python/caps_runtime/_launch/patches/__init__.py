@@ -32,7 +32,7 @@ def install_for_node(node: Node, gpus: int) -> Callable[[], None]:
     files.install(node.files, node.warn)
     clocks.install(node.now, node.sleep, node.scheduler.has_turn, node.warn)
     threads.install(node)
-    return failures.install(node.settings, lambda text: Node.current and node.fail(text))
+    return failures.install(node.settings, lambda text: node.fail(text) if Node.current else None)
 
 
 def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) -> None:

@@ -88,8 +88,8 @@ def _warn_of_shared_state(node: Node) -> None:
     def watch(name: str, module: ModuleType) -> None:
         if hasattr(module, name):
             owner = getattr(module, name)
-            hook = (owner, "__init__") if isinstance(owner, type) else (module, name)
-            PYTHON.warn_of(*hook, node.warn, f"{module.__name__} {effect}")
+            owner, function = (owner, "__init__") if isinstance(owner, type) else (module, name)
+            PYTHON.warn_of(owner, function, node.warn, f"{module.__name__} {effect}")
 
     for module, name in _CHANNELS.items():
         sitecustomize.AfterImport(module, functools.partial(watch, name))

@@ -74,7 +74,8 @@ def install(
     _replace_everywhere([_Replacement(*x, is_simulated) for x in functions.items()])
     _replace_datetime()
     # It is in nanoseconds since Python 3.13.
-    logging._startTime = EPOCH_NS if isinstance(logging._startTime, int) else EPOCH_NS / 1e9
+    is_in_ns = isinstance(PYTHON.require(logging, "_startTime"), int)
+    PYTHON.replace(logging, "_startTime", EPOCH_NS if is_in_ns else EPOCH_NS / 1e9)
     for owner, name in _REAL_TIME_FUNCTIONS:
         PYTHON.warn_of(owner, name, warn, f"{name} of {owner.__name__} keeps the real clock")
     return restart
@@ -108,7 +109,7 @@ def _clocks(read: Callable[[], int]) -> dict[str, Function]:
         "clock_gettime": lambda clock: EPOCH_NS * (clock == time.CLOCK_REALTIME) + read(),
         **dict.fromkeys(("monotonic", "perf_counter", "process_time", "thread_time"), read),
     }
-    result = {}
+    result: dict[str, Function] = {}
     for name, clock in nanoseconds.items():
         result |= {f"{name}_ns": clock, name: lambda *x, clock=clock: clock(*x) / 1e9}
     return result
@@ -134,7 +135,7 @@ def _replace_everywhere(replacements: list[_Replacement]) -> None:
         if not by_id.keys().isdisjoint(map(id, members.values())):
             members.update({name: by_id[id(x)] for name, x in members.items() if id(x) in by_id})
     for function in (timeit.timeit, timeit.repeat, timeit.Timer.__init__, sched.scheduler.__init__):
-        function.__defaults__ = tuple(by_id.get(id(x), x) for x in function.__defaults__)
+        function.__defaults__ = tuple(by_id.get(id(x), x) for x in function.__defaults__ or ())
 
 
 def _replace_datetime() -> None:

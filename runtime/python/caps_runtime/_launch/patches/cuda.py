@@ -158,7 +158,7 @@ def _present_streams(warn: Callable[[str], None]) -> None:
 
     present("Event", Event)
     present("Stream", Stream)
-    torch.cuda.Stream.priority_range = _constant((0, -1))
+    torch.cuda.Stream.priority_range = _constant((0, -1))  # type: ignore[method-assign]
     present("stream", select)
     present("CUDAGraph", refuse_graphs)
     for name in ("current_stream", "default_stream"):

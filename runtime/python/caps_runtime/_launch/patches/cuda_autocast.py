@@ -40,6 +40,9 @@ _HAS_FLOAT16 = hasattr(torch, "get_autocast_dtype")
 
 # The originals, before any patch.
 _convert = Tensor.to
+_is_enabled: Callable[[], bool]
+_set_enabled: Callable[[bool], None]
+_region_dtype: Callable[[], torch.dtype]
 if _HAS_FLOAT16:
     _is_enabled = functools.partial(torch.is_autocast_enabled, "cpu")
     _set_enabled = functools.partial(torch.set_autocast_enabled, "cpu")

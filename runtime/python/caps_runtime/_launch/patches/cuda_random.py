@@ -46,7 +46,8 @@ def install(locations: Locations) -> None:
             wrap_operator(owner, name, functools.partial(draw, (True, None)))
     for name in _INITIALIZERS.split():
         PYTORCH.wrap(Tensor, name, functools.partial(draw, (True,)))
-    torch.Generator = stand_in(generator, lambda device="cpu": generator(on_cpu(device)))
+    cpu_generator = stand_in(generator, lambda device="cpu": generator(on_cpu(device)))
+    PYTORCH.replace(torch, "Generator", cpu_generator)
     _replace_state_functions()
     _rewind_both_generators()
 

@@ -213,7 +213,7 @@ def _replace_legacy_types(locations: Locations) -> None:
 
 def _replace_attributes(locations: Locations, current_device: Callable[[], int]) -> None:
     """Only the user's files see "cuda". A tensor of unknown location counts as on the GPU."""
-    real_device, real_gradient = Tensor.device.__get__, Tensor.grad
+    real_device, real_gradient = Tensor.device.__get__, PYTORCH.require(Tensor, "grad")
 
     def device(tensor: Tensor, depth: int = 1) -> torch.device:
         result = real_device(tensor)
@@ -226,8 +226,12 @@ def _replace_attributes(locations: Locations, current_device: Callable[[], int])
         result = real_gradient.__get__(tensor)
         return result if _is_internal(1) else locations.mark(result, locations.is_on_gpu(tensor))
 
-    Tensor.device = property(device)
-    Tensor.is_cuda = property(lambda x: device(x, 2).type == "cuda")
-    Tensor.is_cpu = property(lambda x: device(x, 2).type == "cpu")
-    Tensor.get_device = lambda x: current_device() if device(x, 2).type == "cuda" else -1
-    Tensor.grad = property(gradient, real_gradient.__set__, real_gradient.__delete__)
+    attributes = {
+        "device": property(device),
+        "is_cuda": property(lambda x: device(x, 2).type == "cuda"),
+        "is_cpu": property(lambda x: device(x, 2).type == "cpu"),
+        "get_device": lambda x: current_device() if device(x, 2).type == "cuda" else -1,
+        "grad": property(gradient, real_gradient.__set__, real_gradient.__delete__),
+    }
+    for name, attribute in attributes.items():
+        PYTORCH.replace(Tensor, name, attribute)

@@ -28,7 +28,7 @@ def install(pending: PendingWork, on_init: Callable[[], None]) -> None:
         cuda.present("synchronize", lambda device=None: pending.synchronize_gpu())
     for owner in (dist, c10d):
         PYTORCH.replace(owner, "is_mpi_available", lambda: True)
-    c10d._maybe_attach_flight_recorder = lambda *_, **__: None  # needs a C++ backend
+    vars(c10d)["_maybe_attach_flight_recorder"] = lambda *_, **__: None  # needs a C++ backend
 
 
 def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None:

@@ -38,7 +38,7 @@ def install(warn: Callable[[str], None]) -> None:
         PYTORCH.wrap(owner, "seed", draw)
     # A new generator draws entropy even if it gets a seed next, so a warning would be wrong.
     PYTHON.wrap(random.Random, "seed", seed)
-    PYTHON.replace(random, "seed", random.seed.__self__.seed)
+    PYTHON.replace(random, "seed", PYTHON.require(random, "_inst").seed)
     NUMPY.replace(np.random.bit_generator, "randbits", SEEDS.getrandbits)
     os.register_at_fork(after_in_parent=SEEDS.random, after_in_child=_seed_child)
 

@@ -34,7 +34,7 @@ def install(settings: Settings, fail: Callable[[str], None]) -> Callable[[], Non
         for error in list(unread.values()):
             report(error, "task of a pool")
         for process in list(children.values()):
-            if not process._closed and process.exitcode:
+            if not PYTHON.require(process, "_closed") and process.exitcode:
                 fail(f"child process '{process.name}' failed with exit code {process.exitcode}")
         children.clear()
 
@@ -83,6 +83,7 @@ def _watch_tasks() -> dict[Any, BaseException]:
             unread.pop(task, None)
 
     PYTHON.wrap(Future, "set_exception", set_exception)
+    owner: type
     for owner in (pool.ApplyResult, pool.MapResult):
         PYTHON.wrap(owner, "_set", set_outcome)
     for owner, readers in (
@@ -102,6 +103,7 @@ def _watch_children() -> dict[int, BaseProcess]:
     def start(original: Function, process: BaseProcess) -> None:
         original(process)
         if is_program_code(caller(("multiprocessing.process", "torch.multiprocessing.spawn"))):
+            assert process.pid is not None
             children[process.pid] = process
 
     def kill(original: Function, pid: int, signal: int) -> None:

@@ -68,7 +68,7 @@ def _watch_python(files: FileUse) -> None:
 def _watch_existence(files: FileUse, warn: Callable[[str], None]) -> None:
     def exists(original: Function, path: Any, **options: Any) -> bool:
         result = original(path, **options)
-        if is_user_code(frame := caller()):
+        if (frame := caller()) and is_user_code(frame):
             if _is_empty(path) and not files.has_written(path):  # a signal
                 files.note_read(path)
             if "while not" in linecache.getline(frame.f_code.co_filename, frame.f_lineno):
@@ -94,5 +94,5 @@ def _watch_safetensors(files: FileUse, module: ModuleType) -> None:
         files.note_write(filename)
         original(tensor_dict, filename, *rest, **options)
 
-    module.safe_open = stand_in(reader, read)
+    SAFETENSORS.replace(module, "safe_open", stand_in(reader, read))
     SAFETENSORS.wrap(module, "serialize_file", write)

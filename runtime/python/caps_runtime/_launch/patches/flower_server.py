@@ -46,7 +46,8 @@ def _group_call(
             Message(encode(instruction, True), x.node_id, kind, ttl=timeout, group_id=str(group_id))
             for x, instruction in client_instructions
         )
-        results, failures = [], []
+        results: list[tuple[Any, Any]] = []
+        failures: list[tuple[Any, Any] | Exception] = []
         for (client, _), reply in zip(client_instructions, replies):
             if reply.has_error():
                 failures.append(ValueError(f"node {client.node_id}: {reply.error.reason}"))
@@ -68,7 +69,7 @@ def _track_clients(grid: Grid, manager: ClientManager) -> tuple[Any, Any, Any]:
             manager.unregister(clients.pop(node_id))
         for node_id in sorted(available - clients.keys()):
             clients[node_id] = GridClientProxy(node_id, grid, grid.run.run_id)
-            clients[node_id].partition_id = node_id - FIRST_NODE_ID  # as on Ray
+            vars(clients[node_id])["partition_id"] = node_id - FIRST_NODE_ID  # as on Ray
             manager.register(clients[node_id])
 
     def call_updated(method: Callable[..., Any], *arguments: Any, **options: Any) -> Any:

@@ -26,10 +26,11 @@ class Library:
     tested_versions: str
 
     def require(self, owner: Any, name: str) -> Any:
-        """Returns an attribute of a module or class."""
+        """Returns an attribute of a module, class or object."""
         if not hasattr(owner, name):
+            owner_name = getattr(owner, "__name__", type(owner).__name__)
             raise TaskError(
-                f"caps_runtime launch needs {owner.__name__}.{name}, which this version of "
+                f"caps_runtime launch needs {owner_name}.{name}, which this version of "
                 f"{self.name} lacks; it was tested with {self.name} {self.tested_versions}"
             )
         return getattr(owner, name)
@@ -82,7 +83,7 @@ def wrap_operator(owner: Any, name: str, wrapper: Function) -> None:
         builtins._register_builtin(getattr(owner, name), operator)
 
 
-def stand_in(original: type, create: Function, *others: type) -> type:
+def stand_in(original: Any, create: Function, *others: type) -> type:
     """Returns a class that calls `create` instead of a constructor. It accepts the instances of
     `original` and `others`, and a class that derives from it derives from `original`."""
 

@@ -22,7 +22,7 @@ from .hooks import PYTORCH, Function
 _C = torch._C
 _SPARSE_LAYOUTS = (torch.sparse_coo, torch.sparse_csr, torch.sparse_csc)
 #: PyTorch removes the kernels of a library that is no longer referenced.
-_libraries = []
+_libraries: list[torch.library.Library] = []
 
 
 class _Nesting(threading.local):

@@ -17,7 +17,7 @@ import sys
 from collections.abc import Callable, Iterator
 from multiprocessing import connection, managers, sharedctypes, synchronize
 from multiprocessing.process import BaseProcess
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 import torch.distributed as dist
@@ -30,6 +30,18 @@ from ..script import checked_exit, explain, gpu_advice
 from .child.sitecustomize import REASON_VARIABLE
 from .hooks import PYTHON, PYTORCH, Function
 from .seeds import RankSeeds
+
+if TYPE_CHECKING:
+
+    class _Process(BaseProcess):
+        """Declares the private attributes of a process that this module uses."""
+
+        _args: tuple[Any, ...]
+        _kwargs: dict[str, Any]
+        _popen: Any
+        _sentinel: int
+        _start_method: str | None
+
 
 #: Above Linux's limit, so that a signal for a held process cannot hit another one.
 _UNUSED_PID = 2**22 + 1
@@ -52,10 +64,10 @@ class StartedProcesses:
         self._node, self._placement, self._barrier = node, placement, barrier
         self._seeds = seeds
         self._start = BaseProcess.start
-        self._held: list[BaseProcess] = []
+        self._held: list[_Process] = []
         self._is_in_rank = False
 
-    def start(self, process: BaseProcess) -> None:
+    def start(self, process: _Process) -> None:
         if self._is_in_rank:
             self.start_helper(process, _PARENT_IS_RANK)
         elif not self._node.scheduler.has_turn():
@@ -71,7 +83,7 @@ class StartedProcesses:
             process._popen = _HeldProcess(process, self)
             self._held.append(process)
 
-    def start_helper(self, process: BaseProcess, reason: str) -> None:
+    def start_helper(self, process: _Process, reason: str) -> None:
         """Really starts the process. If it acts as a rank, its error gives the `reason`."""
         os.environ[REASON_VARIABLE] = reason
         try:
@@ -113,7 +125,7 @@ class StartedProcesses:
                 "the script assumes one machine, list all nodes in one [[host]]"
             )
 
-    def _run_in_place(self, process: BaseProcess) -> bool:
+    def _run_in_place(self, process: _Process) -> bool:
         """Returns whether the process was a rank."""
         settings = self._node.settings
         earlier_threads = list(self._node.scheduler.threads)
@@ -140,7 +152,7 @@ class StartedProcesses:
         if dist.is_initialized() and threads == earlier_threads:
             dist.destroy_process_group()
 
-    def _start_helpers(self, processes: list[BaseProcess], reason: str) -> None:
+    def _start_helpers(self, processes: list[_Process], reason: str) -> None:
         for process in processes:
             with process._popen.identity():
                 process._popen = None
@@ -150,7 +162,7 @@ class StartedProcesses:
 class _HeldProcess:
     """Stands in for `multiprocessing.popen_fork.Popen`. Asking for its state runs the process."""
 
-    def __init__(self, process: BaseProcess, started: StartedProcesses) -> None:
+    def __init__(self, process: _Process, started: StartedProcesses) -> None:
         self.pid = _UNUSED_PID
         self._environment, self._was_polled = dict(os.environ), False
         self._process, self._started = process, started
@@ -192,7 +204,7 @@ class _HeldProcess:
 class _ProcessContext:
     """The result of `torch.multiprocessing.spawn`. The processes report their own errors."""
 
-    def __init__(self, processes: list[BaseProcess]) -> None:
+    def __init__(self, processes: list[_Process]) -> None:
         self.processes = processes
 
     def pids(self) -> list[int | None]:
@@ -204,7 +216,7 @@ class _ProcessContext:
         return not any(x.is_alive() for x in self.processes)
 
 
-def _copy_arguments(process: BaseProcess, is_deep: bool) -> None:
+def _copy_arguments(process: _Process, is_deep: bool) -> None:
     if is_deep:
         process._args, process._kwargs = copy.deepcopy((process._args, process._kwargs))
     else:
@@ -241,7 +253,7 @@ def install(
     """`barrier` waits for all ranks, as the parent of their processes would."""
     started = StartedProcesses(node, placement, seeds, barrier)
 
-    def start(original: Function, process: BaseProcess) -> None:
+    def start(original: Function, process: _Process) -> None:
         if process._popen is None and is_program_code(caller()):
             started.start(process)
         else:
@@ -257,7 +269,7 @@ def install(
     ) -> _ProcessContext | None:
         if nprocs == 0:
             raise TaskError("the script spawns 0 processes" + gpu_advice(node.settings, "GPU"))
-        create = multiprocessing.get_context(start_method).Process
+        create = PYTHON.require(multiprocessing.get_context(start_method), "Process")
         processes = [create(target=fn, args=(i, *args), daemon=daemon) for i in range(nprocs)]
         for process in processes:
             started.start(process)

@@ -39,7 +39,7 @@ def install(refuse: Callable[[str], Any]) -> None:
         return original(name, globals, locals, fromlist, level)
 
     # A placeholder never enters `sys.modules`, where a later probe would find it.
-    sys.modules.update(dict.fromkeys(REFUSED_PACKAGES))
+    sys.modules.update(dict.fromkeys(REFUSED_PACKAGES))  # type: ignore[arg-type]
     PYTHON.replace(builtins, "__import__", import_module)
 
 

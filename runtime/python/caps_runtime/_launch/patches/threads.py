@@ -62,7 +62,7 @@ class Lock:
         self.release()
 
     def _at_fork_reinit(self) -> None:
-        self._lock._at_fork_reinit()
+        PYTHON.require(self._lock, "_at_fork_reinit")()
 
 
 def install(node: Node) -> None:
@@ -102,7 +102,7 @@ def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
         return original(items)
 
     def is_set(original: Function, event: threading.Event) -> bool:
-        if isinstance(event._cond._lock, Lock):
+        if isinstance(PYTHON.require(event, "_cond")._lock, Lock):
             node.synchronize()
         return original(event)
 
@@ -121,10 +121,11 @@ def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
 
     def start(original: Function, thread: threading.Thread) -> None:
         if thread.ident is None:
-            thread._started._cond = threading.Condition(_thread.allocate_lock())
+            PYTHON.require(thread, "_started")._cond = threading.Condition(_thread.allocate_lock())
             if is_program():
                 node.charge()
-                thread.run = scheduler.add(thread, _checked(node, thread.run, thread.name))
+                run = scheduler.add(thread, _checked(node, thread.run, thread.name))
+                PYTHON.replace(thread, "run", run)
         original(thread)
 
     def join(original: Function, thread: threading.Thread, timeout: float | None = None) -> None:

@@ -59,7 +59,7 @@ def _scale(original: Function, scaler: Any, outputs: Any) -> Any:
     results = original(scaler, outputs)
     for result, output in zip(_as_list(results), _as_list(outputs)):
         if result is not output and isinstance(result, torch.Tensor):
-            result._caps_unscaled = output.detach()
+            vars(result)["_caps_unscaled"] = output.detach()
     return results
 
 

@@ -185,8 +185,8 @@ class BorrowedOptimizer:
             self._create_if_new()
             self._optimizers.step()
             for optimizer in self._optimizers.nested:
-                for parameter, state in optimizer.state.items():
-                    if parameter.grad is not None and "step" in state:
+                for tensor, state in optimizer.state.items():
+                    if tensor.grad is not None and "step" in state:
                         state["step"] *= 0
         finally:
             self._vectors.end_update(own)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -42,7 +42,7 @@ def nested_optimizers(value: Any) -> list[Optimizer]:
     return result
 
 
-def parameter_groups(optimizers: list[Optimizer]) -> list[dict[str, Any]]:
+def parameter_groups(optimizers: Sequence[Optimizer]) -> list[dict[str, Any]]:
     """Lists each group once, although a wrapper shares its groups with the inner optimizer."""
     return list({id(group): group for x in optimizers for group in x.param_groups}.values())
 
@@ -89,7 +89,7 @@ class OptimizerState:
             ) from None
         tables = [encoder.encode_table(x) for x in self._tables]
         self._keys = [x.keys() for x in tables]
-        data = {"states": states, "tables": tables}
+        data: dict[str, Any] = {"states": states, "tables": tables}
         if self._device != _CPU:
             data["is_from_device"] = True
         if self._keeps_gradients:
@@ -120,7 +120,7 @@ class OptimizerState:
         for parameter, parts in decoder.decode(data["gradients"]) if self._keeps_gradients else ():
             is_sparse = isinstance(parts, tuple)
             parameter.grad = (
-                torch.sparse_coo_tensor(*parts, parameter.shape) if is_sparse else parts
+                torch.sparse_coo_tensor(parts[0], parts[1], parameter.shape) if is_sparse else parts
             )
         if self._keeps_gradients or self._device != _CPU or decoder.has_opaque_values:
             return None
@@ -336,7 +336,7 @@ class _Decoder:
                 f"the optimizer's state contains a {name}, but had none in its first steps; "
                 "keep tensors and numbers instead"
             )
-        result = object.__new__(self._classes[name])
+        result: object = object.__new__(self._classes[name])
         vars(result).update(self._pairs(items))
         return result
 

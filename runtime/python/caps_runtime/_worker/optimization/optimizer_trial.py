@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import torch
@@ -29,7 +29,7 @@ class OptimizerTrial:
         reset: Callable[[], None],
         seed: Callable[[int], None],
         custom_step: Callable[[Any, int], Any],
-        movable: list[torch.Tensor],
+        movable: Sequence[torch.Tensor],
     ) -> None:
         """`reset` restores the model's initial values and dtypes, and clears its gradients.
 
@@ -102,7 +102,7 @@ class OptimizerTrial:
         self._train(_STEPS)
         expected = {x: x.detach().clone() for x in self._trainable}
 
-        def affects_others(tensors: list[torch.Tensor], factor: float | None) -> bool:
+        def affects_others(tensors: Sequence[torch.Tensor], factor: float | None) -> bool:
             factors = dict.fromkeys(tensors, factor)
             self._train(_STEPS, factors)
             return not all(
@@ -176,5 +176,5 @@ def _master_bytes(x: torch.Tensor) -> int:
     return x.numel() * max(x.element_size(), 4 if x.is_floating_point() else 1)
 
 
-def _distance(a: list[torch.Tensor], b: list[torch.Tensor]) -> float:
+def _distance(a: Sequence[torch.Tensor], b: Sequence[torch.Tensor]) -> float:
     return sum(float(torch.dist(x.detach().double(), y.double(), p=1)) for x, y in zip(a, b))

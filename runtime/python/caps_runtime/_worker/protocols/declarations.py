@@ -72,9 +72,9 @@ def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
     if source.endswith(".py") and SOURCES.content(source) is None:
         raise TaskError(f"{source}: is not a regular file, expected a Python file")
     module, root = import_source(source)
-    cls = getattr(module, name, None)
-    if not inspect.isclass(cls):
+    if not inspect.isclass(getattr(module, name, None)):
         raise TaskError(f"{source} has no class '{name}'")
+    cls = getattr(module, name)
     if not hasattr(cls, "protocol_version") or not hasattr(cls, "_kind"):
         bases = " or ".join(f"caps_runtime.{x.__name__}" for x in _BASES.values())
         raise TaskError(f"{name} must derive from {bases}")
@@ -94,26 +94,26 @@ def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
     return cls, source_code(module, root)
 
 
-def kind_of(cls: type) -> str:
+def kind_of(cls: type[Any]) -> str:
     """Returns "peer", "federated", "compressor", or the group of a `Protocol`."""
     return _trait("group", cls.group, "") if cls._kind == "protocol" else cls._kind
 
 
-def handlers_of(cls: type) -> list[wire.Handler]:
+def handlers_of(cls: type[Any]) -> list[wire.Handler]:
     return describe_handlers(own_classes(cls)) if cls._kind == "protocol" else []
 
 
-def own_classes(cls: type) -> list[type]:
+def own_classes(cls: type[Any]) -> list[type]:
     """Returns the class and its bases, except for those of this package."""
     base = next(x for x in reversed(cls.__mro__) if "_kind" in vars(x))
     return [x for x in cls.__mro__ if x not in base.__mro__]
 
 
-def own_attributes(cls: type) -> dict[str, Any]:
+def own_attributes(cls: type[Any]) -> dict[str, Any]:
     return {name: x for base in reversed(own_classes(cls)) for name, x in vars(base).items()}
 
 
-def describe_options(cls: type) -> list[wire.Option]:
+def describe_options(cls: type[Any]) -> list[wire.Option]:
     result = []
     for name, x in own_attributes(cls).items():
         if _is_option(x):
@@ -251,7 +251,7 @@ def _assign_keys(optimizers: list[wire.Optimizer], options: list[str]) -> None:
 def _messages(messages: Any) -> dict[str, list[wire.MessageField] | None]:
     if not isinstance(messages, Mapping):
         raise TaskError(f"'messages' must map kinds of messages to fields, but is {messages!r}")
-    result = {"post": None, "reply": None}
+    result: dict[str, list[wire.MessageField] | None] = {"post": None, "reply": None}
     for kind, fields in messages.items():
         is_valid = isinstance(fields, Mapping) and all(
             isinstance(name, str) and type(x).__name__ == "Field" for name, x in fields.items()
@@ -289,7 +289,7 @@ def _is_finite(value: Any) -> bool:
     return type(value) in (int, float) and math.isfinite(value)
 
 
-def _check_spelling(cls: type) -> None:
+def _check_spelling(cls: type[Any]) -> None:
     """A misspelled trait would be ignored."""
     known = _traits_of(_BASES[cls._kind])
     for name, value in own_attributes(cls).items():
@@ -322,7 +322,7 @@ def _check_option(name: str, x: Any) -> None:
 
 
 def _trait(name: str, value: Any, default: Any) -> Any:
-    choices = _CHOICES.get(name)
+    choices = _CHOICES.get(name, ())
     if isinstance(default, tuple):
         expected = f"a list of one or more of {choices}"
         is_valid = isinstance(value, (list, tuple)) and value and all(x in choices for x in value)

@@ -6,7 +6,8 @@ import hashlib
 import json
 import numbers
 from collections.abc import Callable, Sequence
-from typing import Any
+from types import ModuleType
+from typing import Any, ClassVar
 
 import torch
 
@@ -38,7 +39,7 @@ _ARGUMENTS: dict[type, Callable[[NodeLink, Any], Any]] = {
 class ProtocolWorker(RequestHandler):
     """Receives `load`, then the other requests in any order."""
 
-    records = wire
+    records: ClassVar[ModuleType] = wire
 
     def __init__(self, channel: Channel, memory_fd: int) -> None:
         self._channel = channel
@@ -66,7 +67,8 @@ class ProtocolWorker(RequestHandler):
         """Calls a function of ``field_sizes``."""
         function = self._instance(request.options).protocol.field_sizes[request.field]
         count = function(list(map(tuple, request.shapes)))
-        if not isinstance(count, numbers.Real) or not 0 <= count < 2**62:
+        is_number = isinstance(count, numbers.Real)
+        if not is_number or not 0 <= count < 2**62:
             raise TaskError(f"it must return a number of elements, not {count!r}")
         return wire.Integer(int(count))
 
@@ -98,7 +100,7 @@ class ProtocolWorker(RequestHandler):
 class ProtocolInstance:
     """A protocol object with one set of options."""
 
-    def __init__(self, cls: type, options: dict[str, Any]) -> None:
+    def __init__(self, cls: Any, options: dict[str, Any]) -> None:
         seed_generators(0)
         self.protocol = cls.__new__(cls)
         vars(self.protocol).update(options)

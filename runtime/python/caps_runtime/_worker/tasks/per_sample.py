@@ -48,8 +48,8 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
     initialize = DPOptimizer.__init__
     with mock.patch.object(DPOptimizer, "__init__", autospec=True, side_effect=initialize) as spy:
         task = make_task()
-    while hasattr(task.model, "to_standard_module"):
-        task.model = task.model.to_standard_module()
+    while unwrap := getattr(task.model, "to_standard_module", None):
+        task.model = unwrap()
     for parameter in task.model.parameters():
         vars(parameter).pop("grad_sample", None)
     if is_prepared_by_opacus(task.model) or hasattr(task.model, "autograd_grad_sample_hooks"):

@@ -8,7 +8,8 @@ import dataclasses
 import functools
 import time
 from collections.abc import Callable, Sequence
-from typing import Any
+from types import ModuleType
+from typing import Any, ClassVar
 from warnings import catch_warnings, simplefilter
 
 import numpy as np
@@ -57,7 +58,7 @@ from .training import Session, StepResult, Trainer
 class Worker(RequestHandler):
     """Receives `load`, then `describe`, then the other requests in any order."""
 
-    records = wire
+    records: ClassVar[ModuleType] = wire
 
     def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
         self._heap, self._channel = Heap(memory_fd), channel
@@ -68,7 +69,7 @@ class Worker(RequestHandler):
         self._source_code: list[bytes] = []
         self._warnings: list[str] = []
         #: Parameters outside the model that the latest trial pass used.
-        self._foreign: set[torch.Tensor] = set()
+        self._foreign: set[torch.nn.Parameter] = set()
         #: From the first trial pass; TorchScript fuses operations in later ones.
         self._uses: ParameterUses | None = None
         self._uses_float16 = False
@@ -377,7 +378,7 @@ class Worker(RequestHandler):
 
     def _reset_guard(self) -> None:
         if self._privacy_level() == "none":
-            self._guard = ConstantGuard(self._inventory)
+            self._guard: ConstantGuard | PrivacyGuard = ConstantGuard(self._inventory)
         else:
             self._guard = PrivacyGuard(self._inventory, self._model)
 
@@ -499,6 +500,7 @@ class Worker(RequestHandler):
         def read(index: int) -> Any:
             name = "test" if self._settings.node_sizes else "train"
             split, size = self._splits[name], self._settings.batch_size
+            assert not isinstance(split, PrivateSplit)
             samples = (split.last_batch if index else split.first_batch)(size)
             drawn = self._loader.trial_samples(index)
             return self._read(name, drawn or samples)
@@ -587,6 +589,7 @@ class Worker(RequestHandler):
             return loss.detach()
 
     def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
+        assert self._uses is not None  # a trial pass has run
         splits, parameters = self._describe_splits(), self._inventory.parameters
         return wire.Description(
             dtype=self._vectors.dtype,

@@ -19,6 +19,7 @@ from typing import (
     NewType,
     TypeVar,
     Union,
+    cast,
     get_args,
     get_origin,
 )
@@ -66,7 +67,7 @@ def name_of_message(message: bytes) -> str:
 def decode(message: bytes, expected: type[Record]) -> Record:
     """Raises `WireError` unless the message is one whole record of this class."""
     record: Record
-    header, (_, read) = _message_format(expected)
+    header, (_, read) = _message_format(cast(type, expected))
     try:
         if not message.startswith(header):
             raise ValueError(f"it is a '{name_of_message(message)}'")

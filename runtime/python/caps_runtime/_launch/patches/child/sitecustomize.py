@@ -48,8 +48,9 @@ class AfterImport:
         finally:
             self._is_searching = False
         if spec and spec.loader:
-            execute = spec.loader.exec_module
-            spec.loader.exec_module = lambda module: (execute(module), self._patch(module))
+            loader: Any = spec.loader
+            execute = loader.exec_module
+            loader.exec_module = lambda module: (execute(module), self._patch(module))
         return spec
 
 
@@ -75,7 +76,7 @@ def _refuse_process_groups(c10d: ModuleType) -> None:
         _report(refusal())
         os._exit(1)
 
-    c10d.rendezvous = c10d._new_process_group_helper = refuse
+    vars(c10d).update(rendezvous=refuse, _new_process_group_helper=refuse)
 
 
 def _report_exception(kind: type, error: BaseException, traceback: Any) -> None:
