@@ -45,9 +45,10 @@ set(worker_files
   data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_trial.py evaluation/whole_set.py
-  model/__init__.py model/adapters.py model/checkpoint.py model/inventory.py
-  model/objective.py model/roles.py model/slots.py model/vectors.py
-  optimization/__init__.py optimization/loans.py
+  model/__init__.py model/adapters.py model/buffers.py model/checkpoint.py
+  model/inventory.py model/objective.py model/roles.py model/slots.py
+  model/vectors.py
+  optimization/__init__.py optimization/loaded_state.py optimization/loans.py
   optimization/optimizer_state.py optimization/optimizer_trial.py
   optimization/optimizers.py optimization/schedulers.py
   process/__init__.py process/fork_request.py process/fork_server.py
@@ -56,9 +57,12 @@ set(worker_files
   protocols/handlers.py protocols/node_link.py protocols/protocol_worker.py
   protocols/role_link.py
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
-  tasks/per_sample.py tasks/private_failures.py tasks/training.py tasks/worker.py
-  transport/__init__.py transport/arena.py transport/tensors.py
-  transport.channel.py
+  tasks/per_sample.py tasks/private_failures.py tasks/training.py
+  tasks/worker.py
+  transport/__init__.py transport/arena.py transport/channel.py
+  transport/channel_wire.py transport/codec.py transport/heap.py
+  transport/program_wire.py transport/protocol_wire.py transport/task_wire.py
+  transport/tensors.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/reproducibility.py user_code/sources.py)
 list(TRANSFORM worker_files PREPEND _worker/)

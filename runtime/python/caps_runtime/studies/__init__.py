@@ -168,7 +168,6 @@ def study(
         threads=threads,
         slurm=slurm,
         plugins=tuple(os.fspath(plugin) for plugin in plugins),
-        slurm=slurm,
     )
     log = (lambda line: None) if quiet else print
     with ExitStack() as stack:
