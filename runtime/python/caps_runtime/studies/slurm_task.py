@@ -69,7 +69,7 @@ def _relay(study: _Study, trial: Child) -> None:
         signal.signal(number, preempt)
     exit_code = None
     while exit_code is None:
-        kind, value = study.receive() or (None, None)
+        kind, value = study.receive() or (None, 0)
         if kind == Kind.MESSAGE:
             trial.send(value)
         elif kind == Kind.SIGNAL:
