@@ -1,4 +1,5 @@
 #include "runtime/experiments/conformance/conformance.hpp"
+#include "runtime/recording/format/query.hpp"
 
 #include "runtime/bridge/python_protocol.hpp"
 #include "runtime/engine/planning/built_in_components.hpp"
@@ -412,8 +413,13 @@ private:
       round_messages += cost.messages;
       round_vectors += cost.vectors;
     }
-    auto sent = x.number("messages_sent");
-    auto bytes = x.number("bytes_sent");
+    // The runtime probes during a long wait, which a protocol cannot declare.
+    recording_file file{x.folder / "run.caps"};
+    query probes{file, "SELECT total(1), total(bytes) FROM event WHERE kind IN "
+                       "('probe', 'probe_answer')"};
+    probes.next();
+    auto sent = x.number("messages_sent") - probes.real(0).value_or(0);
+    auto bytes = x.number("bytes_sent") - probes.real(1).value_or(0);
     auto promised = vectors * vector_bytes;
     auto finding = fmt::format(
       "{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}", sent,
