@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <filesystem>
 #include <tuple>
 #include <utility>
@@ -41,12 +42,12 @@ public:
 
   void scatter(const at::Tensor& part, const at::Tensor& whole) const {
     for (const auto& x : ranges_)
-      whole.narrow(0, x.whole, x.numel).copy_(part.narrow(0, x.part, x.numel));
+      copy(part, x.part, whole, x.whole, x.numel);
   }
 
   void gather(const at::Tensor& whole, const at::Tensor& part) const {
     for (const auto& x : ranges_)
-      part.narrow(0, x.part, x.numel).copy_(whole.narrow(0, x.whole, x.numel));
+      copy(whole, x.whole, part, x.part, x.numel);
   }
 
 private:
@@ -55,6 +56,26 @@ private:
     int64_t part;
     int64_t numel;
   };
+
+  static void copy(const at::Tensor& source, int64_t from,
+                   const at::Tensor& target, int64_t to, int64_t numel) {
+    if (numel == 0 || (source.is_same(target) && from == to))
+      return;
+    auto is_plain = [&](const at::Tensor& vector, int64_t first) {
+      return vector.is_cpu() && vector.is_contiguous()
+             && vector.dtype() == target.dtype()
+             && first + numel <= vector.numel();
+    };
+    if (!is_plain(source, from) || !is_plain(target, to)) {
+      target.narrow(0, to, numel).copy_(source.narrow(0, from, numel));
+      return;
+    }
+    // Each BatchNorm layer has two short ranges, which cost less than a view.
+    auto size = target.element_size();
+    std::memcpy(static_cast<std::byte*>(target.data_ptr()) + to * size,
+                static_cast<std::byte*>(source.data_ptr()) + from * size,
+                static_cast<size_t>(numel * size));
+  }
 
   std::vector<range> ranges_;
 };
@@ -259,6 +280,11 @@ public:
   }
 
 private:
+  /// Whether a node's weights are the model's, so that only buffers are copied.
+  bool shares_all() const {
+    return layout().numel() == model_->layout().numel();
+  }
+
   template <class Request>
   Request with_policies(Request request) const {
     request.unshared = {&placement_.personal_layout, &placement_.frozen_layout};
@@ -273,7 +299,9 @@ private:
     gradient_tensors whole{weights, {}, buffers};
     const auto& gradient = tensors.gradient;
     if (gradient.defined())
-      whole.gradient = at::empty(weights.sizes(), gradient.options());
+      whole.gradient = shares_all()
+                         ? gradient
+                         : at::empty(weights.sizes(), gradient.options());
     compute(whole);
     if (gradient.defined())
       placement_.shared.gather(whole.gradient, gradient);
@@ -292,8 +320,10 @@ private:
   /// Returns the vectors of the whole model, given those of a node.
   preset_weights assemble(const at::Tensor& weights,
                           const at::Tensor& buffers) const {
-    auto whole
-      = empty_vectors(model_->layout(), weights.options(), weights.options());
+    const auto& all = model_->layout();
+    preset_weights whole{shares_all() ? weights
+                                      : weights.new_empty({all.numel()}),
+                         weights.new_empty({all.buffer_numel()})};
     placement_.shared.scatter(weights, whole.weights);
     placement_.personal.scatter(buffers, whole.weights);
     placement_.frozen.scatter(frozen_, whole.weights);
@@ -344,7 +374,7 @@ private:
   void keep_modified_weights(const at::Tensor& weights,
                              gradient_tensors& tensors) const {
     placement_.personal.gather(weights, tensors.buffers);
-    auto shared = at::empty_like(tensors.weights);
+    auto shared = shares_all() ? weights : at::empty_like(tensors.weights);
     placement_.shared.gather(weights, shared);
     if (!shared.equal(tensors.weights))
       tensors.weights = std::move(shared);
