@@ -33,9 +33,9 @@ constexpr auto valid_choice
 
 /// @param table "optimizer" or "protocol", here and below
 toml::table options_in(const scenario& run, const std::string& table) {
-  auto tables = parse_toml(to_toml(run), "scenario");
+  auto resolved = parse_toml(to_toml(run), "scenario");
   // A launched program has no [optimizer].
-  return tables.contains(table) ? *tables[table].as_table() : toml::table{};
+  return resolved.contains(table) ? *resolved[table].as_table() : toml::table{};
 }
 
 /// Ignores the options that the others make obsolete, and parameter groups.
