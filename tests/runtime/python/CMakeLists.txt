@@ -82,6 +82,7 @@ caps_pytest_folder(training
 caps_pytest_folder(workers
   data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
   shared_vectors task_failures wire worker)
+caps_test_timeout(python.compressor_defaults 2400)
 caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)
 caps_test_timeout(python.robust 1200)
