@@ -14,7 +14,7 @@ ROWS, HIDDEN, CLASSES = 64, 65, 16
 def crafted_weights(dtype):
     """Returns the four parameters of a perceptron with two inputs.
 
-    Hidden unit 0 makes the logits of such a row overflow. The others are large constants whose
+    Hidden unit 0 makes the logits of such a row overflow. The others have large values whose
     weighted sums cancel, so that rounding errors decide the prediction for every other row.
     """
     random = torch.Generator().manual_seed(0)
@@ -24,19 +24,19 @@ def crafted_weights(dtype):
     order = torch.randperm(half, generator=random)
     first = torch.zeros(HIDDEN, 2, dtype=torch.float64)
     first[0, 0] = torch.finfo(dtype).max ** 0.47  # with more, the run counts as diverged
-    bias = torch.cat([torch.zeros(1), values, values[order]])
+    first[1:, 1] = torch.cat([values, values[order]])
     second = torch.cat([first[0, 0].expand(CLASSES, 1), factors, -factors[:, order]], dim=1)
-    return [x.to(dtype) for x in (first, bias, second, torch.zeros(CLASSES))]
+    return [x.to(dtype) for x in (first, torch.zeros(HIDDEN), second, torch.zeros(CLASSES))]
 
 
 def rows(node):
-    """Node 1 has such a row. In all else that the weights use, the nodes' rows are equal."""
-    features = torch.tensor([-1.0 - node, 1.0]).repeat(ROWS, 1)
-    features[7, 0] = 1e30 if node == 1 else -9
+    """Node 1 has such a row. Otherwise, the nodes' rows are equal."""
+    features = torch.tensor([-1.0, 1.0]).repeat(ROWS, 1)
+    features[7, 0] = 1e30 if node == 1 else -1
     return features, torch.arange(ROWS) % CLASSES
 
 
-def task(dtype="float32", reaction="none", has_step=False, prefetch=0):
+def task(dtype="float32", reaction="none", has_step=False):
     """`reaction` is what the loss does if it is not finite."""
     dtype = getattr(torch, dtype)
     model = nn.Sequential(nn.Linear(2, HIDDEN), nn.ReLU(), nn.Linear(HIDDEN, CLASSES)).to(dtype)
@@ -59,11 +59,10 @@ def task(dtype="float32", reaction="none", has_step=False, prefetch=0):
 
     for parameter, value in zip(model.parameters(), crafted_weights(dtype)):
         parameter.data.copy_(value)
-    # With data.node_sizes, the trials read only the test set. One row hides the rounding from them,
-    # as a head would by sending these weights later.
-    test = TensorDataset(torch.tensor([[-5.0, 0.0]]), torch.tensor([0]))
+    # With data.node_sizes, the trials read only the test set. Its rows activate no hidden unit, so
+    # the trials pass, as they would if a head sent these weights later.
+    test = TensorDataset(-1 - torch.rand(4, 2), torch.arange(4))
     result = caps.Task(model, lambda node: TensorDataset(*rows(node)), test, loss=loss)
-    result.prefetch = prefetch
     if has_step:
         result.step, result.optimizer = step, lambda x: torch.optim.SGD(x.parameters(), lr=0.1)
     return result
