@@ -6,7 +6,6 @@ shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars 
 
 from __future__ import annotations
 
-import functools
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Union
@@ -221,6 +220,7 @@ class PeerNode(_TrainingNode):
     step: int
     self_weight: float
     _peers: list[wire.Neighbor]
+    _proxies: dict[int, Neighbor]
 
     def __init__(self, link: NodeLink, node: wire.PeerNode) -> None:
         super().__init__(
@@ -230,12 +230,19 @@ class PeerNode(_TrainingNode):
             step=node.step,
             self_weight=node.self_weight,
             _peers=node.neighbors,
+            _proxies={},
         )
 
-    @functools.cached_property
+    @property
     def all_neighbors(self) -> Sequence[Neighbor]:
         """The in-neighbors by ascending id, including the inactive ones."""
-        return tuple(Neighbor(self._link, peer) for peer in self._peers)
+        return tuple(map(self._neighbor, self._peers))
+
+    def _neighbor(self, peer: wire.Neighbor) -> Neighbor:
+        """Creates each proxy once, and only if the method needs it."""
+        if peer.id not in self._proxies:
+            self._proxies[peer.id] = Neighbor(self._link, peer)
+        return self._proxies[peer.id]
 
     @property
     def neighbors(self) -> list[Neighbor]:

@@ -85,6 +85,8 @@ def test_a_broadcast_is_read_only(sandbox):
         ("unrelated = 1", None),
         ("limit = 2", "limit"),
         ("Own.added = 1", "Own.added"),
+        ("Own.plain.rate = 2", "Own.plain.rate"),
+        ("Own.plain.__dict__ = {}", "Own.plain.rate"),
         ("Own.count()", "Own.count.calls"),
         ("Own.method.cache = 1", "Own.method.cache"),
         ("Own.method.__defaults__ = (2,)", "Own.method.__defaults__"),
@@ -101,6 +103,8 @@ class Own:
     count = counter(0)
     def method(self, factor=1):
         return factor * limit
+Own.plain = Own()
+Own.plain.rate = 1
 """
     scope = {"limit": 1}
     exec(compile(source, __file__, "exec"), scope)

@@ -132,8 +132,7 @@ class ProtocolInstance:
             if isinstance(record, wire.RoleNode):
                 result.append(role_node.RoleNode(link, self.handlers, record))
             elif isinstance(record, wire.Neighbor):
-                listed = [peer for peer in result[0].all_neighbors if peer.id == record.id]
-                result.append(listed[0] if listed else nodes.Neighbor(link, record))
+                result.append(result[0]._neighbor(record))
             else:
                 result.append(_ARGUMENTS[type(record)](link, record))
         return result

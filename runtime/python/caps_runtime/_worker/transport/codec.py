@@ -96,6 +96,8 @@ def _make_codec(annotation: Any) -> Codec:
         return _number(_NUMBER_FORMATS[annotation])
     if origin is list and arguments[0] in _NUMBER_FORMATS:
         return _number_list(_NUMBER_FORMATS[arguments[0]])
+    if annotation == list[str]:  # the most frequent field
+        return Codec(_list(CODECS[str]).write, _read_texts)
     if origin is list:
         return _list(codec_of(arguments[0]))
     if origin is dict:
@@ -136,6 +138,17 @@ def _write_text(text: str, parts: Parts) -> None:
 def _read_text(message: bytes, offset: int) -> tuple[str, int]:
     end = offset + 8 + _unpack_size(message, offset)[0]
     return message[offset + 8 : end].decode("utf-8", "surrogateescape"), end
+
+
+def _read_texts(message: bytes, offset: int) -> tuple[list[str], int]:
+    texts, end = [], offset + 8
+    (left,) = _unpack_size(message, offset)
+    while left:
+        start = end + 8
+        end = start + _unpack_size(message, end)[0]
+        texts.append(message[start:end].decode("utf-8", "surrogateescape"))
+        left -= 1
+    return texts, end
 
 
 #: By annotation. The module `tensors` adds the types of PyTorch.

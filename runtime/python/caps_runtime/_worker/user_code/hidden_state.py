@@ -75,39 +75,41 @@ class ChangeWatch:
                 self._watched.append((path, value, contents))
             own = ((name, x) for name, x in contents.items() if not _is_foreign(x))
             queue.extend((_path(path, value, name), x) for name, x in own)
-        self._data = [entry for entry in self._watched if not _is_code(entry[1])]
-        self._code = _CodeWatch([value for _, value, _ in self._watched if _is_code(value)])
+        self._data = [entry for entry in self._watched if not _is_namespace(*entry[1:])]
+        self._namespaces = _NamespaceWatch(
+            [value for _, value, members in self._watched if _is_namespace(value, members)]
+        )
 
     def changed_path(self) -> str | None:
         """Names a value that has changed since construction, if there is one."""
-        is_code_unchanged = self._code.is_unchanged()
-        for path, value, before in self._data if is_code_unchanged else self._watched:
+        are_names_unchanged = self._namespaces.is_unchanged()
+        for path, value, before in self._data if are_names_unchanged else self._watched:
             now = _contents(value)
             for name in now if len(now) >= len(before) else before:
                 old, new = before.get(name, before), now.get(name, now)
                 if old is not new and not (isinstance(old, _SCALARS) and repr(old) == repr(new)):
                     return _path(path, value, name)
-        if not is_code_unchanged:  # in a harmless way, such as by a warning's registry
-            self._code.restart()
+        if not are_names_unchanged:  # in a harmless way, such as by a warning's registry
+            self._namespaces.restart()
         return None
 
 
-class _CodeWatch:
-    """Tells quickly whether functions, classes and modules still refer to the same objects.
+class _NamespaceWatch:
+    """Tells quickly whether definitions and plain instances still refer to the same objects.
 
     They are most of what a protocol reaches, and it is checked after each call of a method. A
     check loops only in C, over live views of their namespaces.
     """
 
-    def __init__(self, definitions: list[Any]) -> None:
-        self._definitions = definitions
+    def __init__(self, objects: list[Any]) -> None:
+        self._objects = objects
         self.restart()
 
     def restart(self) -> None:
-        functions = [value for value in self._definitions if type(value) is FunctionType]
+        functions = [value for value in self._objects if type(value) is FunctionType]
         cells = [cell for function in functions for cell in function.__closure__ or ()]
-        self._owners = [*functions, *cells]
-        spaces = [vars(value) for value in self._definitions if hasattr(value, "__dict__")]
+        self._owners = [*self._objects, *cells]
+        spaces = [vars(value) for value in self._objects if hasattr(value, "__dict__")]
         spaces += [function.__globals__ for function in functions if global_names(function)]
         distinct = {id(space): space for space in spaces}.values()
         self._views = [view for space in distinct for view in (space.keys(), space.values())]
@@ -121,8 +123,14 @@ class _CodeWatch:
         return [*itertools.chain.from_iterable(self._views), *gc.get_referents(*self._owners)]
 
 
-def _is_code(value: Any) -> bool:
-    return isinstance(value, (FunctionType, type, ModuleType, property, staticmethod, classmethod))
+def _is_namespace(value: Any, members: dict[Any, Any]) -> bool:
+    """Whether the `_contents` of a value change only if one of its names is bound anew."""
+    if isinstance(value, (FunctionType, type, ModuleType, property, staticmethod, classmethod)):
+        return True
+    return (
+        bool(members and type(value).__dictoffset__)
+        and members.keys() == getattr(value, "__dict__", {}).keys()
+    )
 
 
 def _path(parent: str, owner: Any, name: Any) -> str:
