@@ -10,8 +10,6 @@ import pytest
 import torch
 from pytest import approx
 
-from caps_runtime.report.data import parse
-from caps_runtime.report.tables import call_table
 from launching import (
     PROLOG,
     SLOW,
@@ -197,6 +195,10 @@ def test_the_scalars_of_backward_are_recorded(sandbox):
 
 
 def test_the_report_ranks_lines_by_waiting_time(sandbox):
+    # python.current_pytorch imports this file without pandas.
+    from caps_runtime.report.data import parse
+    from caps_runtime.report.tables import call_table
+
     source = """
         for _ in range(3):
             hidden = dist.all_reduce(torch.ones(1), async_op=True)
