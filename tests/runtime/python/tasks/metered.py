@@ -61,5 +61,5 @@ def task(log, dies_after=()):
     return caps.Task(
         nn.Linear(FEATURES, CLASSES),
         data,
-        optimizer=lambda model: torch.optim.SGD(model.parameters(), 0.1, momentum=0.9),
+        optimizer=lambda model: torch.optim.SGD(model.parameters(), 0.001, momentum=0.9),
     )

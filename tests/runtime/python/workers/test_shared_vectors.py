@@ -44,7 +44,7 @@ def test_requests_and_copied_bytes_per_step(sandbox, protocol):
     rows = train(sandbox, protocol)
     opener = "train" if ROUNDS in settings else "gradient"
     starts = [index for index, row in enumerate(rows) if row["method"] == opener]
-    count, first, end = 8, starts[-12], starts[-4]
+    count, first, end = 8, starts[8], starts[16]  # after the first steps
     copied = rows[end]["program_total"] - rows[first]["program_total"]
     copied += sum(row["worker_bytes"] for row in rows[first:end])
     assert (end - first) / count == requests
