@@ -85,6 +85,7 @@ public:
 
   tensor_file state_dict(const at::Tensor& weights,
                          const at::Tensor& buffers) const override {
+    heap_->trim(); // the recorder needs other memory to save the same model
     auto host = weights.to(describe().start.weights.options());
     auto reply = query(host, buffers, task_wire::state_dict{});
     tensor_file result{{}, std::move(reply.metadata)};

@@ -54,6 +54,9 @@ public:
   /// The first 64 bits of the file count the bytes, for tests and profiles.
   void copy(const at::Tensor& target, const at::Tensor& source);
 
+  /// Gives the pages of large free blocks back to the system.
+  void trim();
+
 private:
   struct segment {
     size_t offset = 0;

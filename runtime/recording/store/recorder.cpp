@@ -26,9 +26,20 @@
 #include <cmath>
 #include <utility>
 
+/// Of jemalloc; null with another allocator.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*,
+                                     size_t);
+
 namespace caps {
 
 namespace {
+
+/// The allocator keeps freed pages (os/allocator_config.cpp), so the buffers of
+/// a large snapshot would add to every later peak.
+void release_freed_pages() {
+  if (mallctl != nullptr) // 4096 stands for all arenas
+    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+}
 
 size_t size_of(const model_snapshot& x) {
   return x.weights.size_bytes() + x.buffers.size_bytes();
@@ -324,10 +335,14 @@ void recorder::work() {
     emptied_.notify_all();
     try {
       require_space(bytes);
+      auto stored_before = writer_->bytes();
       write(std::move(batch));
       commit();
       if (last && end)
         finish(*end);
+      else if (bytes > queued_bytes_max
+               && writer_->bytes() - stored_before > transaction_bytes_max)
+        release_freed_pages();
     } catch (const std::exception& e) {
       // Roll back to free disk space for the run's other outputs.
       writer_.reset();
