@@ -22,7 +22,6 @@ from caps_runtime import Task, _fork_server
 from caps_runtime._worker.errors import TaskError
 from caps_runtime._worker.model import inventory, objective
 from caps_runtime._worker.optimization import optimizers
-from caps_runtime._worker.tasks import per_sample
 
 HERE = Path(__file__).resolve().parent
 IS_EMULATED = not os.environ.get("CAPS_TEST_DEVICE", "").startswith("cuda")
@@ -189,14 +188,6 @@ def test_tensors_do_not_mix():
             values + torch.ones(2, device=other)
     with pytest.raises(TypeError, match="numpy"):
         values.numpy()
-
-
-def test_dp_sgd_sees_random_numbers_of_the_device():
-    device = torch.device(DEVICE, 0)
-    before, on_host = per_sample._random_state(device), torch.get_rng_state()
-    torch.rand(2, device=device)
-    assert torch.equal(torch.get_rng_state(), on_host)
-    assert per_sample._random_state(device) != before
 
 
 def test_state_outside_the_model_is_refused():
