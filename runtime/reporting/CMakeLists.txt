@@ -81,10 +81,17 @@ add_subdirectory(tensorboard)
 
 # The viewer's bundle is embedded in the program; see viewer/README.md.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
+# ccache does not see the files that the assembler includes, so their digest is
+# part of the compiler's command line.
+set(page_digest "")
+foreach(asset page.html page.css page.js licenses.txt)
+  file(SHA256 ${page}/${asset} asset_digest)
+  string(SHA256 page_digest "${page_digest}${asset_digest}")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/${asset})
+endforeach()
 set_source_files_properties(viewer/embedded_assets.cpp TARGET_DIRECTORY caps_reporting
   PROPERTIES SKIP_PRECOMPILE_HEADERS ON
-  OBJECT_DEPENDS "${page}/page.html;${page}/page.css;${page}/page.js;${page}/licenses.txt"
-  COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\"")
+  COMPILE_DEFINITIONS "CAPS_PAGE=\"${page}\";CAPS_PAGE_DIGEST=${page_digest}")
 
 # This macro changes the layout of protobuf's maps, which must match that of the
 # uninstrumented library. The files remain instrumented.

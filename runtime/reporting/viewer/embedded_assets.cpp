@@ -4,7 +4,6 @@
 #include <array>
 
 // Embeds a file verbatim with the assembler's `.incbin`.
-// The compiler cache would not notice that the file has changed: ccache:disable
 #define CAPS_EMBED(name, file)                                                 \
   asm(".pushsection .rodata\n"                                                 \
       "caps_" #name "_begin: .incbin \"" CAPS_PAGE "/" file "\"\n"             \
