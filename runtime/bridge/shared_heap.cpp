@@ -178,21 +178,12 @@ void shared_heap::copy(const at::Tensor& target, const at::Tensor& source) {
 }
 
 void shared_heap::trim() {
-#ifdef MADV_REMOVE
   constexpr size_t large_block_bytes = size_t{32} << 20;
-  auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
   std::lock_guard lock{mutex_};
-  for (const auto& [bytes, blocks] : free_) {
-    if (bytes < large_block_bytes)
-      continue;
-    for (auto* address : blocks) {
-      // Other blocks may share the first and the last page.
-      auto start = reinterpret_cast<uintptr_t>(address);
-      auto head = next_multiple(start, page) - start;
-      ::madvise(address + head, (bytes - head) / page * page, MADV_REMOVE);
-    }
-  }
-#endif
+  for (const auto& [bytes, blocks] : free_)
+    if (bytes >= large_block_bytes)
+      for (auto* block : blocks)
+        discard_shared_pages(block, bytes);
 }
 
 std::optional<int64_t> shared_heap::offset_of(std::byte* address) const {
