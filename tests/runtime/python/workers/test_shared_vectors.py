@@ -108,6 +108,19 @@ def test_an_optimizer_may_write_to_its_gradient():
     assert (client.weights == -12).all()
 
 
+def test_a_view_is_refused_before_its_first_use():
+    class Projecting(torch.optim.SGD):
+        pass
+
+    def optimizer(model):
+        result, view = Projecting(model.parameters(), 1), model.weight.data
+        result.project = lambda: view.clamp_(-1, 1)
+        return result
+
+    with pytest.raises(TaskError, match="keeps a view"):
+        client_with(optimizer)
+
+
 def test_an_optimizer_that_hides_a_view_of_the_weights_is_refused():
     def optimizer(model):
         result, view = torch.optim.SGD(model.parameters(), 1), model.weight.data
