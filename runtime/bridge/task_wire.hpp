@@ -412,7 +412,7 @@ struct function_values {
   std::vector<returned_loan> loans{};
 };
 
-/// Asks for a step of a built-in optimizer. After `done`, the function goes on.
+/// Asks for a step of a built-in optimizer. After `done`, the function resumes.
 struct update_needed {
   std::vector<bool> missing{};
 };
