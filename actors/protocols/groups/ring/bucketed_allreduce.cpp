@@ -47,6 +47,7 @@ void bucketed_allreduce::start(allreduce_term term) {
   owner_.cancel(timer_);
   backward_end_.reset();
   term_ = std::move(term);
+  // If an early bucket is still running, `finish_bucket` starts the next one.
   if (!ring_.is_running() && !butterfly_.is_running())
     start_next_bucket();
 }
@@ -82,6 +83,8 @@ void bucketed_allreduce::start_next_bucket() {
   if (std::ssize(means_) + 1 < options_.allreduce.buckets)
     return reduce(
       {.values = bucket, .growth = term_.growth, .abstains = term_.abstains});
+  // The last bucket also carries the appended elements and the mask of missing
+  // gradients.
   auto last = term_;
   term_.values.reset();
   if (!means_.empty())
@@ -92,8 +95,11 @@ void bucketed_allreduce::start_next_bucket() {
 void bucketed_allreduce::start_early_bucket() {
   auto buckets = options_.allreduce.buckets;
   auto later_buckets = buckets - 1 - std::ssize(means_);
+  // The last bucket always waits for `start`, which supplies the appended
+  // elements.
   if (!backward_end_ || later_buckets <= 0)
     return;
+  // The backward pass is modeled as producing the buckets at an even pace.
   auto ready = *backward_end_ - backward_time_ / buckets * later_buckets;
   if (auto now = owner_.node().now(); now < ready) {
     timer_ = owner_.after(ready - now, "ring.bucket");
@@ -105,7 +111,8 @@ void bucketed_allreduce::start_early_bucket() {
   auto bucket = next_bucket_of(gradient->values);
   if (options_.weights_by_count)
     bucket = bucket.mul(gradient->count);
-  // The node deals with divergence when the computation is complete.
+  // Do not send NaN or infinity. The node deals with divergence when the
+  // computation is complete.
   if (bucket.isfinite().all().item<bool>())
     reduce({.values = bucket,
             .growth
@@ -117,6 +124,8 @@ void bucketed_allreduce::finish_bucket(at::Tensor mean, tensor_mask missing) {
     means_.push_back(std::move(mean));
     return start_next_bucket();
   }
+  // Reassemble the vector. The buckets were averaged from back to front, and
+  // the last one is followed by the appended elements.
   if (!means_.empty()) {
     auto numel = mean.numel() - term_.appended;
     std::vector parts{mean.slice(0, 0, numel)};

@@ -9,12 +9,17 @@
 
 namespace caps {
 
-/// Averages a vector in buckets of equal size, one after the other and from its
-/// end, as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2).
-/// Of B buckets, the k-th may start when k / B of the backward pass are done.
+/// Splits an all-reduce into buckets, so that it can overlap the backward pass,
+/// as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2).
+/// `compressed_allreduce` passes every vector through this class.
 ///
-/// The appended elements of a term travel with the last bucket. Each bucket
-/// takes a butterfly if the view has the edges for one, and otherwise the ring.
+/// The B buckets have equal sizes and are averaged one after the other. The
+/// first bucket is the end of the vector, because the backward pass starts at
+/// the last layer. Bucket k may start when k / B of that pass is done.
+///
+/// The `allreduce_term::appended` elements travel with the last bucket. A
+/// bucket uses `butterfly_reducer` if all nodes have edges to each other, and
+/// `ring_reducer` otherwise.
 class bucketed_allreduce {
 public:
   /// See `ring_reducer`.
@@ -29,7 +34,7 @@ public:
   /// Averages the buckets that have not started yet.
   void start(allreduce_term term);
 
-  /// Abandons all buckets, along with `ring_links::reset`.
+  /// Abandons all buckets. The caller must also call `ring_links::reset`.
   void reset();
 
 private:
@@ -48,9 +53,10 @@ private:
   butterfly_reducer butterfly_;
   /// The argument of `start`. It has values until the last bucket starts.
   allreduce_term term_;
-  /// Of the completed buckets.
+  /// The means of the completed buckets, in the order of completion.
   std::vector<at::Tensor> means_;
-  /// Set while the gradient is being computed.
+  /// When the backward pass ends. Set only while the gradient is being
+  /// computed.
   std::optional<role_base::duration> backward_end_;
   role_base::duration backward_time_{0};
   wait_id timer_ = 0;

@@ -31,6 +31,8 @@ void butterfly_reducer::start(allreduce_term term) {
   auto part = [&](const chunk_place& place) {
     return term.values.narrow(0, place.range.offset, place.range.numel);
   };
+  // Reduce-scatter: keep this node's chunk, and send every other chunk to its
+  // owner.
   own_chunk_ = part(chunk_of(owner_.node().id()));
   abstains_ = term.abstains;
   missing_ = std::move(term.missing);
@@ -48,6 +50,8 @@ void butterfly_reducer::reduce(const event& terms) {
   listener_.on_sum();
   auto place = chunk_of(owner_.node().id());
   const auto& layout = owner_.node().parameters().layout();
+  // Sum all nodes' versions of this chunk. Abstaining nodes have sent zeros, so
+  // they must not count in the divisor.
   auto sum = take_own_chunk().clone();
   int64_t count = abstains_ ? 0 : 1;
   for (const auto& term : terms.received) {
@@ -55,6 +59,7 @@ void butterfly_reducer::reduce(const event& terms) {
     count += term.values.contains(abstentions_field) ? 0 : 1;
     intersect(missing_, missing_in(term.values, layout));
   }
+  // All-gather: send the mean to all other nodes. Encoding may round it.
   auto mean = codec_.encode(sum.div_(count), place, count);
   own_chunk_ = codec_.decode(mean, place); // as the others will see it
   links_.exchange_with_all("ring_chunk", "ring.gather", [&](node_id) {

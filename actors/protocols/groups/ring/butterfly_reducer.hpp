@@ -26,7 +26,7 @@ public:
 
   bool is_running() const noexcept { return own_chunk_.defined(); }
 
-  /// Abandons the all-reduce, along with `ring_links::reset`.
+  /// Abandons the all-reduce. The caller must also call `ring_links::reset`.
   void reset() { own_chunk_.reset(); }
 
 private:
@@ -40,10 +40,11 @@ private:
   ring_links& links_;
   chunk_codec& codec_;
   allreduce_callbacks listener_;
-  /// Of this node's term, and then of the mean.
+  /// The chunk that this node owns: of its input during the reduce-scatter, and
+  /// of the mean during the all-gather.
   at::Tensor own_chunk_;
   bool abstains_ = false;
-  /// On all nodes heard from.
+  /// The tensors that have no gradient on any node heard from so far.
   tensor_mask missing_;
 };
 

@@ -119,6 +119,8 @@ void chunk_codec::set_rounded(named_values& values, const char* field,
 named_values chunk_codec::encode(const at::Tensor& chunk,
                                  const chunk_place& place, int64_t divisor) {
   named_values result;
+  // A chunk has up to two fields: "rounded" for its leading elements, and "sum"
+  // for the elements that must stay exact.
   auto rounded = rounded_in(place);
   if (chunk.numel() > 0 && options_.compression.factory().only_skips_ranges())
     result.set_compressed("sum", omit_zero_runs(chunk));
@@ -131,6 +133,8 @@ named_values chunk_codec::encode(const at::Tensor& chunk,
   if (quantizes() || options_.allreduce.dtype == "int8")
     count_compression(head);
   set_rounded(result, "rounded", head, owner_.node().stream());
+  // Keep the rounding error for error feedback. It will be added to a term of
+  // the next sum, so an error in a mean is multiplied by the number of terms.
   if (error_.defined())
     error_.narrow(0, place.range.offset, rounded)
       .add_(head.sub(decode_chunk_field(result, "rounded", rounded, like_)),
@@ -171,6 +175,8 @@ int64_t chunk_codec::proper_target_numel() const {
   return std::llround(*growth_ * static_cast<double>(proper_numel_));
 }
 
+/// Annotates the fields so that the network charges them with the size of the
+/// same chunk of the target model.
 void chunk_codec::project(named_values& values,
                           const chunk_place& place) const {
   set_growth(values, "rounded", no_growth);

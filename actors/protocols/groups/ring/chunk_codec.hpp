@@ -12,28 +12,32 @@
 
 namespace caps {
 
-/// A node's input to one all-reduce.
+/// A node's input to one all-reduce, that is, its term of the sum.
 struct allreduce_term {
   /// Shape [N], the same on all nodes.
   at::Tensor values{};
-  /// The last that many elements, such as buffers, are never rounded and do not
-  /// grow with the model.
+  /// The number of extra elements at the end of `values`, such as the model's
+  /// buffers. They are never rounded, nor scaled up to a target model.
   int64_t appended = 0;
   /// `node_context::growth_of_average` for the other elements.
   std::optional<double> growth{};
+  /// The parameter tensors that have no gradient on this node.
   tensor_mask missing{};
   /// Whether `values` is zero and does not count for the mean.
   bool abstains = false;
   /// Whether `protocol.compressor` applies to it.
   bool is_compressed = false;
 
+  /// The number of elements before the appended ones.
   int64_t proper_numel() const { return values.numel() - appended; }
 
   void visit_state(state_visitor& visitor);
 };
 
+/// How an all-reduce reports its progress to the class that started it.
 struct allreduce_callbacks {
-  /// All nodes have started the all-reduce. The mean is allocated next.
+  /// Called once all nodes are known to have started the all-reduce. The mean
+  /// is allocated next, so this is the time to free the previous result.
   std::function<void()> on_sum;
   /// Gets the mean, and the tensors that are missing on all nodes.
   std::function<void(at::Tensor, tensor_mask)> on_mean;
@@ -44,18 +48,22 @@ struct chunk_place {
   element_range range{};
   /// The same piece of a vector of `chunk_codec::target_numel` elements.
   element_range in_target{};
-  /// False within a site.
+  /// False for chunks that travel within a site, which are sent exactly.
   bool may_round = true;
 };
 
-/// The wire format of the chunks of one all-reduce at a time. They are exact,
-/// or rounded to `allreduce_options::dtype` or by a quantizing compressor, or
-/// omit the blocks that CaPS skips.
+/// Converts the chunks of an all-reduce to message fields and back, for
+/// `ring_reducer` and `butterfly_reducer`. It serves one all-reduce at a time.
+///
+/// By default, a chunk is sent exactly. `allreduce_options::dtype` or a
+/// quantizing compressor rounds it, and the CaPS compressor omits the blocks
+/// that it skips.
 class chunk_codec {
 public:
   /// @param owner, options must outlive this object
   chunk_codec(role_base& owner, const ring_options& options);
 
+  /// Prepares for the chunks of a new all-reduce of `term`.
   void begin(const allreduce_term& term);
 
   /// The length of the vector, and the same for the target model, if any.
@@ -71,15 +79,16 @@ public:
   /// @throws error if the fields do not fit
   at::Tensor decode(const named_values& values, const chunk_place& place) const;
 
-  /// Prepares the fields of `encode`, from any node, for one message. It is
-  /// then charged as the target's chunk, even if the proxy's is empty.
+  /// Prepares a result of `encode`, from this node or forwarded, for sending.
+  /// With a target model, the network charges the message as that model's
+  /// chunk, even if the chunk of the proxy model is empty.
   named_values for_sending(named_values values, const chunk_place& place);
 
   /// Returns what this node's rounding has removed from the sum since `begin`,
   /// without the appended elements; undefined without error feedback.
   at::Tensor take_error();
 
-  /// By the compressor, in all messages so far.
+  /// The bytes that the compressor has saved in all messages so far.
   int64_t bytes_saved() const noexcept { return bytes_saved_; }
 
 private:

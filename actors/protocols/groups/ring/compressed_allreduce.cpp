@@ -50,6 +50,8 @@ void compressed_allreduce::start(const ring_operation& operation) {
     .missing = missing_in(operation.own, node.parameters().layout()),
     .abstains = operation.abstains(),
     .is_compressed = operation.is_compressed};
+  // Error feedback. Add to a copy, because the operation may have to be
+  // repeated with its original term.
   if (auto unsent = error_to_send(operation); unsent.defined()) {
     term.values = term.values.clone();
     term.values.slice(0, 0, term.proper_numel()).add_(unsent);
@@ -82,7 +84,8 @@ void compressed_allreduce::reset() {
 
 // -- error feedback -----------------------------------------------------------
 
-/// The error of a tensor without a gradient waits for its next gradient.
+/// Returns the stored error to add to the term of `operation`, if any. The
+/// error of a tensor without a gradient is held back until the tensor has one.
 at::Tensor
 compressed_allreduce::error_to_send(const ring_operation& operation) const {
   if (errors_.empty() || !operation.is_compressed || operation.abstains())
@@ -106,6 +109,7 @@ void compressed_allreduce::commit(const ring_operation& operation) {
       || fresh.numel() != operation.numel - operation.appended)
     return;
   auto quantity = operation.quantity(owner_);
+  // Also keep the part of the old error that `error_to_send` held back.
   if (errors_.contains(quantity) && operation.own.contains(missing_field))
     fresh = fresh.add(errors_[quantity].sub(error_to_send(operation)));
   errors_.set({quantity, std::move(fresh)});
@@ -126,6 +130,9 @@ allreduce_term compressed_allreduce::term_of_factors(int number,
           .abstains = pending_->term.abstains};
 }
 
+/// Phase 1: multiplies each matrix by its previous second factor (the warm
+/// start). The product is linear in the update, so an all-reduce can average
+/// it.
 void compressed_allreduce::reduce_first_factors() {
   const auto& term = pending_->term;
   auto update = term.values.slice(0, 0, term.proper_numel());
@@ -137,6 +144,8 @@ void compressed_allreduce::reduce_first_factors() {
                                  iterations_in_view_++)));
 }
 
+/// Phase 2: orthonormalizes the mean first factors, which gives all nodes the
+/// same basis, and averages the projections of their updates onto that basis.
 void compressed_allreduce::reduce_second_factors(const at::Tensor& first_mean) {
   const auto& term = pending_->term;
   auto update = term.values.slice(0, 0, term.proper_numel());
@@ -151,6 +160,7 @@ void compressed_allreduce::reduce_second_factors(const at::Tensor& first_mean) {
   buckets_.start(std::move(next));
 }
 
+/// Phase 3: multiplies both factors into the low-rank estimate of the mean.
 at::Tensor
 compressed_allreduce::multiply_factors(const at::Tensor& second_mean) {
   auto second = second_mean.slice(0, 0, iteration().second_numel());
@@ -158,6 +168,7 @@ compressed_allreduce::multiply_factors(const at::Tensor& second_mean) {
   count_passes(1, mean);
   auto saved = mean.numel() - pending_->first.numel() - second.numel();
   auto nodes = roster_.size();
+  // An all-reduce sends 2 (n - 1) / n times its vector from each node.
   saved_by_factors_ += saved * mean.element_size() * 2 * (nodes - 1) / nodes;
   warm_starts_.set({pending_->quantity, second});
   pending_.reset();

@@ -10,12 +10,14 @@
 
 namespace caps {
 
-/// All-reduces the term of a `ring_operation`, under the compressors that work
-/// on sums. A quantizer rounds each chunk that is sent. PowerSGD takes two
-/// all-reduces; see `power_iteration`. Other terms pass through unchanged.
+/// Runs the all-reduce of a `ring_group`, and applies the compressors whose
+/// messages can be summed. A quantizer rounds each chunk that is sent. PowerSGD
+/// takes two all-reduces; see `power_iteration`. Other vectors go to
+/// `bucketed_allreduce` unchanged.
 ///
-/// Each node adds the error that it has caused to its next term of the same
-/// quantity. An operation may be repeated, so only `commit` changes the errors.
+/// With error feedback, each node adds its compression error to its next term
+/// of the same `ring_operation::quantity`. A membership change may repeat an
+/// operation, so the stored errors change only in `commit`.
 class compressed_allreduce {
 public:
   /// @param owner, links, roster, options must outlive this object
@@ -67,15 +69,15 @@ private:
   std::function<void(at::Tensor, tensor_mask)> on_mean_;
   chunk_codec chunks_;
   bucketed_allreduce buckets_;
-  /// By `ring_operation::quantity`.
+  /// The compression errors that await sending, by `ring_operation::quantity`.
   named_values errors_;
-  /// The rest is for PowerSGD. One for each fragment.
+  /// One for each fragment. Only PowerSGD uses this and the following members.
   std::vector<power_iteration> iterations_;
   std::optional<factorization> pending_;
   /// The latest second factors, by quantity.
   named_values warm_starts_;
   int64_t iterations_in_view_ = 0;
-  /// Of the latest iteration, until `commit`.
+  /// The error of the latest iteration, until `commit` stores it.
   at::Tensor factor_error_;
   int64_t saved_by_factors_ = 0;
 };

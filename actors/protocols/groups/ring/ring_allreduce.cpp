@@ -15,15 +15,22 @@ at::Tensor ring_allreduce::start(at::Tensor term, const ring_position& position,
   numel_ = term_.numel();
   chunks_ = chunks;
   hop_ = 0;
+  // Each node begins with a different chunk, so that all links of the ring
+  // carry data at the same time.
   return latest_chunk_of(term_);
 }
 
 at::Tensor ring_allreduce::receive(const at::Tensor& chunk, reduction op) {
   ++hop_;
   if (is_gathering()) {
+    // All-gather (hops n to 2n - 2): the chunk is final. Store it and forward
+    // it unchanged, so that all nodes end with the same bits.
     latest_chunk_of(result_).copy_(chunk);
     return chunk;
   }
+  // Reduce-scatter (hops 1 to n - 1): the chunk combines the terms of the
+  // `hop_` nodes before this one. Include this node's term. The result is a new
+  // tensor, because both inputs may share storage with their owners.
   auto own = latest_chunk_of(term_);
   if (op == reduction::sum)
     return chunk.add(own);
@@ -31,6 +38,9 @@ at::Tensor ring_allreduce::receive(const at::Tensor& chunk, reduction op) {
 }
 
 void ring_allreduce::gather(const at::Tensor& chunk) {
+  // Between the phases: every chunk of the term has been used, so release it
+  // before allocating the result. Then fill in the chunk that this node has
+  // completed. For a single node, that chunk is the whole result.
   term_.reset();
   result_ = position_.size == 1 ? chunk : chunk.new_zeros({numel_});
   if (position_.size > 1)
@@ -42,8 +52,19 @@ at::Tensor ring_allreduce::take_result() {
 }
 
 element_range ring_allreduce::range_in(int64_t numel, int64_t hops) const {
+  // In each hop, a node takes over the chunk of its predecessor, so the node of
+  // rank r holds chunk (r - hop) mod n. With three nodes:
+  //
+  //             start   reduce-scatter   all-gather
+  //     hop       0         1   2          3   4
+  //     rank 0    0         2   1          0   2
+  //     rank 1    1         0   2          1   0
+  //     rank 2    2         1   0          2   1
+  //
+  // Adding 2n keeps the dividend positive in all hops.
   auto hop = hop_ + hops;
   auto index = (position_.rank + 2 * position_.size - hop) % position_.size;
+  // Multiplying first spreads the remainder evenly over the chunks.
   auto begin_of
     = [&](int64_t i) { return numel * std::min(i, chunks_) / chunks_; };
   return {begin_of(index), begin_of(index + 1) - begin_of(index)};

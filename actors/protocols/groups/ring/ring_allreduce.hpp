@@ -9,22 +9,33 @@
 
 namespace caps {
 
-/// One node's part in a ring all-reduce (Patarasuk and Yuan, "Bandwidth optimal
-/// all-reduce algorithms for clusters of workstations", JPDC 2009). The caller
-/// carries the chunks from each node to its successor.
+/// The arithmetic of one node in a ring all-reduce (Patarasuk and Yuan,
+/// "Bandwidth optimal all-reduce algorithms for clusters of workstations", JPDC
+/// 2009). This class sends nothing: its caller, such as `ring_reducer`, carries
+/// the chunks from each node to its successor.
 ///
-/// The vector is split into n chunks, which may be empty. In n - 1 hops of
-/// reduce-scatter, each chunk collects the terms of all nodes. The last of them
-/// turns this sum into a result, which n - 1 hops of all-gather copy to the
-/// others. All nodes therefore get identical bits.
+/// Each of the n nodes contributes a vector, its "term", which is split into n
+/// chunks. Chunks may be empty. There are two phases of n - 1 hops each:
+///
+/// 1. Reduce-scatter. Each node adds its own values to the chunk that it
+/// receives and passes it on. Each node ends with the full sum of one chunk,
+/// which the caller turns into a result, for example by dividing by n.
+/// 2. All-gather. The results are copied around the ring.
+///
+/// Each node thus sends 2 (n - 1) / n vectors, less than two for any n. Each
+/// element of the result is computed on only one node, so all nodes get
+/// identical bits.
 class ring_allreduce {
 public:
   /// How the terms are combined, element by element, into the "sum".
   enum class reduction { sum, minimum, maximum };
 
-  /// Starts a collective and returns this node's term of the first chunk.
-  /// @param term shape [N], the same on all nodes; it is not modified
-  /// @param chunks the chunks after that many are empty
+  /// Starts an all-reduce and returns the first chunk to send to the successor.
+  /// @param term this node's input, which is not modified; shape [N] on all
+  /// nodes
+  /// @param chunks into how many parts the vector is split; if the ring has
+  /// more
+  ///   nodes, the remaining chunks are empty
   at::Tensor start(at::Tensor term, const ring_position& position,
                    int64_t chunks);
 
@@ -45,7 +56,8 @@ public:
   element_range latest_range() const { return range_in(numel_, 0); }
   element_range expected_range() const { return range_in(numel_, 1); }
 
-  /// The chunk that follows the latest by `hops`, in a vector of any length.
+  /// Returns the elements that this node handles `hops` hops from now, if the
+  /// vector has `numel` elements.
   element_range range_in(int64_t numel, int64_t hops) const;
 
   /// Takes the predecessor's next chunk and returns the next one to send,
@@ -65,12 +77,14 @@ public:
 private:
   at::Tensor latest_chunk_of(const at::Tensor& whole) const;
 
-  /// Defined during the reduce-scatter and the all-gather, respectively.
+  /// `term_` is defined during the reduce-scatter, and `result_` during the
+  /// all-gather.
   at::Tensor term_;
   at::Tensor result_;
   ring_position position_;
   int64_t numel_ = 0;
   int64_t chunks_ = 1;
+  /// The number of chunks received so far, from 0 to 2 (n - 1).
   int64_t hop_ = 0;
 };
 

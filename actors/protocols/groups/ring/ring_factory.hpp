@@ -9,8 +9,9 @@
 
 namespace caps {
 
-/// Base of the factories of protocols with a `ring_group`. It declares what
-/// follows from `ring_`, for one `average` of the model per round.
+/// Base class for the factory of a protocol that uses a `ring_group`. It
+/// derives the protocol's requirements and cost estimates from the options in
+/// `ring_`, assuming one `average` of the whole model per round.
 template <class Factory = protocol_factory>
 class ring_factory : public Factory {
 public:

@@ -59,6 +59,8 @@ ring_group::ring_group(role_base& owner, ring_options options)
                              never_copied);
   if (options_.compresses_sums())
     return;
+  // The all-reduce cannot apply this compressor, so each term is compressed
+  // beforehand. Each fragment has a codec, with its own error feedback.
   for (auto fragment : fragments_) {
     auto& compression
       = codecs_.emplace_back(owner.node(), options_.compression.factory());
@@ -87,8 +89,8 @@ void ring_group::average(at::Tensor own, continuation then) {
   next.is_compressed = !options_.compression.none() && is_whole
                        && fragments_.size() == 1
                        && own.dtype() == owner_.weights().dtype();
-  // Codecs and clipping zero these tensors, so the protocol must not have added
-  // anything to them.
+  // Codecs and clipping zero the tensors that are marked as missing. So mark
+  // only those to which the protocol has added nothing.
   set_missing(next.own, options_.needs_updates() && is_whole
                           ? zeros_among(own_missing_, layout, own)
                           : own_missing_);
@@ -123,7 +125,8 @@ update_codec& ring_group::codec_of(const ring_operation& operation) {
   return result;
 }
 
-/// Also the name by which `field_sizes` declares the vector.
+/// Returns the key in `centers_`, which is also the name by which `field_sizes`
+/// declares the vector.
 std::string ring_group::center_name(const ring_operation& operation) const {
   return "average/" + operation.quantity(owner_);
 }
@@ -143,7 +146,9 @@ void ring_group::begin_average(ring_operation next, const at::Tensor& buffers) {
     = {collective_id::type::average, collective_id::hash(next.then.handler)};
   next.numel = next.own[ring_term_field].numel();
   has_compressed_ = has_compressed_ || next.is_compressed;
-  // With EF21, a message is valid only in one view; see `launch`.
+  // Compress here, so that a repeated operation does not advance the error
+  // feedback twice. An EF21 message is valid in only one membership view, so
+  // `launch` compresses it instead.
   if (next.is_compressed && !codecs_.empty()
       && !options_.compression.factory().sums_gradients()) {
     message term{.values = codec_of(next).encode(no_node, std::move(next.own))};
@@ -151,6 +156,8 @@ void ring_group::begin_average(ring_operation next, const at::Tensor& buffers) {
       codec_of(next).decode(term);
     next.own = std::move(term.values);
   }
+  // For a weighted mean, the all-reduce averages both count * term and the
+  // count, and `finish_allreduce` divides them.
   if (options_.weights_by_count && options_.sends_sums()) {
     auto weighted = next.own[ring_term_field].mul(own_count_);
     next.own.set({ring_term_field, weighted});
@@ -167,6 +174,7 @@ void ring_group::begin(ring_operation next, const at::Tensor& buffers) {
   if (operation_)
     throw error("cannot start an operation on the ring before the pending one "
                 "has completed");
+  // The model's buffers travel with the operation, which saves a second one.
   if (owner_.node().averages_buffers()) {
     if (is_all_reduce(next.id.use))
       next.append(buffers);
@@ -176,6 +184,8 @@ void ring_group::begin(ring_operation next, const at::Tensor& buffers) {
   next.then = owner_.bind(std::move(next.then));
   if (!owner_.has_computation())
     next.step = owner_.step();
+  // The nodes compare their steps to detect a mismatch, except where overlap
+  // lets the steps differ legitimately.
   if (!overlaps_ && !next.fragment)
     next.id.step = next.step;
   operation_ = std::move(next);
@@ -196,11 +206,14 @@ void ring_group::launch() {
   if (!operation_ || !replica_.is_formed() || owner_.is_finished()
       || std::exchange(is_launched_, true))
     return;
+  // This checks the messages that arrived early, and may fail the run.
   links_.begin_operation(operation_->id);
   if (owner_.is_finished())
     return;
   const auto& own = operation_->own;
   missing_ = missing_in(own, owner_.node().parameters().layout());
+  // Robust rules and most compressors cannot work on partial sums. They gather
+  // all terms, and each node combines them itself.
   if (is_all_reduce(operation_->id.use))
     allreduce_.start(*operation_);
   else if (operation_->abstains())
@@ -237,6 +250,8 @@ void ring_group::apply(ring_result result) {
   auto& node = owner_.node();
   node.set_schedule_percent(result.percent);
   event argument{{}, std::move(result.members)};
+  // A fragment completes at an arbitrary point of training, so only other
+  // operations write to the model and the optimizer.
   if (!done.fragment) {
     if (owner_.has_computation())
       begin_overlap();
@@ -341,6 +356,8 @@ void ring_group::pass_on(named_values values) {
 }
 
 void ring_group::receive_values(const event& result) {
+  // Forward each node's values, except for the last to arrive: they are the
+  // successor's own.
   for (const auto& received : result.received) {
     if (std::ssize(gathered_) + 1 < replica_.roster().size())
       return pass_on(received.values);
@@ -367,6 +384,8 @@ void ring_group::finish_gathering() {
   }
   if (members.empty())
     throw error("no node of the ring has contributed to its operation");
+  // Each node has received the terms in a different order. Floating-point sums
+  // depend on the order, so sort them.
   std::ranges::sort(members, {}, &message::from);
   if (owner_.node().averages_buffers() && use != collective_id::type::barrier)
     result.buffers = average_buffers(members);
@@ -383,7 +402,7 @@ at::Tensor ring_group::average_buffers(std::vector<message>& members) {
                  "the buffers of another node");
     member.values.erase(buffers_field);
   }
-  // All nodes must use the same center.
+  // The center must be the same on all nodes, so use the lowest id's buffers.
   auto next = at::empty_like(all.front());
   std::vector shares(all.size(), 1 / static_cast<double>(all.size()));
   options_.aggregation.for_buffers().aggregate(all, shares, all.front(), next);
@@ -415,7 +434,8 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
   rule.aggregate(terms, std::vector(terms.size(), 1 / total),
                  center && center->sizes() == result.sizes() ? *center : result,
                  result);
-  // Centered clipping leaves a part of the previous result in them.
+  // Centered clipping leaves a part of the previous result in the tensors
+  // without a gradient, which must be zero.
   if (const auto& layout = owner_.node().parameters().layout();
       rule.needs_center() && result.numel() == layout.numel())
     zero_tensors(missing_, layout, result);
@@ -425,10 +445,13 @@ at::Tensor ring_group::aggregate(std::vector<message> members) {
 // -- callbacks ----------------------------------------------------------------
 
 void ring_group::enter_view(const edge_changes&) {
+  // Drop all partial results, but keep `operation_`: it is completed or
+  // repeated once the new ring has formed.
   is_launched_ = false;
   gathered_.clear();
   allreduce_.reset();
-  // Not all nodes may have decoded the same messages.
+  // Restart EF21, whose state sums all past messages: the nodes may not have
+  // decoded the same ones.
   if (options_.compression.factory().sums_gradients())
     for (auto& compression : codecs_)
       for (auto id = no_node; id < owner_.node().nodes(); ++id)

@@ -12,9 +12,11 @@
 
 namespace caps {
 
-/// All nodes in a directed ring. Every node gets the same bits from each
-/// operation, so the nodes can keep identical replicas. The protocol's factory
-/// derives from `ring_factory`, or declares the same.
+/// Gives a role the collective operations `average` and `all_gather` over a
+/// directed ring of all nodes. Every node gets the same bits from each
+/// operation, so the nodes can keep identical replicas of the model. The
+/// protocol's factory derives from `ring_factory`, or overrides the same
+/// functions.
 ///
 ///     void start() override { gradient(&peer::reduce); }
 ///     void reduce() { ring_.average(last_gradient(), &peer::update); }
@@ -24,36 +26,44 @@ namespace caps {
 ///     }
 ///
 /// All nodes must start the same operations in the same order, or the run
-/// fails. Their steps must be equal too, unless operations overlap
+/// fails. They must also be in the same step, unless operations overlap
 /// computations.
 ///
-/// With `collective = "butterfly"`, the nodes send the data of their operations
-/// directly to each other, unless a link between two of them is cut.
+/// With `collective = "butterfly"`, the nodes send their data directly to each
+/// other. They fall back to the ring while a link between two of them is cut.
 ///
-/// Each operation also tells the optimizer which tensors have no gradient on
-/// any node, as DDP does with `find_unused_parameters`. And it moves a learning
-/// rate schedule by time to the same position on all nodes.
+/// Two side effects of each operation keep the optimizers identical. The
+/// optimizer learns which tensors have no gradient on any node, as with DDP's
+/// `find_unused_parameters`. A learning rate schedule that depends on time
+/// moves to the same position on all nodes.
 ///
-/// A new view interrupts the pending operation. If a node of the new ring has
-/// completed it, the others get its result. Otherwise they repeat it with the
-/// same arguments.
+/// A new membership view interrupts the pending operation. If a node of the new
+/// ring has completed it, the others get its result. Otherwise they repeat it
+/// with the same arguments.
 ///
-/// A node that joins or has missed more does not run `role::start`. It copies
-/// another node's step, `role_base::phase` and replica: the parameters, the
-/// averaged buffers, the optimizer and all declared state that is not
-/// `never_copied`. It contributes nothing to an operation that it copies, but
-/// gets the result. Only if no node is left to copy a phase from, `start` runs
-/// again on all nodes, with the newest replica.
+/// A node that joins, or has missed more than one result, does not run
+/// `role::start`. It copies another node's step, `role_base::phase` (the
+/// position in the algorithm) and replica. The replica consists of the
+/// parameters, the averaged buffers, the optimizer and all declared state that
+/// is not `never_copied`. If the other node has an operation pending, the new
+/// node abstains: it contributes nothing, but gets the result. If no node is
+/// left to copy a phase from, `start` runs again on all nodes, with the newest
+/// replica.
 ///
 /// A finished node cannot be copied from. With elastic membership, the last
 /// step therefore ends with a barrier.
+///
+/// An all-reduce passes through `compressed_allreduce`, `bucketed_allreduce`,
+/// and `ring_reducer` or `butterfly_reducer`. `ring_replica` handles membership
+/// changes.
 class ring_group : public collective {
 public:
   /// Attaches the group to `owner`, which must outlive it.
   explicit ring_group(role_base& owner, ring_options options = {});
 
-  /// By default, all nodes have the same weight. Without a compressor, `own`
-  /// may have any length that is the same on all nodes.
+  /// Averages a flat vector over all nodes, by default with equal weights.
+  /// Without a compressor, `own` may have any length that is the same on all
+  /// nodes.
   /// @throws error if an operation is pending
   using collective::average;
 
@@ -74,8 +84,8 @@ public:
                      owner_.resolve(std::move(then)));
   }
 
-  /// The fields and their lengths may differ between nodes. Each node sends
-  /// n - 1 messages, each with the values of one node.
+  /// Gives every node the values of all nodes. The fields and their lengths may
+  /// differ between nodes. Each node sends n - 1 messages.
   /// @throws error if an operation is pending
   using collective::all_gather;
 
@@ -104,7 +114,7 @@ public:
   }
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   void average(at::Tensor own, continuation then) override;
   void all_gather(named_values own, continuation then) override;
   void average_fragment(size_t fragment, at::Tensor own,
@@ -148,7 +158,8 @@ private:
   ring_links links_;
   std::optional<ring_operation> operation_;
   ring_replica replica_;
-  /// Of this node's last gradient.
+  /// The missing tensors and the `gradient_ready::count` of this node's last
+  /// gradient.
   tensor_mask own_missing_;
   double own_count_ = 0;
   /// Whether an operation has ever been pending during a computation. The step
@@ -159,12 +170,13 @@ private:
   /// Whether `operation_` has begun in this view.
   bool is_launched_ = false;
   compressed_allreduce allreduce_;
-  /// In the order of the roster.
+  /// The values that an all-gather has received, in the order of the roster.
   std::vector<named_values> gathered_;
   /// Each quantity's previous aggregate, if the rule needs it.
   named_values centers_;
   bool has_passed_barrier_ = false;
-  /// By compression, in the terms that this node has sent or forwarded.
+  /// The bytes that compression has saved in the terms that this node has sent
+  /// or forwarded.
   int64_t bytes_saved_ = 0;
 };
 

@@ -11,6 +11,8 @@ namespace caps {
 
 namespace {
 
+/// Each membership view numbers its posts in a range of its own, so that a late
+/// post of an old ring is never taken for one of the new ring.
 constexpr int64_t ring_rounds_per_view = 1'000'000'000'000;
 
 } // namespace
@@ -34,9 +36,10 @@ int64_t ring_links::distance(node_id from, node_id to) const {
 
 node_id ring_links::predecessor() const {
   const auto& all = owner_.node().in_neighbors();
-  auto nearest = std::ranges::min_element(all, {}, [this](const neighbor& x) {
-    return distance(x.id, owner_.node().id());
-  });
+  auto nearest
+    = std::ranges::min_element(all, {}, [this](const neighbor& sender) {
+        return distance(sender.id, owner_.node().id());
+      });
   return nearest != all.end() ? nearest->id : no_node;
 }
 
@@ -67,6 +70,7 @@ void ring_links::cancel_receive() {
 void ring_links::begin_operation(const collective_id& id) {
   operation_ = {id.use, id.handler, id.step, operation_.number};
   percent_ = owner_.node().elapsed_percent();
+  // Faster nodes may have sent posts before this node knew its operation.
   for (const auto& from : owner_.node().in_neighbors())
     if (auto peer = owner_.peers().find(from.id))
       for (const auto& [kind, queue] : peer->posts)
@@ -90,7 +94,8 @@ named_values ring_links::with_percent(named_values values) const {
 }
 
 void ring_links::check(const protocol_message& post) {
-  // Early buckets precede their operation, but the last bucket never does.
+  // Compare only posts of the same operation number. Buckets sent during the
+  // backward pass have no operation yet, but the last bucket always has one.
   constexpr auto none = collective_id::type::none;
   auto theirs = collective_id::from_tag(post.detail);
   if (operation_.use == none || theirs.use == none

@@ -13,9 +13,10 @@ namespace caps {
 /// The field with the sender's `ring_links::percent`; absent for 0.
 inline constexpr const char* ring_percent_field = "@percent";
 
-/// A node's edges in the ring of the current view. In each view, the k-th
-/// `receive` from a node gets that node's k-th `send` to this one. Posts carry
-/// the id of their operation, which must match the receiver's.
+/// Sends and receives the messages of a `ring_group`, and keeps them in order.
+/// Within a membership view, the k-th `receive` from a node gets that node's
+/// k-th `send` to this node. Each message carries the id of its operation, so
+/// that nodes that run different operations fail instead of hanging.
 class ring_links {
 public:
   /// @param owner must outlive this object
@@ -38,9 +39,11 @@ public:
   void begin_operation(const collective_id& id);
   void end_operation();
 
-  /// The highest `node_context::elapsed_percent` at which a node is known to
-  /// have begun the current operation. Every post carries it. A result depends
-  /// on posts of all nodes, so they all end the operation with the same value.
+  /// The progress of the run by time, on which the nodes agree for their
+  /// learning rate schedules. It is the highest `node_context::elapsed_percent`
+  /// at which any node is known to have begun the current operation. Every post
+  /// carries it, and a result depends on posts of all nodes, so all nodes end
+  /// the operation with the same value.
   int64_t percent() const noexcept { return percent_; }
   void visit_percent(state_visitor& visitor);
 
@@ -82,7 +85,8 @@ private:
   std::map<int64_t, int64_t> received_;
   int64_t exchanges_with_all_ = 0;
   wait_id wait_ = 0;
-  /// Between two operations, it has only the number of the next.
+  /// The current operation. Between two operations, only `number` is set, to
+  /// that of the next one.
   collective_id operation_;
   int64_t percent_ = 0;
 };

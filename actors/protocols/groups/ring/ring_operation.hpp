@@ -55,9 +55,9 @@ struct ring_operation {
 /// The outcome of a `ring_operation`, which is the same on all nodes.
 struct ring_result {
   collective_id id{};
-  /// Of `average`.
+  /// The result of `average`.
   at::Tensor mean{};
-  /// Of `all_gather`.
+  /// The result of `all_gather`, by ascending node id.
   std::vector<message> members{};
   /// The mean of the model's buffers, if they are averaged.
   at::Tensor buffers{};

@@ -39,13 +39,16 @@ void allreduce_options::describe_edges(option_visitor& visitor,
     names.insert(names.begin(), "neighbors");
   visitor.choice(
     "collective", collective, names,
-    fmt::format(
-      "how peers combine their vectors: {}around a ring of all nodes, or with "
-      "direct messages between all nodes, as in hivemind",
-      offers_neighbors ? "with their neighbors in [topology], " : ""));
+    fmt::format("how the nodes combine their vectors: {}by passing them around "
+                "a ring of all nodes (ring), or by direct messages between all "
+                "nodes, as in hivemind (butterfly)",
+                offers_neighbors
+                  ? "with their neighbors in [topology] (neighbors), "
+                  : ""));
   visitor.choice("ring_order", order, {"id", "latency"},
-                 "order of the nodes in the ring: by id, or host by host and "
-                 "site by site along a short tour of network.matrix");
+                 "order of the nodes in the ring: by node id (id), or with the "
+                 "nodes of each host and site next to each other, along a "
+                 "short tour of network.matrix (latency)");
   if (collective != "ring")
     visitor.mark_conflicting("ring_order", "it needs collective = \"ring\"");
 }
@@ -54,11 +57,13 @@ void allreduce_options::describe(option_visitor& visitor,
                                  bool offers_neighbors) {
   describe_edges(visitor, offers_neighbors);
   visitor.choice("allreduce", algorithm, {"flat", "hierarchical"},
-                 "one ring of all nodes, or a reduce-scatter in each [[site]], "
-                 "an all-reduce across sites and an all-gather in each site");
+                 "route of the all-reduce: flat is one ring of all nodes; "
+                 "hierarchical sums within each [[site]], all-reduces across "
+                 "the sites, and distributes the result within each site");
   visitor.choice("allreduce_dtype", dtype, allreduce_dtypes,
-                 "precision of the partial sums that the all-reduce sends; if "
-                 "it is hierarchical, only of those between sites");
+                 "number format to which the all-reduce rounds the partial "
+                 "sums that it sends, to save traffic; full does not round, "
+                 "and a hierarchical all-reduce rounds only between sites");
   if (collective != "ring")
     visitor.mark_conflicting("allreduce", "it needs collective = \"ring\"");
   if (collective == "neighbors")
@@ -155,6 +160,8 @@ round_cost ring_options::cost(const node_setting& node, int64_t steps) const {
   auto route = planned_route(node);
   auto in_site = static_cast<double>(route.in_site.size);
   auto sites = static_cast<double>(route.across_sites.size);
+  // In a ring of n nodes, each node sends 2 (n - 1) chunks of 1 / n vector.
+  // Across sites, that vector is only the node's slice.
   auto inside = 2 * (in_site - 1) / in_site;
   auto across = 2 * (sites - 1) / sites / static_cast<double>(route.slices);
   auto allreduces
@@ -169,7 +176,8 @@ round_cost ring_options::cost(const node_setting& node, int64_t steps) const {
 memory_cost ring_options::memory(const node_setting& node) const {
   auto stream = size_of_stream(compression);
   double nodes = node.nodes;
-  // The result, and a decoded term.
+  // Count in model-sized vectors: the result and, with compression, a decoded
+  // term and the compressor's state.
   auto kept = compression.none() ? 1 : 2 + stream.state;
   if (allreduce.buckets > 1) // their means, before they are concatenated
     kept += 1;

@@ -29,7 +29,8 @@ struct allreduce_options {
   /// @param offers_neighbors whether `collective` may also be "neighbors"
   void describe(option_visitor& visitor, bool offers_neighbors = false);
 
-  /// Only the first two of these, for a protocol that never reduces.
+  /// Declares only `collective` and `ring_order`, for a protocol that gathers
+  /// and never reduces.
   void describe_edges(option_visitor& visitor, bool offers_neighbors = false);
 
   bool is_butterfly() const { return collective == "butterfly"; }
@@ -55,7 +56,8 @@ std::string factors_quantity(int number, int64_t fragment);
 struct ring_options {
   /// Compresses each term, with error feedback; see `needs_updates`.
   compressor_choice compression{};
-  /// Clipping starts from the previous result, at first zero.
+  /// The mean or a robust rule. Centered clipping uses the previous result as
+  /// its center, and zero at first.
   aggregation_rule aggregation{};
   /// What the terms mean, for compressors.
   update_kind terms = update_kind::other;
@@ -81,8 +83,8 @@ struct ring_options {
   /// it gathers all terms and combines them in id order.
   bool sends_sums() const;
 
-  /// Whether the terms must be updates, because they are compressed, rounded or
-  /// clipped.
+  /// Whether the terms must be updates (gradients or parameter changes) rather
+  /// than parameters, because they are compressed, rounded or clipped.
   bool needs_updates() const {
     return !compression.none() || aggregation.needs_center()
            || allreduce.rounds();

@@ -24,6 +24,8 @@ ring_reducer::ring_reducer(role_base& owner, ring_links& links,
 allreduce_route ring_reducer::find_route() const {
   const auto& layout = owner_.node().communication().ring;
   const auto& members = roster_.members;
+  // Without sites, or if this view has only the edges of one ring, the
+  // all-reduce is flat.
   if (layout.sites.empty()
       || std::ranges::max(members, {}, &ring_member::edges).edges <= 1)
     return {.across_sites = {roster_.rank(), roster_.size(),
@@ -55,13 +57,17 @@ void ring_reducer::reset() {
 void ring_reducer::continue_in_site(const at::Tensor& chunk) {
   stage_ = stage::in_site;
   if (in_site_.has_sum()) {
+    // The site has summed this node's slice. Only this slice needs to cross the
+    // links between sites.
     own_abstentions_ = abstentions_;
     const auto& position = position_across_sites_;
     continue_across_sites(across_sites_.start(chunk, position, position.size));
   } else if (!in_site_.is_complete()) {
+    // The next hop of the site's reduce-scatter or all-gather.
     exchange(in_site_.position(), codec_.encode(chunk, place_after(0)));
   } else if (roster_.size() == 1) {
-    // `start` must return before its continuation runs.
+    // A single node has its result at once. Deliver it in a later event,
+    // because `start` must return before its continuation runs.
     links_.receive(no_node, "ring_site_chunk", "ring.chunk");
   } else {
     stage_ = stage::idle;
@@ -74,6 +80,8 @@ void ring_reducer::continue_across_sites(at::Tensor chunk,
   stage_ = stage::across_sites;
   auto place = place_after(0);
   if (across_sites_.has_sum()) {
+    // The reduce-scatter has ended, and this node alone has the chunk's full
+    // sum. Divide by the number of contributors, and round once for all nodes.
     auto count = roster_.size() - std::exchange(abstentions_, 0);
     chunk = chunk.div(count);
     if (across_sites_.position().size > 1) {
@@ -84,12 +92,16 @@ void ring_reducer::continue_across_sites(at::Tensor chunk,
     across_sites_.gather(chunk);
   }
   if (across_sites_.is_complete()) {
+    // The whole slice is averaged. Distribute it within the site.
     auto mean = across_sites_.take_result();
     in_site_.gather(mean);
     continue_in_site(mean);
   } else if (across_sites_.is_gathering()) {
+    // All-gather: forward the encoded fields as they are, because rounding them
+    // again could give later nodes different bits.
     exchange(across_sites_.position(), std::move(encoded));
   } else {
+    // Reduce-scatter: each hop has a new partial sum to encode.
     exchange(across_sites_.position(), codec_.encode(chunk, place));
   }
 }
@@ -112,7 +124,8 @@ void ring_reducer::exchange(const ring_position& position,
   set_missing(values, missing_);
   if (abstentions_ > 0)
     values.set({abstentions_field, static_cast<double>(abstentions_)});
-  // Collecting a round discards the earlier ones of its kind from all senders.
+  // The stages need different message kinds, because collecting a round
+  // discards the earlier rounds of its kind from all senders.
   auto kind = stage_ == stage::in_site ? "ring_site_chunk" : "ring_chunk";
   links_.send(position.successor, kind,
               codec_.for_sending(std::move(values), place_after(0)));
@@ -130,6 +143,8 @@ void ring_reducer::receive(const event& result) {
   const auto& values = result.received.front().values;
   intersect(missing_, missing_in(values, owner_.node().parameters().layout()));
   auto& ring = stage_ == stage::in_site ? in_site_ : across_sites_;
+  // Abstentions are summed along with the chunk, so that the node that
+  // completes the sum knows the divisor.
   if (!ring.is_gathering())
     abstentions_
       = own_abstentions_

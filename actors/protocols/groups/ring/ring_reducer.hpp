@@ -10,9 +10,16 @@
 
 namespace caps {
 
-/// Averages one vector over a ring by exchanging chunks along an
-/// `allreduce_route`. Only the chunks between sites are rounded. Sums are
-/// accumulated in the vector's dtype, and all nodes get identical bits.
+/// Runs a ring all-reduce over the network, for `bucketed_allreduce`. It nests
+/// two `ring_allreduce` objects along an `allreduce_route`:
+///
+/// 1. A reduce-scatter within each site leaves each node with one slice.
+/// 2. The nodes that hold the same slice all-reduce it across the sites.
+/// 3. An all-gather within each site distributes the slices of the mean.
+///
+/// A flat ring treats each node as a site, so only step 2 sends messages. Only
+/// the chunks of step 2 may be rounded. Sums are accumulated in the vector's
+/// dtype, and all nodes get identical bits.
 class ring_reducer {
 public:
   /// @param owner, links, roster, codec must outlive this object
@@ -24,7 +31,7 @@ public:
 
   bool is_running() const noexcept { return stage_ != stage::idle; }
 
-  /// Abandons the all-reduce, along with `ring_links::reset`.
+  /// Abandons the all-reduce. The caller must also call `ring_links::reset`.
   void reset();
 
 private:
@@ -49,7 +56,7 @@ private:
   ring_allreduce in_site_;
   ring_allreduce across_sites_;
   ring_position position_across_sites_;
-  /// On all nodes heard from.
+  /// The tensors that have no gradient on any node heard from so far.
   tensor_mask missing_;
   /// Abstaining nodes in this stage's term, and in the latest partial sum.
   int64_t own_abstentions_ = 0;

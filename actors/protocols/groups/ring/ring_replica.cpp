@@ -60,6 +60,8 @@ void ring_replica::count_operation(const ring_result& result) {
   previous_ = version_;
   version_
     = {previous_.terms + roster_.size(), view.value_or(0), roster_.lowest_id()};
+  // With elastic membership, keep the result: a crash may prevent other nodes
+  // from completing this operation.
   last_result_.reset();
   if (view
       && std::ranges::none_of(result.members, &named_values::has_attachments,
@@ -81,6 +83,7 @@ void ring_replica::enter_ring() {
   links_.reset();
   if (links_.is_cut_off())
     return;
+  // Phase 1: announce this node's progress around the ring.
   ring_member own{.id = owner_.node().id(),
                   .version = version_,
                   .abstained = operation_ && operation_->abstains(),
@@ -101,13 +104,17 @@ void ring_replica::receive_member(const event& result) {
                   ? own
                   : ring_member::from_values(result.received.front().values);
   if (member.id != own.id) {
+    // Forward announcements until this node's own has gone around. The roster
+    // is then complete, and all nodes draw the same conclusions from it.
     links_.send("ring_member", member.to_values());
     roster_.members.push_back(member);
     links_.receive("ring_member", "ring.member");
   } else if (roster_.is_outdated(own)) {
+    // Phase 2: the predecessor sends an update once it is up to date itself.
     links_.receive(replica_message_kind, "ring.replica");
   } else if (roster_.must_start()) {
-    // A node outside of this ring may have the old version and the old phase.
+    // This node is the source of a restart. Take a new version, because a node
+    // outside of this ring may still have the old version with the old phase.
     version_ = {version_.terms + 1, owner_.node().view().value_or(0), own.id};
     is_closed_ = is_closed_ && owner_.node().is_last_step();
     entry_ = entry_point{owner_.step()};
@@ -156,6 +163,8 @@ void ring_replica::share_phase(state_visitor& visitor) {
   if (is_in_phase_)
     own.phase = owner_.current_phase();
   if (own.phase) {
+    // The receiver has other neighbors, so it cannot take over the ring's own
+    // waits. It abstains, so that this node's term does not count twice.
     std::erase_if(own.phase->waits, [](const pending_wait& wait) {
       return wait.then.handler.starts_with("ring.");
     });
@@ -167,6 +176,8 @@ void ring_replica::share_phase(state_visitor& visitor) {
 
 void ring_replica::update_successor() {
   const auto& successor = roster_.successor();
+  // A successor that is exactly one result behind needs only that result, and
+  // keeps its own phase. Any other needs a full copy.
   std::optional<ring_result> lacking;
   if (successor.stage == ring_member::activity::in_operation
       && successor.version == previous_)
@@ -198,6 +209,7 @@ void ring_replica::receive_update(const event& result) {
   last_result_.reset();
   visit_value(reader, "ring_result", last_result_);
   if (last_result_) {
+    // Only the last result was missing: complete the pending operation with it.
     reader.finish();
     require_same_collective(owner_, operation_.value().id, update.from,
                             last_result_->id);
@@ -206,6 +218,7 @@ void ring_replica::receive_update(const event& result) {
       listener_.on_result(*last_result_);
     return finish_forming();
   }
+  // A full copy: adopt the predecessor's state, and then move to its step.
   visit_model(reader);
   reader.accept_any_shape(); // declared state may grow
   owner_.share_state(reader);
@@ -228,7 +241,8 @@ void ring_replica::leave_phase() {
   owner_.leave_phase("ring.catch_up");
 }
 
-/// Counts one step per event, so that each is reported.
+/// Advances to the step of a copied replica. It counts one step per event, so
+/// that each step is reported.
 void ring_replica::catch_up() {
   if (!entry_)
     return; // a later view has taken over
@@ -251,6 +265,7 @@ void ring_replica::enter_phase() {
 }
 
 void ring_replica::finish_forming() {
+  // Updates spread along the ring, from each current node to its successor.
   if (roster_.is_outdated(roster_.successor()))
     update_successor();
   is_formed_ = true;

@@ -10,18 +10,21 @@
 
 namespace caps {
 
-/// Brings a node into phase with the others whenever a ring is formed. The
-/// role's computation is held meanwhile.
+/// Makes the nodes of a `ring_group` agree on the model and on their position
+/// in the algorithm (`role_base::phase`), at the start and after each
+/// membership change. The role's computation is paused meanwhile.
 ///
-/// Each node sends its `ring_member` and forwards the others, until its own
-/// returns. Then each outdated node gets one message from its predecessor:
+/// First, each node sends its progress as a `ring_member` and forwards those of
+/// the others, until its own returns. All nodes then know which replica is the
+/// newest. Second, each outdated node gets one message from its predecessor:
 ///
 ///     it lacks only the last result   that result, for its own continuation
 ///     otherwise                       a copy of the replica and the phase
 ///
 /// The state transfer to a joining node includes the phase, so that node is
-/// only outdated if its donor is. If the ring `must_start`, the copies have no
-/// phase, and all roles start at the step of the source.
+/// only outdated if its donor is. If `ring_roster::must_start` holds, the
+/// copies have no phase, and all roles start at the step of
+/// `ring_roster::source`.
 class ring_replica {
 public:
   struct callbacks {
@@ -57,8 +60,8 @@ public:
   /// Frees the last result, once no member can lack it.
   void release_result() { last_result_.reset(); }
 
-  /// The role has done its last step, so it neither computes nor restarts any
-  /// more.
+  /// Records that the role has done its last step, so that it neither computes
+  /// nor restarts any more.
   void close();
 
   bool is_closed() const noexcept { return is_closed_; }

@@ -72,15 +72,16 @@ bool ring_roster::is_complete_graph() const {
 }
 
 const ring_member& ring_roster::source() const {
-  return *std::ranges::max_element(members, {}, [](const ring_member& x) {
-    return std::tuple{x.is_in_phase(), x.version.terms, -x.id};
+  return *std::ranges::max_element(members, {}, [](const ring_member& member) {
+    return std::tuple{member.is_in_phase(), member.version.terms, -member.id};
   });
 }
 
 bool ring_roster::must_start() const {
   auto newest = source().version;
-  return std::ranges::none_of(members, [&](const ring_member& x) {
-    return x.is_in_phase() && x.version == newest && !x.abstained;
+  return std::ranges::none_of(members, [&](const ring_member& member) {
+    return member.is_in_phase() && member.version == newest
+           && !member.abstained;
   });
 }
 

@@ -21,7 +21,8 @@ struct replica_version {
   void visit_state(state_visitor& visitor);
 };
 
-/// A node's progress when it entered the view.
+/// A node's progress when it entered the membership view, which it announces to
+/// the other nodes of the ring.
 struct ring_member {
   enum class activity : uint8_t {
     /// Its role has neither started nor copied the phase of another.
@@ -49,8 +50,9 @@ struct ring_member {
   void visit_state(state_visitor& visitor);
 };
 
-/// The members of a ring as one of them lists them: itself, its predecessor,
-/// and so on.
+/// The members of a ring and their progress, from which `ring_replica` decides
+/// who copies from whom. Each node lists itself first, then its predecessor,
+/// and so on backward around the ring.
 struct ring_roster {
   std::vector<ring_member> members;
 
